@@ -5,13 +5,13 @@
 //! the copy has caught up the controller hears of its directory, and with its answer the copy takes the log's place.
 
 use super::replication_quota::Flow;
-use super::{Broker, Served, Serving};
-use crate::base::{ConnId, SimDuration, SimTime, SortedMap, TopicPartition, earlier};
+use super::{Broker, BrokerProcess, Served, Serving};
+use crate::base::{ConnId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
 use crate::cluster::Resource;
 use crate::machine::{Ctx, Input};
 use crate::network::controller_channel::{ActiveController, ChannelEvent};
 use crate::network::{ControllerChannel, Pending};
-use crate::storage::IoWork;
+use crate::storage::{Disk, IoWork};
 use crate::wire::acl::AclOperation;
 use crate::wire::messages::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
@@ -27,11 +27,13 @@ const PIECE: SimDuration = SimDuration::from_millis(1);
 /// Replicas with the directories that the controller is to hear of.
 type Assigned = SortedMap<TopicPartition, usize>;
 
-/// What moves between a broker's log directories.
+/// What a broker knows of its log directories, and what moves between them.
 #[derive(Clone, Debug)]
 pub(super) struct LogDirs {
-    /// Id of the first directory; the others follow.
-    first: Uuid,
+    /// `directory.id` in the `meta.properties` of each.
+    ids: Vec<Uuid>,
+    /// Replicas whose directory failed while the broker served them.
+    pub(super) offline: SortedSet<TopicPartition>,
     /// Where replicas are to go that the broker does not have yet.
     preferred: SortedMap<TopicPartition, usize>,
     copied: Flow,
@@ -44,9 +46,12 @@ pub(super) struct LogDirs {
 }
 
 impl LogDirs {
-    pub(super) fn new(broker: i32, first: Uuid, request_timeout: SimDuration) -> Self {
+    pub(super) fn new(broker: i32, first: Uuid, disk: &Disk, request_timeout: SimDuration) -> Self {
+        let distance = |dir: usize| dir as u128 + (u128::from(disk.generation(dir)) << 32);
+        let id = |dir| Uuid::from_u128(first.as_u128().wrapping_add(distance(dir)));
         Self {
-            first,
+            ids: (0..disk.dirs().len().max(1)).map(id).collect(),
+            offline: SortedSet::new(),
             preferred: SortedMap::new(),
             copied: Flow::default(),
             next_piece: None,
@@ -54,6 +59,17 @@ impl LogDirs {
             unsent: SortedMap::new(),
             in_flight: false,
             not_before: SimTime::ZERO,
+        }
+    }
+
+    pub(super) fn id(&self, dir: usize) -> Uuid {
+        self.ids[dir]
+    }
+
+    /// Goes on with the copies that are on the disk.
+    pub(super) fn resume_moves(&mut self, disk: &Disk, now: SimTime) {
+        if disk.moves().next().is_some() {
+            self.next_piece.get_or_insert(now);
         }
     }
 
@@ -78,11 +94,6 @@ impl LogDirs {
     pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
         self.channel.close(ctx);
     }
-}
-
-/// The ids of so many log directories (`directory.id` in their `meta.properties`).
-pub(super) fn directory_ids(first: Uuid, count: usize) -> Vec<Uuid> {
-    (0..count.max(1)).map(|at| Uuid::from_u128(first.as_u128().wrapping_add(at as u128))).collect()
 }
 
 impl Broker {
@@ -116,6 +127,9 @@ impl Broker {
 
     fn move_log(&mut self, tp: &TopicPartition, path: &str, serving: &mut Serving<'_, '_>) -> Result<(), ErrorCode> {
         let to = serving.disk.dirs().iter().position(|dir| **dir == *path).ok_or(ErrorCode::LOG_DIR_NOT_FOUND)?;
+        if serving.disk.is_offline(to) || self.log_dirs.offline.contains(tp) {
+            return Err(ErrorCode::KAFKA_STORAGE_ERROR);
+        }
         if self.partitions.get(tp).is_none() {
             // A replica that is yet to come goes there.
             self.log_dirs.preferred.insert(tp.clone(), to);
@@ -127,15 +141,32 @@ impl Broker {
     }
 
     /// Puts the log of a new replica into a directory: where somebody wants it, or where the fewest are.
-    pub(super) fn place_log(&mut self, tp: &TopicPartition, known: Option<Uuid>, serving: &mut Serving<'_, '_>) {
-        let count = serving.disk.dirs().len();
-        if count < 2 {
+    pub(super) fn place_log(&mut self, tp: &TopicPartition, disk: &mut Disk) {
+        if disk.dirs().len() < 2 {
             return;
         }
-        let dir = self.log_dirs.preferred.remove(tp).unwrap_or_else(|| serving.disk.emptiest_dir_for(tp));
-        serving.disk.put_into(tp, dir);
-        if known != Some(directory_ids(self.log_dirs.first, count)[dir]) {
+        let mut dir = self.log_dirs.preferred.remove(tp).unwrap_or_else(|| disk.emptiest_dir_for(tp));
+        while !disk.try_write(dir, 1) && disk.online_dirs().next().is_some() {
+            dir = disk.emptiest_dir_for(tp);
+        }
+        disk.put_into(tp, dir);
+    }
+
+    /// Tells the controller which directory a log is in, if its metadata names another.
+    pub(super) fn report_dir(&mut self, tp: &TopicPartition, known: Option<Uuid>, disk: &Disk) {
+        let dir = disk.dir_of(tp);
+        // The controller knows a broker's only directory from its registration, until the disk is replaced.
+        let may_differ = disk.dirs().len() > 1 || disk.generation(dir) > 0;
+        if may_differ && known != Some(self.log_dirs.id(dir)) {
             self.assign_dir(tp.clone(), dir);
+        }
+    }
+
+    /// A broker that starts goes into service once the controller knows its replicas' directories: a replica that the
+    /// controller believes to be on a lost disk is not elected. A real broker's start takes long enough for that.
+    pub(super) fn ask_to_be_unfenced(&mut self, now: SimTime) {
+        if self.lifecycle.state() == BrokerProcess::Recovery && self.log_dirs.unsent.is_empty() {
+            self.lifecycle.set_ready_to_unfence(now);
         }
     }
 
@@ -159,6 +190,9 @@ impl Broker {
             if self.log_dirs.copied.exceeds(&limit, now) {
                 waits = self.config.replica_fetch_backoff;
                 break;
+            }
+            if !serving.disk.try_write(*to, 1) || serving.disk.is_offline(serving.disk.dir_of(tp)) {
+                continue;
             }
             match serving.disk.copy_on(tp, at_most) {
                 Some(size) => {
@@ -186,9 +220,8 @@ impl Broker {
             && dirs.not_before <= now
         {
             let sent = std::mem::take(&mut dirs.unsent);
-            let ids = directory_ids(dirs.first, serving.disk.dirs().len());
             let topic_id = |tp: &TopicPartition| self.metadata.topics().by_name(&tp.topic).map(|topic| topic.id);
-            let body = RequestKind::AssignReplicasToDirs(request(self.id, epoch, &sent, &ids, topic_id));
+            let body = RequestKind::AssignReplicasToDirs(request(self.id, epoch, &sent, &dirs.ids, topic_id));
             dirs.in_flight = true;
             dirs.channel.enqueue(sent, ApiKey::AssignReplicasToDirs, body, now);
         }
@@ -215,6 +248,7 @@ impl Broker {
                 self.log_dirs.not_before = serving.ctx.after(self.config.replica_fetch_backoff);
                 continue;
             }
+            self.ask_to_be_unfenced(serving.ctx.now());
             for (tp, dir) in sent {
                 let arrived = serving.disk.moves().any(|(moving, known)| *moving == tp && known.to == dir);
                 // What was written meanwhile is copied before anybody can tell.

@@ -94,13 +94,13 @@ impl LogCleaner {
     /// Whether there is a log to clean, now or some time, or one that is compacted and loses old segments.
     fn finds_dirt(&self, disk: &Disk) -> bool {
         let loses_old = |log: &Log| log.config().deletes && log.config().compaction.is_some();
-        disk.logs().any(|(tp, log)| loses_old(log) || is_dirty(log) && !self.uncleanable.contains(tp))
+        disk.online_logs().any(|(tp, log)| loses_old(log) || is_dirty(log) && !self.uncleanable.contains(tp))
     }
 
     /// The log of which the greatest part is dirty, of those that are due.
     fn dirtiest(&self, disk: &Disk, now_ms: i64) -> Option<(TopicPartition, Cleanable)> {
         let mut dirtiest: Option<(&TopicPartition, Cleanable)> = None;
-        for (tp, log) in disk.logs() {
+        for (tp, log) in disk.online_logs() {
             let Some(config) = &log.config().compaction else { continue };
             let is_taken = |thread: &Thread| thread.job.as_ref().is_some_and(|job| job.partition == *tp);
             if log.segments().len() < 2 || self.uncleanable.contains(tp) || self.threads.iter().any(is_taken) {

@@ -139,6 +139,12 @@ impl<'a> ConfigLayers<'a> {
         config_defs::list_parts(paths).map(Arc::from).collect()
     }
 
+    /// Which of the log directories holds the metadata log; none if `metadata.log.dir` gives it one of its own.
+    pub fn metadata_dir(&self) -> Option<usize> {
+        let Some(path) = self.text("metadata.log.dir") else { return Some(0) };
+        self.log_dirs().iter().position(|dir| **dir == *path)
+    }
+
     /// A config in milliseconds.
     pub fn millis(&self, name: &str) -> SimDuration {
         SimDuration::from_millis(self.number(name))

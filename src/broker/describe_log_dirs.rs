@@ -7,7 +7,7 @@ use crate::wire::messages::describe_log_dirs_response::{
     DescribeLogDirsPartition, DescribeLogDirsResult, DescribeLogDirsTopic,
 };
 use crate::wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse};
-use crate::wire::{ResponseKind, TopicName};
+use crate::wire::{ErrorCode, ResponseKind, TopicName};
 use std::sync::Arc;
 
 impl Broker {
@@ -18,7 +18,7 @@ impl Broker {
         };
         let mut dirs: Vec<SortedMap<Arc<str>, Vec<DescribeLogDirsPartition>>> =
             vec![SortedMap::new(); disk.dirs().len()];
-        for (tp, log) in disk.logs().filter(|(tp, _)| is_asked(tp)) {
+        for (tp, log) in disk.online_logs().filter(|(tp, _)| is_asked(tp)) {
             dirs[disk.dir_of(tp)].entry(tp.topic.clone()).or_default().push(current(tp, log));
         }
         for (tp, copy) in disk.moves().filter(|(tp, _)| is_asked(tp)) {
@@ -28,15 +28,19 @@ impl Broker {
         let topic = |(name, partitions): (Arc<str>, Vec<DescribeLogDirsPartition>)| {
             DescribeLogDirsTopic::default().with_name(TopicName(str_bytes(&name))).with_partitions(partitions)
         };
-        let result = |(path, topics): (&Arc<str>, SortedMap<Arc<str>, Vec<DescribeLogDirsPartition>>)| {
-            // How large the volume is, nobody knows.
+        let result = |(dir, topics): (usize, SortedMap<Arc<str>, Vec<DescribeLogDirsPartition>>)| {
+            let info = disk.dir_info(dir);
+            let error = if info.offline { ErrorCode::KAFKA_STORAGE_ERROR } else { ErrorCode::NONE };
+            // A volume has no size until somebody fills it.
+            let free = info.free.filter(|_| !info.offline);
             DescribeLogDirsResult::default()
-                .with_log_dir(str_bytes(path))
+                .with_error_code(error.0)
+                .with_log_dir(str_bytes(&info.path))
                 .with_topics(topics.into_iter().map(topic).collect())
-                .with_total_bytes(-1)
-                .with_usable_bytes(-1)
+                .with_total_bytes(free.map_or(-1, |free| (free + disk.used(dir)) as i64))
+                .with_usable_bytes(free.map_or(-1, |free| free as i64))
         };
-        let results = disk.dirs().iter().zip(dirs).map(result).collect();
+        let results = dirs.into_iter().enumerate().map(result).collect();
         Served::Now(ResponseKind::DescribeLogDirs(DescribeLogDirsResponse::default().with_results(results)))
     }
 }

@@ -40,8 +40,7 @@ impl Broker {
             let tp = TopicPartition::new(name, *index);
             match self.partitions.get(&tp).and_then(|partition| disk.get(partition.log)) {
                 Some(log) => answer.with_active_producers(log.producers().iter().map(state).collect()),
-                None if self.is_known(&tp) => answer.with_error_code(ErrorCode::NOT_LEADER_OR_FOLLOWER.0),
-                None => answer.with_error_code(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0),
+                None => answer.with_error_code(self.no_replica(&tp).0),
             }
         };
         let partitions = asked.partition_indexes.iter().map(partition).collect();

@@ -98,7 +98,7 @@ impl Broker {
         let brokers = self.metadata.brokers();
         let is_alive = |id: &i32| brokers.registration(*id).is_some_and(|broker| !broker.fenced);
         let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect::<Vec<_>>();
-        let offline: Vec<i32> = partition.replicas.iter().copied().filter(|id| !is_alive(id)).collect();
+        let offline = brokers.offline_replicas(partition);
         let has_leader = partition.has_leader() && is_alive(&partition.leader);
         let error = if has_leader { ErrorCode::NONE } else { ErrorCode::LEADER_NOT_AVAILABLE };
         DescribeTopicPartitionsResponsePartition::default()

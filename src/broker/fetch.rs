@@ -464,10 +464,7 @@ impl Broker {
         epoch: i32,
         only_leader: bool,
     ) -> Result<&'p Partition, ErrorCode> {
-        let Some(partition) = partition else {
-            let known = self.is_known(tp);
-            return Err(if known { ErrorCode::NOT_LEADER_OR_FOLLOWER } else { ErrorCode::UNKNOWN_TOPIC_OR_PARTITION });
-        };
+        let Some(partition) = partition else { return Err(self.no_replica(tp)) };
         match epoch.cmp(&partition.metadata.leader_epoch) {
             std::cmp::Ordering::Less if epoch != -1 => Err(ErrorCode::FENCED_LEADER_EPOCH),
             std::cmp::Ordering::Greater => Err(ErrorCode::UNKNOWN_LEADER_EPOCH),

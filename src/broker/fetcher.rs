@@ -426,6 +426,9 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) -> bool {
         if let Some(records) = answer.records.as_ref().filter(|records| !records.is_empty()) {
+            if !serving.disk.try_write(serving.disk.dir_of(tp), records.len()) {
+                return false;
+            }
             let Some(log) = serving.disk.get_mut(id) else { return true };
             match log.append_as_follower(records, from.leader_epoch) {
                 Ok(Some(appended)) => {

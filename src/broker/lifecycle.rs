@@ -80,6 +80,7 @@ pub(super) struct Lifecycle {
     in_haste: bool,
     ready_to_unfence: bool,
     told_to_wait: bool,
+    offline_dirs: Vec<Uuid>,
     heartbeat_interval: SimDuration,
 }
 
@@ -101,6 +102,7 @@ impl Lifecycle {
             in_haste: false,
             ready_to_unfence: false,
             told_to_wait: false,
+            offline_dirs: Vec::new(),
             heartbeat_interval: config.heartbeat_interval,
         }
     }
@@ -125,6 +127,12 @@ impl Lifecycle {
     /// Its logs are open: it may lead and follow.
     pub(super) fn set_ready_to_unfence(&mut self, now: SimTime) {
         self.ready_to_unfence = true;
+        self.hurry(now);
+    }
+
+    /// A log directory has failed: the controller hears of it at once, and with every heartbeat after that.
+    pub(super) fn report_offline_dir(&mut self, id: Uuid, now: SimTime) {
+        self.offline_dirs.push(id);
         self.hurry(now);
     }
 
@@ -233,6 +241,7 @@ impl Lifecycle {
             .with_broker_epoch(epoch)
             .with_current_metadata_offset(metadata_offset)
             .with_want_fence(!self.ready_to_unfence)
+            .with_offline_log_dirs(self.offline_dirs.clone())
             .with_want_shut_down(self.state == BrokerProcess::PendingControlledShutdown)
     }
 

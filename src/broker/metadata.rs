@@ -158,7 +158,7 @@ impl Broker {
         let brokers = self.metadata.brokers();
         let is_alive = |id: &i32| brokers.registration(*id).is_some_and(|broker| !broker.fenced);
         let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect::<Vec<_>>();
-        let offline: Vec<i32> = partition.replicas.iter().copied().filter(|id| !is_alive(id)).collect();
+        let offline = brokers.offline_replicas(partition);
         let (leader, error) = match partition.leader {
             leader if leader >= 0 && is_alive(&leader) => (leader, ErrorCode::NONE),
             // Clients from before LISTENER_NOT_FOUND get the other error; a dead leader is named by neither.

@@ -39,6 +39,7 @@ mod init_producer_id;
 mod isr;
 mod lifecycle;
 mod list_offsets;
+mod log_dir_failure;
 mod metadata;
 mod offset_fetch;
 mod offset_for_leader_epoch;
@@ -184,24 +185,22 @@ pub struct Serving<'a, 'c> {
 }
 
 impl Broker {
-    /// A broker whose process starts now. `previous_epoch` is its epoch in its last run, if it was shut down cleanly.
-    pub fn new(setup: BrokerSetup, previous_epoch: Option<i64>, ctx: &mut Ctx<'_>) -> Self {
+    /// A broker whose process starts now, on this disk.
+    pub fn new(setup: BrokerSetup, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
         let config = BrokerConfig::new(&ConfigLayers::file(&setup.file));
         for name in setup.file.keys().filter(|name| !is_built_for_brokers(name)) {
             ctx.fact(Fact::ConfigNotBuilt { name: name.clone() });
         }
         let mut settings = ControllerSettings::new(setup.id, setup.cluster_id.clone());
         settings.static_configs = describe_configs::static_configs(&setup);
+        let log_dirs = LogDirs::new(setup.id, setup.log_dir, disk, config.request_timeout);
         let identity = Identity {
             id: setup.id,
             cluster_id: setup.cluster_id.clone(),
             rack: setup.rack.clone(),
             listener: setup.listener.clone(),
-            log_dirs: alter_replica_log_dirs::directory_ids(
-                setup.log_dir,
-                ConfigLayers::file(&setup.file).log_dirs().len(),
-            ),
-            previous_epoch,
+            log_dirs: disk.online_dirs().map(|dir| log_dirs.id(dir)).collect(),
+            previous_epoch: disk.clean_shutdown(),
         };
         Self {
             id: setup.id,
@@ -224,7 +223,7 @@ impl Broker {
             auto_topics: AutoTopicCreation::new(setup.id, config.request_timeout),
             purgatory: Purgatory::default(),
             producer_ids: ProducerIds::new(setup.id, config.request_timeout),
-            log_dirs: LogDirs::new(setup.id, setup.log_dir, config.request_timeout),
+            log_dirs,
             coordinators: Coordinators::default(),
             transactions: Coordinators::default(),
             markers: MarkerSender::new(setup.id, config.request_timeout),
@@ -427,6 +426,7 @@ impl Broker {
 
     /// Sends what its parts have to send.
     fn poll(&mut self, serving: &mut Serving<'_, '_>) -> bool {
+        self.handle_failed_dirs(serving);
         let is_due = |polled: &Polled| polled.deadline.is_some_and(|at| at <= serving.ctx.now());
         let may_stop = match self.polled_for(serving.leader) {
             Some(polled) if !is_due(polled) => false,
@@ -472,7 +472,7 @@ impl Broker {
             match event {
                 LifecycleEvent::CaughtUp => {
                     self.publish_first(serving);
-                    self.lifecycle.set_ready_to_unfence(serving.ctx.now());
+                    self.ask_to_be_unfenced(serving.ctx.now());
                 }
                 LifecycleEvent::Unfenced => {}
                 LifecycleEvent::MayStop => may_stop = true,

@@ -191,7 +191,7 @@ impl Broker {
             // It was appended before, and its acknowledgement was lost: the answer is what it was then.
             return Ok((known, log.log_start_offset()));
         }
-        let appended = self.append_as_leader((tp, id), &header, &batch, leader_epoch, serving);
+        let appended = self.append_as_leader((tp, id), &header, &batch, leader_epoch, serving)?;
         if header.crc != sent.crc {
             serving.ctx.fact(Fact::Rewritten {
                 partition: tp.clone(),
@@ -226,7 +226,7 @@ impl Broker {
         let (leader_epoch, id) = (partition.metadata.leader_epoch, partition.log);
         let log = serving.disk.get(id).expect("a leader has the log");
         log.check_producer(&header, batch, Origin::Coordinator)?;
-        let (info, _) = self.append_as_leader((tp, id), &header, batch, leader_epoch, serving);
+        let (info, _) = self.append_as_leader((tp, id), &header, batch, leader_epoch, serving)?;
         Ok(info.last_offset + 1)
     }
 
@@ -238,7 +238,10 @@ impl Broker {
         batch: &Bytes,
         leader_epoch: i32,
         serving: &mut Serving<'_, '_>,
-    ) -> (AppendInfo, i64) {
+    ) -> Result<(AppendInfo, i64), ErrorCode> {
+        if !serving.disk.try_write(serving.disk.dir_of(tp), batch.len()) {
+            return Err(ErrorCode::KAFKA_STORAGE_ERROR);
+        }
         let log = serving.disk.get_mut(id).expect("a leader has the log");
         if serving.ctx.is_mutant(Mutant::AppendReusesOffset) && log.log_end_offset() % 10 == 9 {
             log.truncate_to(log.log_end_offset() - 1);
@@ -258,7 +261,7 @@ impl Broker {
         // Followers wait for records, whatever becomes of the high watermark.
         self.touch(tp, RECORDS);
         self.advance_high_watermark(tp, serving);
-        (info, log_start_offset)
+        Ok((info, log_start_offset))
     }
 
     /// A partition that this broker leads, or the error that a client gets.
@@ -266,8 +269,7 @@ impl Broker {
         match self.partitions.get(tp) {
             Some(partition) if partition.leader().is_some() => Ok(partition),
             Some(_) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
-            None if self.is_known(tp) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
-            None => Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
+            None => Err(self.no_replica(tp)),
         }
     }
 

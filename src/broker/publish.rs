@@ -12,7 +12,7 @@ use crate::base::{OrdMap, SortedMap, SortedSet, TopicPartition};
 use crate::cluster::{Controller, PartitionRegistration, ResourceType, TopicInfo};
 use crate::machine::{Fact, Mutant};
 use crate::quorum::{LogBatch, Replica};
-use crate::storage::Log;
+use crate::storage::{Disk, Log};
 use crate::wire::MetadataRecord;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -155,6 +155,7 @@ impl Broker {
             delta.partitions.extend(topic.partitions.keys().map(|index| (topic.id, *index)));
         }
         self.apply(&delta, serving);
+        self.log_dirs.resume_moves(serving.disk, serving.ctx.now());
         self.look_for_dirt(serving);
     }
 
@@ -206,25 +207,20 @@ impl Broker {
         registration: Arc<PartitionRegistration>,
         serving: &mut Serving<'_, '_>,
     ) {
-        // A topic was deleted and made again under the same name.
-        if self.partitions.get(&tp).is_some_and(|known| known.topic_id != topic_id) {
-            let old = self.partitions[&tp].topic_id;
+        // The replica has moved away, or its topic was deleted and made again under the same name.
+        let stored = serving.disk.log(&tp).and_then(Log::topic_id);
+        let is_replica = registration.replicas.contains(&self.id);
+        if let Some(old) = stored.filter(|old| *old != topic_id || !is_replica) {
             self.drop_replica(&tp, old, serving);
         }
-        if !registration.replicas.contains(&self.id) {
-            if self.partitions.log(&tp).is_some() {
-                self.drop_replica(&tp, topic_id, serving);
-            }
+        if !is_replica {
             return;
         }
         let is_new = self.partitions.log(&tp).is_none();
         if is_new {
-            let config = self.topic_config(&tp.topic);
-            let log = serving.disk.create_with(tp.clone(), &config.log);
-            serving.disk.get_mut(log).expect("it was just made").assign_topic_id(topic_id);
-            self.place_log(&tp, registration.directory(self.id), serving);
-            let partition = Partition::new(topic_id, registration.clone(), config, log);
-            self.partitions.insert(tp.clone(), partition);
+            if !self.open_replica(&tp, topic_id, &registration, serving.disk) {
+                return;
+            }
         } else if registration.partition_epoch < self.partitions[&tp].metadata.partition_epoch {
             // The controller's answer to AlterPartition was faster and says more.
             return;
@@ -235,6 +231,32 @@ impl Broker {
         } else {
             self.follow(&tp, topic_id, registration, is_new, serving);
         }
+    }
+
+    /// Takes up a replica with the log that the disk has, or with a new one; false if its directory is offline.
+    fn open_replica(
+        &mut self,
+        tp: &TopicPartition,
+        topic_id: Uuid,
+        registration: &Arc<PartitionRegistration>,
+        disk: &mut Disk,
+    ) -> bool {
+        let config = self.topic_config(&tp.topic);
+        let is_stored = disk.log(tp).is_some();
+        let id = disk.create_with(tp.clone(), &config.log);
+        let log = disk.get_mut(id).expect("it was just made");
+        log.assign_topic_id(topic_id);
+        // The topic's configs may have changed while the broker was down.
+        log.set_config(config.log.clone());
+        if !is_stored {
+            self.place_log(tp, disk);
+        }
+        self.report_dir(tp, registration.directory(self.id), disk);
+        let is_online = !disk.is_offline(disk.dir_of(tp));
+        if is_online {
+            self.partitions.insert(tp.clone(), Partition::new(topic_id, registration.clone(), config, id));
+        }
+        is_online
     }
 
     fn lead(
@@ -297,17 +319,25 @@ impl Broker {
 
     /// The broker has no replica of a partition any more.
     fn drop_replica(&mut self, tp: &TopicPartition, topic_id: Uuid, serving: &mut Serving<'_, '_>) {
+        self.log_dirs.offline.remove(tp);
+        serving.disk.delete(tp);
+        self.stop_replica(tp, topic_id, serving);
+    }
+
+    /// The broker neither leads nor follows a partition any more.
+    pub(super) fn stop_replica(&mut self, tp: &TopicPartition, topic_id: Uuid, serving: &mut Serving<'_, '_>) {
         self.stop_fetching(topic_id, tp.partition);
         self.alter_partitions.forget(tp);
         self.partitions.remove(tp);
-        serving.disk.delete(tp);
         self.touch(tp, LEADER);
         self.coordinated_partition_lost(tp, serving);
     }
 
     fn delete_topic(&mut self, topic_id: Uuid, partitions: &[TopicPartition], serving: &mut Serving<'_, '_>) {
         for tp in partitions {
-            if self.partitions.get(tp).is_some_and(|partition| partition.topic_id == topic_id) {
+            // The next topic of this name has configs of its own.
+            self.topic_configs.remove(&tp.topic);
+            if serving.disk.log(tp).and_then(Log::topic_id) == Some(topic_id) {
                 self.drop_replica(tp, topic_id, serving);
             }
         }

@@ -19,6 +19,8 @@ pub enum Allowance {
     /// A machine lost its power before the record was on its disk (`flush.messages` and `flush.ms` leave flushing to
     /// the operating system).
     PowerLoss,
+    /// A disk that held the record was replaced by an empty one.
+    DiskReplaced,
 }
 
 impl fmt::Display for Allowance {
@@ -27,6 +29,7 @@ impl fmt::Display for Allowance {
             Self::AcksOne => "acks=1",
             Self::UncleanElection => "unclean.leader.election.enable=true",
             Self::LastKnownLeader => "the last known leader was elected (KIP-966)",
+            Self::DiskReplaced => "a replaced disk (no other replica in sync had a copy)",
             Self::PowerLoss => "a power loss before a flush (flush.messages and flush.ms are not set)",
         })
     }
@@ -55,10 +58,11 @@ impl Missing {
     }
 }
 
-/// The end of a log that went with a machine's power.
+/// The end of a log that went with a machine's power, or with its disk.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cut {
     pub(super) broker: i32,
+    pub(super) why: Allowance,
     /// The log ends here since.
     pub(super) offset: i64,
     /// The partition's leader epoch then.

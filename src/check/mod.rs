@@ -168,11 +168,17 @@ impl Laws {
         LAWS.iter().zip(self.verdicts.breaches()).map(report).collect()
     }
 
-    /// A node's machine lost its power at `event`: its logs of these partitions end here now.
-    pub fn power_lost(&mut self, event: EventId, broker: i32, ends: &[(TopicPartition, i64)], evidence: &dyn Evidence) {
+    /// A node's machine lost its power or a disk at `event`: its logs of these partitions end here now.
+    pub fn logs_cut(
+        &mut self,
+        event: EventId,
+        (broker, why): (i32, Allowance),
+        ends: &[(TopicPartition, i64)],
+        evidence: &dyn Evidence,
+    ) {
         self.verdicts.event = event;
         for (tp, end) in ends {
-            self.partition(tp, evidence, |law, _| law.power_lost(broker, *end));
+            self.partition(tp, evidence, |law, _| law.log_cut(broker, *end, why));
         }
     }
 

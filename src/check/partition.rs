@@ -133,9 +133,9 @@ impl PartitionLaw {
         self.judge(look);
     }
 
-    /// A machine lost its power, and a log ends earlier since.
-    pub(super) fn power_lost(&mut self, broker: i32, offset: i64) {
-        remember(&mut self.cuts, Cut { broker, offset, epoch: self.known.leader_epoch });
+    /// A machine lost its power or a disk, and a log ends earlier since.
+    pub(super) fn log_cut(&mut self, broker: i32, offset: i64, why: Allowance) {
+        remember(&mut self.cuts, Cut { broker, offset, why, epoch: self.known.leader_epoch });
     }
 
     /// Whether a broker's facts are about this partition and not about one of a former topic of its name.
@@ -395,7 +395,7 @@ impl PartitionLaw {
             allowed.push(Allowance::AcksOne);
         }
         allowed.extend(self.unclean.iter().filter(|(epoch, _)| *epoch > span.epoch).map(|(_, why)| *why));
-        allowed.extend(self.cuts.iter().filter(|cut| cut.took(span)).map(|_| Allowance::PowerLoss));
+        allowed.extend(self.cuts.iter().filter(|cut| cut.took(span)).map(|cut| cut.why));
         allowed.order();
         allowed.dedup();
         let explained = missing.explained(&allowed);

@@ -235,13 +235,13 @@ pub(super) fn read(file: &Path) -> Result<String, String> {
     text_of(file, read_bytes(file)?)
 }
 
-fn text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+pub(super) fn text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
     let text = text_of_file(bytes);
     text.ok_or_else(|| format!("terrarium: {} is not a script: it is not UTF-8 text", name_of(file)))
 }
 
 #[expect(clippy::disallowed_methods, reason = "the command line reads scripts and saves from files")]
-fn read_bytes(file: &Path) -> Result<Vec<u8>, String> {
+pub(super) fn read_bytes(file: &Path) -> Result<Vec<u8>, String> {
     if let Some(link) = file.to_str().and_then(link_in) {
         return save_of_link(link).map_err(|error| format!("terrarium: {error}"));
     }

@@ -99,6 +99,15 @@ impl ClusterControl {
         self.registration(id).map_or(super::DIRECTORY_UNASSIGNED, |broker| default_directory(&broker.directories))
     }
 
+    /// The replicas of a partition whose broker is out of service, or whose log directory has failed.
+    pub fn offline_replicas(&self, partition: &super::PartitionRegistration) -> Vec<i32> {
+        let is_online = |id: i32| {
+            let broker = self.registration(id).filter(|broker| !broker.fenced);
+            broker.is_some_and(|broker| partition.directory(id).is_none_or(|dir| broker.has_online_directory(dir)))
+        };
+        partition.replicas.iter().copied().filter(|id| !is_online(*id)).collect()
+    }
+
     /// Checks that a request comes from the broker's current run.
     ///
     /// # Errors

@@ -85,6 +85,20 @@ fn end_faults(explorer: &mut Explorer<'_>) {
     for host in paused.map(|host| world.host_name(host).to_owned()).collect::<Vec<_>>() {
         explorer.act(&format!("resume {host}"));
     }
+    repair_disks(explorer);
+}
+
+/// A broker uses a repaired directory only when it starts again.
+fn repair_disks(explorer: &mut Explorer<'_>) {
+    for host in explorer.world().servers().map(|(host, _)| host).collect::<Vec<_>>() {
+        let (node, dirs) = (explorer.world().host_name(host).to_owned(), explorer.world().log_dirs(host));
+        if dirs.iter().any(|dir| dir.trouble().is_some()) {
+            explorer.act(&format!("repair disk {node}"));
+        }
+        if dirs.iter().any(|dir| dir.offline) {
+            explorer.act(&format!("restart {node}"));
+        }
+    }
 }
 
 /// Also what was told to stop, once it has.

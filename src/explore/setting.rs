@@ -135,6 +135,7 @@ fn cluster(rng: &mut Rng, brokers: u64) -> String {
     set(&mut line, 20, &["replica.high.watermark.checkpoint.interval.ms=200"]);
     set(&mut line, 100, &["offsets.topic.num.partitions=1", "offsets.topic.num.partitions=3"]);
     set(&mut line, 100, &["transaction.state.log.num.partitions=1", "transaction.state.log.num.partitions=3"]);
+    set(&mut line, 30, &["log.dirs=/a,/b,/c", "log.dirs=/a,/b --set metadata.log.dir=/metadata"]);
     // Segments end soon, so that coordinators' logs are compacted too.
     set(&mut line, 30, &[COMPACTS_SOON]);
     // Small fetches, but not so small that followers fall behind for ever where an answer takes its time.

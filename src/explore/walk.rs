@@ -40,6 +40,7 @@ enum Kind {
     Message,
     Skew,
     Slow,
+    Disk,
     Client,
     Admin,
     Transaction,
@@ -47,7 +48,7 @@ enum Kind {
     Reassign,
 }
 
-const KINDS: [Kind; 18] = [
+const KINDS: [Kind; 19] = [
     Kind::Crash,
     Kind::PowerLoss,
     Kind::Stop,
@@ -61,6 +62,7 @@ const KINDS: [Kind; 18] = [
     Kind::Message,
     Kind::Skew,
     Kind::Slow,
+    Kind::Disk,
     Kind::Client,
     Kind::Admin,
     Kind::Transaction,
@@ -118,6 +120,7 @@ impl<'a, 'b> Walk<'a, 'b> {
                 let (what, by) = (one_of(self.rng, &["disk", "cpu"]), one_of(self.rng, &["x10", "x100", "x1000"]));
                 self.node_in("running").map(|node| format!("slow {what} {node} {by}"))
             }
+            Kind::Disk => self.disk(),
             Kind::Client => self.client(),
             Kind::Admin => self.admin(),
             Kind::Transaction => self.transaction(),
@@ -160,6 +163,19 @@ impl<'a, 'b> Walk<'a, 'b> {
     fn clients(&self) -> Vec<String> {
         let world = self.explorer.world();
         client_hosts(world).into_iter().map(|host| world.host_name(host).to_owned()).collect()
+    }
+
+    /// A disk fails or fills up, or somebody sees to one.
+    fn disk(&mut self) -> Option<String> {
+        let (node, verb) = match self.node_that_is_down().filter(|_| chance(self.rng, 50)) {
+            Some(node) => (node, one_of(self.rng, &["repair", "replace"])),
+            None => (self.node_in("running")?, one_of(self.rng, &["fail", "fill", "repair"])),
+        };
+        let world = self.explorer.world();
+        let dirs = world.log_dirs(world.host_named(&node)?);
+        let dir = &dirs.get(self.rng.below(dirs.len() as u64) as usize)?.path;
+        let free = if verb == "fill" { one_of(self.rng, &["", " --free 3000"]) } else { "" };
+        Some(format!("{verb} disk {node} --dir {dir}{free}"))
     }
 
     /// A message under way.

@@ -733,4 +733,13 @@ pub enum Fact {
         /// Their ids.
         voters: Vec<i32>,
     },
+    /// A write to a log directory has failed, and its broker stops serving the replicas in it.
+    LogDirFailed {
+        /// Its path.
+        path: Arc<str>,
+        /// The disk is full rather than broken.
+        full: bool,
+        /// The replicas in it.
+        partitions: Vec<TopicPartition>,
+    },
 }

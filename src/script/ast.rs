@@ -5,6 +5,7 @@ use super::expression::Expression;
 use super::shell::Pipeline;
 use crate::base::{EventId, HostId, SimDuration, SimTime, SortedSet};
 use crate::sim::{ClusterSpec, Command, World};
+use crate::storage::DiskFault;
 use crate::tools::{Invocation, ToolInput};
 use std::sync::Arc;
 
@@ -215,6 +216,8 @@ pub enum Fault {
     SlowDisk(Named, u32),
     /// `slow cpu NODE x10`.
     SlowCpu(Named, u32),
+    /// `fail disk NODE [--dir PATH]`, and `fill`, `repair` and `replace`.
+    Disk(Named, Option<String>, DiskFault),
 }
 
 impl Fault {
@@ -246,6 +249,7 @@ impl Fault {
             Self::Restart(node) => InWorld::Restart(node.host(world)?),
             Self::Drop(message) => InWorld::Drop(*message),
             Self::SlowDisk(node, factor) => InWorld::SlowDisk(node.host(world)?, *factor),
+            Self::Disk(node, path, fault) => InWorld::Disk(node.host(world)?, path.clone(), *fault),
             Self::SlowCpu(node, factor) => InWorld::SlowCpu(node.host(world)?, *factor),
         })
     }

@@ -4,6 +4,8 @@
 //! What survives the process is kept apart from it: the metadata log with the votes ([`Durable`]), and the broker's
 //! [`Disk`], which belongs to the host. A process that ends, by whatever way, leaves a node that can be started again.
 
+mod disks;
+
 use crate::base::{ConnId, Endpoint, Rng, SimDuration, SimTime, earlier};
 use crate::broker::{Broker, BrokerSetup, ConfigLayers, Serving};
 use crate::cluster::{ConfigMap, Controller, ControllerSettings};
@@ -50,6 +52,8 @@ pub struct Server {
     durable: Durable,
     /// Whether the last process ended by a fatal fault.
     halted: bool,
+    /// The log directory that holds the metadata log, if one does.
+    metadata_dir: Option<usize>,
     process: Option<Process>,
 }
 
@@ -106,7 +110,8 @@ impl Server {
     pub fn new(setup: ServerSetup) -> Self {
         let log = setup.formatted.clone().map(MetadataLog::formatted).unwrap_or_default();
         let durable = Durable { log, ..Durable::default() };
-        Self { setup: Arc::new(setup), durable, halted: false, process: None }
+        let metadata_dir = ConfigLayers::file(&setup.file).metadata_dir();
+        Self { setup: Arc::new(setup), durable, halted: false, metadata_dir, process: None }
     }
 
     /// `node.id`.
@@ -169,14 +174,38 @@ impl Server {
     /// Takes an input. True when the process has stopped, after [`Server::stop`] or by a fatal fault.
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
         if matches!(input, Input::Started) {
+            disk.set_dirs(ConfigLayers::file(&self.setup.file).log_dirs());
+            if let Some(reason) = disks::prevents_start(disk, self.metadata_dir) {
+                ctx.fact(Fact::FatalFault { reason: reason.into() });
+                self.halted = true;
+                return true;
+            }
             self.start(ctx, disk);
         }
         let Some(process) = &mut self.process else { return false };
-        let stopped = process.handle(input, ctx, disk);
+        let end = process.raft.replica().log().end_offset();
+        let mut stopped = process.handle(input, ctx, disk);
+        if let Some(dir) = self.metadata_dir.filter(|_| process.raft.replica().log().end_offset() != end) {
+            disk.try_write(dir, 1);
+        }
+        if let Some(reason) = disks::ends_process(disk, self.metadata_dir).filter(|_| !stopped) {
+            ctx.fact(Fact::FatalFault { reason: reason.into() });
+            (process.stopping, stopped) = (Stopping::Halted, true);
+        }
         if stopped {
             self.stopped(disk);
         }
         stopped
+    }
+
+    /// The log directory that holds the metadata log, by its place in `log.dirs`.
+    pub fn metadata_dir(&self) -> Option<usize> {
+        self.metadata_dir
+    }
+
+    /// The disk with its metadata log was replaced while it was down.
+    pub fn lose_metadata_log(&mut self) {
+        self.durable = Durable::default();
     }
 
     /// Whether the last process ended by a fatal fault.
@@ -229,7 +258,6 @@ impl Server {
         self.halted = false;
         let setup = &self.setup;
         let layers = ConfigLayers::file(&setup.file);
-        disk.set_dirs(layers.log_dirs());
         let (raft, events) =
             RaftManager::start(Arc::new(quorum_config(setup, &layers)), std::mem::take(&mut self.durable), ctx);
         let controller = setup.controller.clone().map(|listener| {
@@ -245,7 +273,7 @@ impl Server {
                 file: setup.file.clone(),
                 is_combined: setup.controller.is_some(),
             };
-            Broker::new(broker, disk.clean_shutdown(), ctx)
+            Broker::new(broker, disk, ctx)
         });
         let interval: u64 = layers.number("metadata.log.max.snapshot.interval.ms");
         let snapshots = Snapshots {

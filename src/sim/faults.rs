@@ -11,9 +11,10 @@ use super::net::{Cargo, Side};
 use super::world::{Happening, World};
 use super::{Applied, CommandError, TraceKind};
 use crate::base::{ConnId, EventId, HostId, SimDuration, SimTime, SortedMap, TopicPartition};
+use crate::check::Allowance;
 use crate::machine::Input;
 use crate::server::End;
-use crate::storage::Disk;
+use crate::storage::{Disk, DiskFault};
 use serde::{Deserialize, Serialize};
 
 /// Something that goes wrong, or ends going wrong.
@@ -67,6 +68,8 @@ pub enum Fault {
     Restart(HostId),
     /// Every node that is down is started again.
     StartAll,
+    /// Something happens to the disk under one log directory of a node, or under all of them.
+    Disk(HostId, Option<String>, DiskFault),
 }
 
 /// How long TCP waits at least before it sends again what was not acknowledged (Linux: `TCP_RTO_MIN`).
@@ -135,6 +138,7 @@ impl World {
                 self.delay(message, RETRANSMISSION_TIMEOUT.max(round_trip), cause);
             }
             Fault::SlowDisk(host, factor) => self.host_mut(host).slow_disk = factor,
+            Fault::Disk(host, ref path, fault) => self.impair_disk(host, path.as_deref(), fault, cause),
             Fault::SlowCpu(host, factor) => self.host_mut(host).slow_cpu = factor,
             Fault::Skew(host, micros) => self.host_mut(host).skew_us = micros,
         }
@@ -151,6 +155,7 @@ impl World {
             | Fault::Start(host)
             | Fault::Restart(host)
             | Fault::SlowDisk(host, _)
+            | Fault::Disk(host, ..)
                 if !matches!(self.host(host).node, Node::Server(_)) =>
             {
                 refuse(format!("{} is no node of the cluster: it has no disk and is closed, not stopped", name(host)))
@@ -161,6 +166,7 @@ impl World {
                 let what = "is no process of this world; its connections can be cut, slowed and reset";
                 refuse(format!("{} {what}", name(host)))
             }
+            Fault::Disk(host, ref path, fault) => self.check_disk_fault(host, path.as_deref(), fault),
             Fault::Start(host) if self.is_running(host) => refuse(format!("{} is running already", name(host))),
             Fault::Crash(host) | Fault::PowerLoss(host) | Fault::Pause(host) | Fault::Stop(host)
                 if !self.is_running(host) =>
@@ -220,7 +226,7 @@ impl World {
             cut = Some((server.id(), ends(disk).into_iter().zip(&before).filter_map(is_cut).collect::<Vec<_>>()));
         }
         if let Some((node, ends)) = cut {
-            self.tell_power_lost(cause, node, &ends);
+            self.tell_logs_cut(cause, (node, Allowance::PowerLoss), &ends);
         }
         match how {
             // The kernel lives on and closes the process's connections.

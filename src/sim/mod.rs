@@ -9,6 +9,7 @@
 
 mod apply;
 mod command;
+mod disk_faults;
 mod faults;
 mod groups;
 mod history;

@@ -14,7 +14,7 @@ use crate::base::{
     ConnId, Endpoint, EventId, HostId, SimDuration, SimTime, SortedMap, TopicPartition, TraceHasher, Vector,
 };
 use crate::broker::BrokerProcess;
-use crate::check::Laws;
+use crate::check::{Allowance, Laws};
 use crate::machine::{Ctx, Effect, Fact, Input, Mutant};
 use crate::server::Server;
 use crate::wire::{Message, request_head};
@@ -266,7 +266,7 @@ impl World {
         Arc::make_mut(&mut self.hosts[id.0 as usize])
     }
 
-    pub(super) fn law_state(&self) -> &Laws {
+    pub(crate) fn law_state(&self) -> &Laws {
         &self.laws
     }
 
@@ -361,11 +361,16 @@ impl World {
         self.laws = laws;
     }
 
-    /// Tells the laws what a power loss has left of a node's logs.
-    pub(super) fn tell_power_lost(&mut self, event: EventId, node: i32, ends: &[(TopicPartition, i64)]) {
+    /// Tells the laws what a power loss or a new disk has left of a node's logs.
+    pub(super) fn tell_logs_cut(&mut self, event: EventId, node: (i32, Allowance), ends: &[(TopicPartition, i64)]) {
         let mut laws = std::mem::take(&mut self.laws);
-        laws.power_lost(event, node, ends, self);
+        laws.logs_cut(event, node, ends, self);
         self.laws = laws;
+    }
+
+    /// The events that nobody has taken yet.
+    pub fn untaken_trace(&self) -> &[TraceEvent] {
+        &self.trace
     }
 
     /// The host of a node of the cluster.

@@ -5,6 +5,7 @@
 
 use super::disk::Disk;
 use super::log::Log;
+use super::volumes::Volume;
 use crate::base::{OrdMap, TopicPartition};
 use std::sync::Arc;
 
@@ -15,6 +16,9 @@ pub(super) struct Dirs {
     /// Logs that are not in the first directory.
     elsewhere: OrdMap<TopicPartition, usize>,
     moves: OrdMap<TopicPartition, DirMove>,
+    pub(super) volumes: Vec<Volume>,
+    /// Directories that have gone offline, of which the broker has not heard yet.
+    pub(super) failures: Vec<usize>,
 }
 
 /// A log on its way to another directory.
@@ -42,9 +46,10 @@ impl Dirs {
 }
 
 impl Disk {
-    /// Says which directories there are. Logs stay where they are.
+    /// A process starts with these directories. Logs stay where they are.
     pub fn set_dirs(&mut self, paths: Vec<Arc<str>>) {
         self.dirs.paths = paths;
+        self.mount();
     }
 
     /// The paths of its directories.
@@ -65,12 +70,12 @@ impl Disk {
         }
     }
 
-    /// The directory with the fewest logs, where a new one goes (`LogManager.nextLogDirs`).
+    /// The online directory with the fewest logs, where a new one goes (`LogManager.nextLogDirs`).
     pub fn emptiest_dir_for(&self, new: &TopicPartition) -> usize {
         let mut counts = vec![0; self.dirs.paths.len().max(1)];
         let others = self.logs().filter(|(partition, _)| *partition != new);
         others.for_each(|(partition, _)| counts[self.dir_of(partition)] += 1);
-        counts.iter().enumerate().min_by_key(|(at, count)| (**count, *at)).map_or(0, |(at, _)| at)
+        self.online_dirs().min_by_key(|dir| (counts[*dir], *dir)).unwrap_or(0)
     }
 
     /// Begins to copy a log into another directory. One that is there already stays, and a copy elsewhere is given up.
@@ -81,6 +86,14 @@ impl Disk {
         self.dirs.moves.remove(partition);
         if self.dir_of(partition) != to {
             self.dirs.moves.insert(partition.clone(), DirMove { to, copied });
+        }
+    }
+
+    /// Gives up the moves from and to a directory.
+    pub(super) fn end_moves(&mut self, dir: usize) {
+        let touched = self.moves().filter(|(tp, copy)| copy.to == dir || self.dir_of(tp) == dir);
+        for tp in touched.map(|(tp, _)| tp.clone()).collect::<Vec<_>>() {
+            self.dirs.moves.remove(&tp);
         }
     }
 

@@ -27,7 +27,7 @@ pub struct Disk {
     /// Of the log that is made next.
     next: LogId,
     /// The file `.kafka_cleanshutdown`, with the broker epoch in it.
-    clean_shutdown: Option<i64>,
+    pub(super) clean_shutdown: Option<i64>,
     speed: DiskSpeed,
     now: SimTime,
     /// Work that somebody waits for and that nobody has priced yet.
@@ -205,6 +205,10 @@ impl Disk {
     /// `log.flush.offset.checkpoint.interval.ms` and `log.flush.start.offset.checkpoint.interval.ms` (1 min) for the
     /// others, first 30 s after its start.
     pub fn write_checkpoint(&mut self, file: Checkpoint) {
+        // This is how a broker without traffic finds a bad disk.
+        for dir in 0..self.dirs().len() {
+            self.try_write(dir, 1);
+        }
         self.change_logs(
             |log| *file.line(&mut log.checkpointed()) != file.value(log),
             |log| *file.line(&mut log.checkpointed) = file.value(log),
@@ -244,7 +248,7 @@ impl Disk {
     ) -> Vec<(TopicPartition, SegmentsDeleted)> {
         let now = self.now;
         let has_old = |(_, log): &(&TopicPartition, &Log)| wanted(log.config()) && log.has_old_segments(now, now_ms);
-        let partitions: Vec<TopicPartition> = self.logs().filter(has_old).map(|(tp, _)| tp.clone()).collect();
+        let partitions: Vec<TopicPartition> = self.online_logs().filter(has_old).map(|(tp, _)| tp.clone()).collect();
         let mut all = Vec::new();
         for tp in partitions {
             let deleted = self.log_mut(&tp).expect("it is one of them").delete_old_segments(now_ms);
@@ -261,7 +265,11 @@ impl Disk {
         self.write_checkpoint(Checkpoint::RecoveryPoint);
         self.write_checkpoint(Checkpoint::LogStart);
         Checkpoint::ALL.into_iter().for_each(|file| work += self.checkpoint_work(file));
-        self.clean_shutdown = Some(broker_epoch);
+        // A shutdown counts as clean only if every directory has the marker.
+        match self.online_dirs().count() < self.dirs().len() {
+            true => self.crash(),
+            false => self.clean_shutdown = Some(broker_epoch),
+        }
         work.syncs += 1;
         work
     }
@@ -269,7 +277,9 @@ impl Disk {
     /// The broker's process dies, and the machine lives on: what was written is in the page cache, and nothing is lost
     /// but what the process only knew.
     pub fn crash(&mut self) {
-        self.change_logs(|_| true, Log::forget);
+        for id in self.ids.values().copied().collect::<Vec<_>>() {
+            self.get_mut(id).expect("it is one of them").forget();
+        }
     }
 
     /// The power goes: of what was not on the disk, `survives` says how much is there even so, for each segment file
@@ -295,12 +305,12 @@ impl Disk {
         self.clean_shutdown
     }
 
-    /// A broker starts: takes the marker away and loads every log. (A disk that cannot be read has its place here.)
+    /// A broker starts: takes the marker away and loads every log that it can read.
     pub fn recover(&mut self) -> Recovery {
         let clean_shutdown = self.clean_shutdown.take();
         let mut work = IoWork::default();
         let mut logs = Vec::with_capacity(self.ids.len());
-        let partitions: Vec<TopicPartition> = self.ids.keys().cloned().collect();
+        let partitions: Vec<TopicPartition> = self.online_logs().map(|(tp, _)| tp.clone()).collect();
         for tp in partitions {
             let log = self.log_mut(&tp).expect("it is one of them");
             let found = log.recover(clean_shutdown.is_some());
@@ -310,9 +320,9 @@ impl Disk {
         Recovery { clean_shutdown, logs, time: self.cost(&work) }
     }
 
-    /// Changes the logs that need it; the others stay shared with whoever shares them.
+    /// Changes the online logs that need it; the others stay shared with whoever shares them.
     fn change_logs(&mut self, needs: impl Fn(&Log) -> bool, mut change: impl FnMut(&mut Log)) {
-        let partitions = self.logs().filter(|(_, log)| needs(log)).map(|(tp, _)| tp.clone());
+        let partitions = self.online_logs().filter(|(_, log)| needs(log)).map(|(tp, _)| tp.clone());
         for tp in partitions.collect::<Vec<_>>() {
             change(self.log_mut(&tp).expect("it is one of them"));
         }

@@ -58,6 +58,7 @@ mod retention;
 mod segment;
 mod transactions;
 mod truncate;
+mod volumes;
 
 pub use append::{AppendError, AppendInfo, FollowerAppend};
 pub use batches::{Batches, StoredBatch};
@@ -80,3 +81,4 @@ pub use retention::{Departure, SegmentsDeleted};
 pub use segment::{Segment, Survives};
 pub use transactions::{AbortedTransaction, TransactionIndex};
 pub use truncate::Truncation;
+pub use volumes::{DirInfo, DiskFault};

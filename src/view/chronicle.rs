@@ -72,6 +72,8 @@ pub enum MarkKind {
     UncleanElection,
     /// A broker was taken out of service.
     Fenced,
+    /// A broker took a log directory offline.
+    LogDirFailed,
     /// A process was crashed.
     Crash,
     /// A process ended by a fault of its own.
@@ -189,6 +191,7 @@ impl Chapter {
                     | Fact::GroupTargeted { .. }
                     | Fact::GroupEmpty { .. }
                     | Fact::FatalFault { .. }
+                    | Fact::LogDirFailed { .. }
                     | Fact::TransactionCalled { .. }
                     | Fact::TransactionTimedOut { .. }
                     | Fact::ProducerFenced { .. }
@@ -279,6 +282,7 @@ fn kind(event: &TraceEvent, before: &Before) -> Option<MarkKind> {
         TraceKind::Fact(Fact::GroupRebalancing { .. }) => MarkKind::Rebalance,
         TraceKind::Fact(Fact::GroupAssigned { .. } | Fact::GroupTargeted { .. }) => MarkKind::Assigned,
         TraceKind::Fact(Fact::FatalFault { .. }) => MarkKind::Halted,
+        TraceKind::Fact(Fact::LogDirFailed { .. }) => MarkKind::LogDirFailed,
         TraceKind::Fact(Fact::TransactionCalled { call: TransactionCall::SendOffsets, .. }) => return None,
         TraceKind::Fact(Fact::TransactionCalled { .. }) => MarkKind::Transaction,
         TraceKind::Fact(Fact::TransactionTimedOut { .. }) => MarkKind::TransactionTimedOut,
@@ -316,7 +320,7 @@ fn about(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
         Fact::GroupRebalancing { group, .. }
         | Fact::GroupAssigned { group, .. }
         | Fact::GroupTargeted { group, .. } => Selection::Group(group.clone()),
-        Fact::FatalFault { .. } => Selection::Broker(broker?),
+        Fact::FatalFault { .. } | Fact::LogDirFailed { .. } => Selection::Broker(broker?),
         Fact::TransactionCalled { .. } | Fact::ProducerFenced { .. } => Selection::Client(event.host?.0),
         _ => return None,
     })
@@ -340,8 +344,8 @@ fn assignment(event: &TraceEvent, fact: &Fact) -> Option<(Arc<str>, Assignment)>
 fn command_kind(line: &str) -> MarkKind {
     match line.split_whitespace().next().unwrap_or_default() {
         "crash" | "power-loss" => MarkKind::Crash,
-        "start" | "heal" | "resume" => MarkKind::Repair,
-        "stop" | "pause" | "cut" | "slow" | "reset" | "drop" | "delay" | "skew" => MarkKind::Fault,
+        "start" | "heal" | "resume" | "repair" | "replace" => MarkKind::Repair,
+        "stop" | "pause" | "cut" | "slow" | "reset" | "drop" | "delay" | "skew" | "fail" | "fill" => MarkKind::Fault,
         _ => MarkKind::Command,
     }
 }

@@ -30,7 +30,7 @@ pub struct Completions {
 type Known = (&'static str, &'static str, &'static [(&'static str, &'static str)]);
 
 /// The language's own commands that somebody types at a prompt, with what they do and the flags they take.
-const COMMANDS: [Known; 37] = [
+const COMMANDS: [Known; 41] = [
     ("status", "what there is, and how it is", &[]),
     ("help", "what can be typed here", &[]),
     ("clear", "empties the terminal", &[]),
@@ -47,6 +47,10 @@ const COMMANDS: [Known; 37] = [
     ("heal", "mends links", &[]),
     ("slow", "makes a link, a disk or a processor slow", &[("--latency", "how long a message takes")]),
     ("skew", "sets a node's clock wrong", &[]),
+    ("fail", "a disk breaks: fail disk broker 1", &[ONE_DIR]),
+    ("fill", "a disk runs out of room: fill disk broker 1", &[ONE_DIR, ("--free", "how many bytes still fit")]),
+    ("repair", "a disk works again, with its data", &[ONE_DIR]),
+    ("replace", "a broker that is down gets an empty disk", &[ONE_DIR]),
     ("broker", "a new broker joins", &[("--rack", "where it stands"), ("--set", "a config: name=value")]),
     ("controller", "a new controller joins; `add-controller` gives it a vote", &[("--set", "a config: name=value")]),
     (
@@ -104,6 +108,8 @@ const COMMANDS: [Known; 37] = [
     ("cat", "prints a file", &[]),
     ("echo", "prints a text, also into a file: echo hello > note.txt", &[]),
 ];
+
+const ONE_DIR: (&str, &str) = ("--dir", "only this log directory");
 
 /// Verbs that take a node, or a client by its kind and name.
 const OF_NODES: [&str; 12] =
@@ -413,6 +419,7 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
         "consumer" if words.len() > 1 => return consumers(scene),
         "copier" if words.len() > 1 => return copiers(scene),
         "slow" => return vec![item("link", "between two nodes"), item("disk", "of a node"), item("cpu", "of a node")],
+        "fail" | "fill" | "repair" | "replace" if words.len() == 1 => return vec![item("disk", "of a node")],
         "send" | "flush" | "begin" | "abort" | "send-offsets" => return producers(scene),
         "commit" => return consumers(scene).into_iter().chain(producers(scene)).collect(),
         "poll" | "seek" | "busy" | "unsubscribe" => return consumers(scene),
@@ -428,7 +435,8 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
         _ => {}
     }
     if OF_NODES.contains(&last) || matches!(verb, "cut" | "heal" | "slow" | "reset") && words.len() <= 4 {
-        let links = matches!(verb, "cut" | "heal" | "slow" | "skew" | "power-loss" | "start" | "stop");
+        let links =
+            last == "disk" || matches!(verb, "cut" | "heal" | "slow" | "skew" | "power-loss" | "start" | "stop");
         let clients = [
             item("producer", "one of the producers"),
             item("consumer", "one of the consumers"),

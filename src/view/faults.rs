@@ -182,6 +182,31 @@ fn host_offers(out: &mut Vec<Offer>, scene: &Scene, host: u32) {
         Process::Paused => add(out, Some(Tool::Pause), "play", "Resume it", format!("resume {node}"), false),
         Process::Crashed | Process::Stopped => {}
     }
+    disk_offers(out, view, &node);
+}
+
+/// Each of its log directories: broken or filled, or made good again.
+fn disk_offers(out: &mut Vec<Offer>, view: &HostView, node: &str) {
+    for dir in &view.dirs {
+        let (disk, flag) = match view.dirs.len() {
+            1 => ("its disk".to_owned(), String::new()),
+            _ => (format!("disk {}", dir.path), format!(" --dir {}", quoted(&dir.path))),
+        };
+        let mut offer = |label: &str, verb: &str, breaks| {
+            add(out, None, "disk", &format!("{label} {disk}"), format!("{verb} disk {node}{flag}"), breaks);
+        };
+        if dir.failed {
+            offer("Repair", "repair", false);
+            if !view.process.is_up() && matches!(view.role, Role::Broker(_)) {
+                offer("Replace", "replace", false);
+            }
+        } else if dir.free.is_some() {
+            offer("Make room on", "repair", false);
+        } else if view.process == Process::Running {
+            offer("Fill", "fill", true);
+            offer("Break", "fail", true);
+        }
+    }
 }
 
 /// Its clock, disk and processor: made worse, or as they were.

@@ -140,6 +140,7 @@ fn host(scene: &mut Scene, name: &str, role: Role) -> u32 {
             skew_ms: 0,
             slow_disk: 1,
             slow_cpu: 1,
+            dirs: Vec::new(),
         },
     );
     id

@@ -183,6 +183,11 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         Fact::SendFailed { topic, records, error } => {
             (Alarm, format!("{who} gives up {} for {topic}: {error}.", records_text(u64::from(*records))))
         }
+        Fact::LogDirFailed { path, full, partitions } => {
+            let why = if *full { "is full" } else { "has failed" };
+            let replicas = count(partitions.len() as i64, "replica");
+            (Alarm, format!("{who} takes {path} offline, with {replicas}: the disk {why}."))
+        }
         Fact::FatalFault { reason } => {
             (Alarm, format!("{who} ends by a fatal fault: {}.", reason.trim_end_matches('.')))
         }

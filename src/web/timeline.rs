@@ -98,6 +98,7 @@ fn face(kind: MarkKind) -> (&'static str, &'static str) {
         MarkKind::IsrShrinks => ("expand", "round warned"),
         MarkKind::Election => ("elect", "shield"),
         MarkKind::UncleanElection => ("elect", "shield warned"),
+        MarkKind::LogDirFailed => ("disk", "round warned"),
         MarkKind::Fenced => ("lock", "round warned"),
         MarkKind::Crash | MarkKind::Halted => ("x", "octagon"),
         MarkKind::NoLeader => ("elect", "octagon"),

@@ -108,6 +108,7 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("log.segment.delete.delay.ms", "How long the files of a deleted segment stay."),
     ("max.incremental.fetch.session.cache.slots", "How many fetch sessions a broker keeps."),
     ("message.max.bytes", "The largest record batch that a broker takes."),
+    ("metadata.log.dir", "Where the metadata log is; the first log directory by default. If it fails, the node ends."),
     (
         "metadata.log.max.record.bytes.between.snapshots",
         "After so many bytes of metadata records a node takes a snapshot.",

@@ -56,7 +56,7 @@ const UNBUILT: &[Unbuilt] = &[
         names: &["metrics.*", "kafka.metrics.*", "telemetry.*", "controller.performance.*"],
     },
     Unbuilt {
-        reason: "The simulator chooses nodes, addresses and folders: see the line `cluster`.",
+        reason: "The simulator chooses nodes and addresses: see the line `cluster`.",
         names: &[
             "listeners",
             "advertised.listeners",
@@ -67,9 +67,6 @@ const UNBUILT: &[Unbuilt] = &[
             "controller.quorum.voters",
             "*listener.name*",
             "early.start.listeners",
-            "log.dir",
-            "log.dirs",
-            "metadata.log.dir",
         ],
     },
     Unbuilt {

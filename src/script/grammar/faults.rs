@@ -6,6 +6,7 @@ use crate::base::{EventId, SimDuration};
 use crate::script::ast::Fault;
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
+use crate::storage::DiskFault;
 
 /// Reads a fault from behind its verb on; nothing when the verb is no fault's.
 pub(super) fn fault(verb: &str, cursor: &mut Cursor<'_>) -> Result<Option<Fault>, Error> {
@@ -26,6 +27,10 @@ pub(super) fn fault(verb: &str, cursor: &mut Cursor<'_>) -> Result<Option<Fault>
         "drop" => Fault::Drop(message(cursor)?),
         "delay" => Fault::Delay(message(cursor)?, duration(cursor, "a duration such as `2s`")?),
         "skew" => Fault::Skew(node(cursor)?, signed(cursor)?),
+        "fail" => disk(verb, DiskFault::Fail, cursor)?,
+        "fill" => disk(verb, DiskFault::Fill(0), cursor)?,
+        "repair" => disk(verb, DiskFault::Repair, cursor)?,
+        "replace" => disk(verb, DiskFault::Replace, cursor)?,
         _ => return Ok(None),
     };
     cursor.end(&format!("`{verb}` and what it takes"))?;
@@ -62,6 +67,28 @@ fn slow(cursor: &mut Cursor<'_>) -> Result<Fault, Error> {
         }
         other => Err(what.error(format!("`slow {other}`; it is `slow link`, `slow disk` or `slow cpu`"))),
     }
+}
+
+/// `VERB disk NODE [--dir PATH]`; `fill` also takes `--free BYTES`.
+fn disk(verb: &str, fault: DiskFault, cursor: &mut Cursor<'_>) -> Result<Fault, Error> {
+    let what = cursor.expect_word("`disk`")?;
+    if what.text != "disk" {
+        return Err(what.error(format!("`{verb} {}`; it is `{verb} disk`, as in {verb} disk broker 1", what.text)));
+    }
+    let node = node(cursor)?;
+    let known: &[&str] = if verb == "fill" { &["--dir", "--free"] } else { &["--dir"] };
+    let (mut path, mut free) = (None, None);
+    while let Some(flag) = flags::next(cursor, verb, known)? {
+        let name = flag.name.clone();
+        if name.text == "--dir" {
+            flags::once(&mut path, flag.value(cursor, "one of the paths in log.dirs")?.text, &name)?;
+        } else {
+            let word = flag.value(cursor, "a number of bytes")?;
+            let wrong = |_| word.error(format!("`{}` where a number of bytes belongs, such as 50000", word.text));
+            flags::once(&mut free, word.text.parse::<u32>().map_err(wrong)?, &name)?;
+        }
+    }
+    Ok(Fault::Disk(node, path, free.map_or(fault, |free| DiskFault::Fill(free.into()))))
 }
 
 /// `x10`.
@@ -143,6 +170,8 @@ mod tests {
             ("skew broker 1 +500ms", Fault::Skew(broker(1, 13), 500_000)),
             ("skew broker 1 -2s", Fault::Skew(broker(1, 13), -2_000_000)),
             ("slow disk broker 1 x10", Fault::SlowDisk(broker(1, 18), 10)),
+            ("fail disk broker 1 --dir /b", Fault::Disk(broker(1, 18), Some("/b".into()), DiskFault::Fail)),
+            ("fill disk broker 1 --free 500", Fault::Disk(broker(1, 18), None, DiskFault::Fill(500))),
             ("slow cpu broker 1 x3", Fault::SlowCpu(broker(1, 17), 3)),
         ] {
             assert_eq!(parsed(text), Ok(fault), "{text}");
@@ -165,6 +194,8 @@ mod tests {
             ("slow disk broker 1 10", "1:20: `10` is no factor; it is a number behind an x, such as x10"),
             ("slow link broker 1 broker 2", "1:28: the command ends here; `--latency` is missing"),
             ("skew broker 1 500ms", "1:15: `500ms` is no difference; it is a sign and a duration, such as +500ms"),
+            ("fail broker 1", "1:6: `fail broker`; it is `fail disk`"),
+            ("fill disk broker 1 --free much", "1:27: `much` where a number of bytes belongs"),
             ("drop m1", "1:6: `m1` is no message's id; that is a number from the trace"),
             ("cut broker 1", "1:13: the command's end where a host belongs"),
         ] {

@@ -19,7 +19,7 @@ use crate::base::{SimDuration, SimTime};
 use crate::tools::ToolInput;
 
 /// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 39] = [
+const VERBS: [&str; 43] = [
     "cluster",
     "broker",
     "producer",
@@ -53,6 +53,10 @@ const VERBS: [&str; 39] = [
     "drop",
     "delay",
     "skew",
+    "fail",
+    "fill",
+    "repair",
+    "replace",
     "run",
     "at",
     "show",

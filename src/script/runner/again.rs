@@ -140,6 +140,7 @@ fn named(fault: &mut Fault) -> impl Iterator<Item = &mut Named> {
         | Fault::Resume(node)
         | Fault::Skew(node, _)
         | Fault::SlowDisk(node, _)
+        | Fault::Disk(node, ..)
         | Fault::SlowCpu(node, _) => (Some(node), None),
         Fault::Cut { from: a, to: b, .. }
         | Fault::SlowLink { from: a, to: b, .. }

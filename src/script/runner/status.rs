@@ -19,6 +19,11 @@ impl Runner {
             let listener = server.broker_listener().expect("it is a broker");
             let state = world.host_state(host);
             push(&mut text, format_args!("broker {} · {listener} · {state}", server.id()));
+            for dir in world.log_dirs(host) {
+                if let Some(trouble) = dir.trouble() {
+                    push(&mut text, format_args!("broker {} · {} · {trouble}", server.id(), dir.path));
+                }
+            }
         }
         for topic in world.topics() {
             for partition in 0..topic.partitions {

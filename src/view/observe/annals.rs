@@ -106,6 +106,11 @@ impl Annals {
             Fact::BecameFollower { partition, leader_epoch, .. } => {
                 self.beliefs.insert((partition.clone(), host), (false, *leader_epoch));
             }
+            Fact::LogDirFailed { partitions, .. } => {
+                for tp in partitions {
+                    self.beliefs.remove(&(tp.clone(), host));
+                }
+            }
             Fact::OffsetReset { partition, offset, .. } => {
                 self.begun.insert((host, partition.clone()), *offset);
             }

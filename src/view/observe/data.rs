@@ -62,7 +62,10 @@ impl Observer {
         let Some(info) = world.partition(tp) else { return };
         let leader = info.leader.and_then(|id| Some((id, world.replica(id, tp)?)));
         for broker in &info.replicas {
-            let Some(log) = world.replica(*broker, tp) else { continue };
+            let Some(log) = world.replica(*broker, tp) else {
+                delta.replicas.remove(&mut self.scene.replicas, &(tp.clone(), *broker));
+                continue;
+            };
             let host = self.scene.brokers.get(broker).map(|b| HostId(b.host));
             let belief = host.and_then(|host| self.annals.beliefs.get(&(tp.clone(), host)));
             let (leads, epoch) = belief.copied().unwrap_or((false, info.leader_epoch));

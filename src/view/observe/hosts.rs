@@ -42,6 +42,7 @@ impl Observer {
             skew_ms: 0,
             slow_disk: 1,
             slow_cpu: 1,
+            dirs: Vec::new(),
         };
         delta.hosts.put(&mut self.scene.hosts, host.0, impaired(world, host, view));
         self.server(world, host, delta);
@@ -252,7 +253,13 @@ fn first<V>((name, _): (&Arc<str>, V)) -> Arc<str> {
 /// The view with what of the host is not as usual now.
 fn impaired(world: &World, host: HostId, view: HostView) -> HostView {
     let now = world.host_impairments(host);
-    HostView { skew_ms: now.skew_us / 1_000, slow_disk: now.slow_disk, slow_cpu: now.slow_cpu, ..view }
+    HostView {
+        skew_ms: now.skew_us / 1_000,
+        slow_disk: now.slow_disk,
+        slow_cpu: now.slow_cpu,
+        dirs: world.log_dirs(host),
+        ..view
+    }
 }
 
 fn process(world: &World, host: HostId) -> Process {

@@ -140,13 +140,20 @@ impl Observer {
                 self.touch_logs(host, touched);
             }
             // A fault may change any host and any link.
-            (TraceKind::Commanded { .. }, _) => {
+            (TraceKind::Commanded { line }, _) => {
                 let hosts: Vec<u32> = self.scene.hosts.keys().copied().collect();
+                if line.starts_with("replace") {
+                    hosts.iter().for_each(|host| self.touch_logs(HostId(*host), touched));
+                }
                 hosts.into_iter().for_each(|host| self.process(world, HostId(host), delta));
                 self.links(world, delta);
                 self.controllers(world, delta);
             }
             (TraceKind::Fact(Fact::LogsRecovered { .. }), Some(host)) => self.touch_logs(host, touched),
+            (TraceKind::Fact(Fact::LogDirFailed { .. }), Some(host)) => {
+                self.process(world, host, delta);
+                self.touch_logs(host, touched);
+            }
             (TraceKind::Fact(fact), _) => touch(fact, touched),
             _ => {}
         }
@@ -221,6 +228,9 @@ fn touch(fact: &Fact, touched: &mut Touched) {
         | Fact::HighWatermark { partition, .. }
         | Fact::Replicated { partition, .. }
         | Fact::Truncated { partition, .. }
+        | Fact::LogCleaned { partition, .. }
+        | Fact::SegmentsDeleted { partition, .. }
+        | Fact::LogStartMoved { partition, .. }
         | Fact::BecameLeader { partition, .. }
         | Fact::BecameFollower { partition, .. } => {
             touched.partitions.insert(partition.clone());

@@ -1,6 +1,7 @@
 //! Hosts: brokers, controllers, and the links between them.
 
 use crate::base::{Countdown, SimDuration, SimTime};
+use crate::storage::DirInfo;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
@@ -22,6 +23,8 @@ pub struct HostView {
     pub slow_disk: u32,
     /// How many times slower than usual its processor is; 1 is as usual.
     pub slow_cpu: u32,
+    /// Its log directories. Their free room is as it was at the last command or failure.
+    pub dirs: Vec<DirInfo>,
 }
 
 impl HostView {
@@ -30,7 +33,11 @@ impl HostView {
         let clock = (self.skew_ms != 0).then(|| format!("clock {:+} ms", self.skew_ms));
         let disk = (self.slow_disk > 1).then(|| format!("disk ×{} slower", self.slow_disk));
         let cpu = (self.slow_cpu > 1).then(|| format!("CPU ×{} slower", self.slow_cpu));
-        [clock, disk, cpu].into_iter().flatten().collect()
+        let trouble = |dir: &DirInfo| match self.dirs.len() {
+            1 => Some(format!("disk {}", dir.trouble()?)),
+            _ => Some(format!("disk {}: {}", dir.trouble()?, dir.path)),
+        };
+        self.dirs.iter().map(trouble).chain([clock, disk, cpu]).flatten().collect()
     }
 }
 

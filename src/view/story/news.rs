@@ -45,6 +45,7 @@ pub(super) fn news(now: &Now<'_>) -> Option<Story> {
             let who = last.text.split_once(" is fenced").map_or("A producer", |(who, _)| who);
             news(format!("{who} is *fenced*."), "Another producer has taken its transactional id.".into())
         }
+        MarkKind::LogDirFailed => news(format!("Broker {} has *lost a disk*.", ids.first()?), last.text.clone()),
         MarkKind::Halted => {
             let reason = last.text.split_once(": ").map_or("", |(_, reason)| reason);
             news(format!("{} *down* by a fault of its own.", brokers_are(&ids)), capital(reason))
@@ -75,7 +76,7 @@ fn rank(now: &Now<'_>, mark: &Mark) -> Option<u8> {
         MarkKind::Assigned => 5,
         MarkKind::Resumed | MarkKind::Halted => 4,
         MarkKind::ProducerFenced => 4,
-        MarkKind::Fenced | MarkKind::TransactionTimedOut => 3,
+        MarkKind::Fenced | MarkKind::LogDirFailed | MarkKind::TransactionTimedOut => 3,
         MarkKind::Transaction => 2,
         // While a partition moves its new copies come into sync one by one.
         MarkKind::IsrGrows if tp.is_some_and(|tp| now.scene.partitions.get(tp).is_some_and(|p| p.is_moving())) => {
@@ -132,8 +133,13 @@ fn elected(now: &Now<'_>, all: &[TopicPartition]) -> Option<Story> {
     }
     let from = partition.election.and_then(|election| election.from);
     let from_runs = from.is_some_and(|from| now.scene.broker_process(from) == Process::Running);
+    let has_lost_disk = |id: i32| {
+        let host = now.scene.brokers.get(&id).and_then(|broker| now.scene.hosts.get(&broker.host));
+        !partition.isr.contains(&id) && host.is_some_and(|host| host.dirs.iter().any(|dir| dir.offline))
+    };
     let (new, why) = match (partition.replicas.first() == Some(&id), from) {
         (true, _) => ("leads", "It is the preferred leader.".to_owned()),
+        (false, Some(from)) if has_lost_disk(from) => ("leader", format!("Broker {from} has lost a disk.")),
         (false, Some(from)) if from_runs => ("leader", format!("Broker {from} handed over.")),
         (false, _) => ("leader", "Its copy was in sync.".to_owned()),
     };
@@ -301,6 +307,7 @@ fn broken(text: &str) -> Story {
     };
     let are = if n == 1 { "is" } else { "are" };
     let why = match allowed {
+        _ if allowed.contains("replaced disk") => "Kafka had acknowledged that. The last copy went with a disk.",
         _ if allowed.contains("elect") => "Kafka had acknowledged that. The new leader has an old copy.",
         _ if allowed.contains("power loss") => "Kafka had acknowledged that. It was not on disk when the power failed.",
         _ if allowed.contains("acks=1") => "Kafka had acknowledged that. Only the leader had a copy yet.",

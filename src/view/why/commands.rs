@@ -6,6 +6,7 @@ use crate::base::{EventId, HostId, SimDuration};
 use crate::client::{Call, SeekTo};
 use crate::script::{ExpressionKind, Fault, Line, Named, Node, Query, Statement};
 use crate::sim::Command;
+use crate::storage::DiskFault;
 
 /// How many letters of a tool's line are told.
 const TOLD: usize = 90;
@@ -108,6 +109,17 @@ pub(in crate::view) fn fault_words(fault: &Fault, name: &dyn Fn(&Named) -> Strin
         }
         Fault::SlowDisk(node, factor) => slowed(&name(node), "disk", *factor),
         Fault::SlowCpu(node, factor) => slowed(&name(node), "CPU", *factor),
+        Fault::Disk(node, path, fault) => {
+            let disk = path.as_ref().map_or_else(|| "the disk".into(), |path| format!("disk {path}"));
+            let disk = format!("{disk} of {}", name(node));
+            match fault {
+                DiskFault::Fail => format!("broke {disk}"),
+                DiskFault::Fill(0) => format!("filled {disk}"),
+                DiskFault::Fill(free) => format!("left room for {free} bytes on {disk}"),
+                DiskFault::Repair => format!("repaired {disk}"),
+                DiskFault::Replace => format!("replaced {disk} with an empty one"),
+            }
+        }
     }
 }
 

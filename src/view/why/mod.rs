@@ -10,6 +10,7 @@ mod commands;
 mod compaction;
 mod consumer_groups;
 mod delivery;
+mod disks;
 mod groups;
 mod messages;
 mod partitions;
@@ -289,7 +290,8 @@ impl Past<'_> {
                 Fact::ControllerActive { epoch } => self.controller_elected(note, *epoch),
                 Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } => self.topic_changed(note, topic),
                 Fact::TopicNotCreated { .. } => self.topic_not_created(note, fact),
-                Fact::FatalFault { .. } => vec![self.fault(note)],
+                Fact::FatalFault { .. } => self.fault(note),
+                Fact::LogDirFailed { path, .. } => self.log_dir_failed(note, path),
                 Fact::PartitionChanged { .. } => self.partition_changed(note, fact),
                 Fact::Truncated { .. } => self.cut_off(note, fact),
                 Fact::LogCleaned { .. } => self.compacted(note, fact),

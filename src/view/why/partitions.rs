@@ -192,6 +192,9 @@ impl Past<'_> {
         if let Some((note, broker)) = self.together_fenced(note, before) {
             return self.fenced(note, broker);
         }
+        if let Some(causes) = self.replica_went_offline(note, before.isr) {
+            return causes;
+        }
         let together = |other: &&Note| (other.at, other.host, other.cause) == (note.at, note.host, note.cause);
         let other = |other: &Note| match &other.what {
             What::Fact(fact) if !matches!(**fact, Fact::PartitionChanged { .. }) => Some((other.id, fact.clone())),

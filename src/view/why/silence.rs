@@ -87,7 +87,7 @@ impl Past<'_> {
         for before in self.before(note.id) {
             match &before.what {
                 What::Fact(fact) if before.host == host && matches!(**fact, Fact::FatalFault { .. }) => {
-                    return vec![self.fault(before)];
+                    return self.fault(before);
                 }
                 What::Command(line) if self.fault_of(line).is_some_and(|fault| told(&fault)) => {
                     return vec![self.commanded(before)];
@@ -141,7 +141,7 @@ impl Past<'_> {
     }
 
     /// A fault that Kafka does not survive.
-    pub(super) fn fault(&self, note: &Note) -> Cause {
+    pub(super) fn fault(&self, note: &Note) -> Vec<Cause> {
         let reason = match &note.what {
             What::Fact(fact) => match &**fact {
                 Fact::FatalFault { reason } => reason.trim_end_matches('.').to_owned(),
@@ -149,11 +149,8 @@ impl Past<'_> {
             },
             _ => String::new(),
         };
-        Cause::new(
-            note.id,
-            note.at,
-            CauseKind::Event,
-            format!("{} ended by a fault: {reason}.", self.subject(note.host)),
-        )
+        let disk = self.disk_impaired(note).filter(|_| reason.contains("log dir"));
+        let text = format!("{} ended by a fault: {reason}.", self.subject(note.host));
+        disk.into_iter().chain([Cause::new(note.id, note.at, CauseKind::Event, text)]).collect()
     }
 }

@@ -1,0 +1,42 @@
+//! A log directory fails (`ReplicaManager.handleLogDirFailure`, KIP-112, KIP-858).
+//!
+//! The broker stops serving the replicas in it, and names it in every heartbeat from then on. The controller takes those
+//! replicas out of their ISRs. The broker goes on with its other directories, unless the metadata log was in this one or
+//! none is left: then the process ends, and the cluster notices only when its session expires.
+
+use super::{Broker, ConfigLayers, Serving};
+use crate::base::TopicPartition;
+use crate::machine::Fact;
+use crate::wire::ErrorCode;
+
+impl Broker {
+    /// Stops serving the replicas in directories where a write has just failed.
+    pub(super) fn handle_failed_dirs(&mut self, serving: &mut Serving<'_, '_>) {
+        while let Some(dir) = serving.disk.take_failed_dir() {
+            let (info, logs) = (serving.disk.dir_info(dir), serving.disk.logs_in(dir));
+            serving.ctx.fact(Fact::LogDirFailed { path: info.path, full: !info.failed, partitions: logs.clone() });
+            let has_metadata = ConfigLayers::file(&self.file).metadata_dir() == Some(dir);
+            if has_metadata || serving.disk.online_dirs().next().is_none() {
+                // The process ends before it can tell anybody.
+                return;
+            }
+            for tp in logs {
+                let Some(topic_id) = self.partitions.get(&tp).map(|partition| partition.topic_id) else { continue };
+                self.log_dirs.offline.insert(tp.clone());
+                self.stop_replica(&tp, topic_id, serving);
+            }
+            self.lifecycle.report_offline_dir(self.log_dirs.id(dir), serving.ctx.now());
+            self.polled = None;
+            self.complete_touched(serving);
+        }
+    }
+
+    /// The error for a partition of which this broker serves no replica.
+    pub(super) fn no_replica(&self, tp: &TopicPartition) -> ErrorCode {
+        match self.is_known(tp) {
+            true if self.log_dirs.offline.contains(tp) => ErrorCode::KAFKA_STORAGE_ERROR,
+            true => ErrorCode::NOT_LEADER_OR_FOLLOWER,
+            false => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! Disks that fill up, fail, and are repaired or replaced.
+
+use super::CommandError;
+use super::host::{Host, Node};
+use super::world::World;
+use crate::base::{EventId, HostId};
+use crate::check::Allowance;
+use crate::storage::{DirInfo, DiskFault};
+
+impl World {
+    /// How the log directories of a host are. A client has none.
+    pub fn log_dirs(&self, host: HostId) -> Vec<DirInfo> {
+        let disk = &self.host(host).disk;
+        (0..disk.dirs().len()).map(|dir| disk.dir_info(dir)).collect()
+    }
+
+    /// The directory with this path; all of them without one.
+    fn dirs_named(&self, host: HostId, path: Option<&str>) -> Vec<usize> {
+        let dirs = self.host(host).disk.dirs();
+        let is_named =
+            |dir: &usize| path.is_none_or(|path| dirs[*dir].trim_end_matches('/') == path.trim_end_matches('/'));
+        (0..dirs.len()).filter(is_named).collect()
+    }
+
+    pub(super) fn check_disk_fault(
+        &self,
+        host: HostId,
+        path: Option<&str>,
+        fault: DiskFault,
+    ) -> Result<(), CommandError> {
+        let (name, dirs) = (self.host_name(host), self.dirs_named(host, path));
+        let Node::Server(server) = &self.host(host).node else { return Ok(()) };
+        let holds_votes =
+            server.controller_listener().is_some() && server.metadata_dir().is_some_and(|dir| dirs.contains(&dir));
+        Err(CommandError(match (path, fault) {
+            (Some(path), _) if dirs.is_empty() => {
+                format!("{name} has no log directory {path}; it has {}", self.host(host).disk.dirs().join(", "))
+            }
+            (_, DiskFault::Replace) if holds_votes => {
+                format!(
+                    "{name} is a controller: replacing the disk with its metadata log is not built; `repair disk` is"
+                )
+            }
+            (_, DiskFault::Replace) if self.is_running(host) => {
+                format!("{name} is running: stop it before you replace a disk")
+            }
+            _ => return Ok(()),
+        }))
+    }
+
+    pub(super) fn impair_disk(&mut self, host: HostId, path: Option<&str>, fault: DiskFault, cause: EventId) {
+        for dir in self.dirs_named(host, path) {
+            let Host { node: Node::Server(server), disk, .. } = self.host_mut(host) else { return };
+            let ends: Vec<_> = disk.impair(dir, fault).into_iter().map(|tp| (tp, 0)).collect();
+            if fault == DiskFault::Replace && server.metadata_dir() == Some(dir) {
+                server.lose_metadata_log();
+            }
+            let node = server.id();
+            self.tell_logs_cut(cause, (node, Allowance::DiskReplaced), &ends);
+        }
+    }
+}
