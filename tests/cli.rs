@@ -325,12 +325,12 @@ fn a_wrong_command_line_is_status_2() {
         (&[][..], "nothing to do; `terrarium run FILE` runs a script, `terrarium --help` tells more"),
         (
             &["fly"],
-            "unknown command `fly`; it is `run`, `check`, `sh`, `lesson`, `compare`, `explore`, `gateway`, `tool`, `serve` or `help`",
+            "unknown command `fly`; it is `run`, `check`, `sh`, `lesson`, `compare`, `explore`, `sick`, `gateway`, `tool`, `serve` or `help`",
         ),
         (
             &["help", "fly"],
             "no help on this: unexpected argument \"fly\"; there is help on `run`, `check`, `sh`, `lesson`, \
-             `compare`, `explore`, `gateway`, `tool` and `serve`",
+             `compare`, `explore`, `sick`, `gateway`, `tool` and `serve`",
         ),
         (&["check"], "a script is missing; `terrarium run FILE`, where - is the standard input"),
         (&["explore", "--seeds", "x"], "`x` is no whole number from 0 on"),
@@ -538,4 +538,48 @@ fn the_wire_is_one_json_object_a_message() {
     let closes: Vec<&serde_json::Value> =
         lines.iter().filter(|line| line["kind"] == "close").filter(of_client).collect();
     assert_eq!((&closes[0]["from"], &closes[closes.len() - 1]["from"]), (&"client".into(), &"1".into()));
+}
+
+#[test]
+fn what_a_search_prints_is_a_script_that_breaks() {
+    let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t\n";
+    let load = "producer p --topic t --rate 5/s";
+    let search = |file: &str, faults: &str, stdin: &str| {
+        terrarium(&["explore", "--never", "lost(t) > 0", file, "--faults", faults, "--tries", "9"], stdin)
+    };
+    let mut session = kafka_terrarium::session::Session::start(script, 1).expect("a script");
+    for line in ["run 7s", load] {
+        session.command(line).expect("it is done");
+    }
+    let save = folder("search").join("night.save");
+    fs::write(&save, session.to_save()).expect("a file");
+    let found = search(save.to_str().expect("text"), "power-loss", "");
+    assert!(found.status == 1 && found.out.contains("terrarium run FILE --seed 1\n"), "{}{}", found.out, found.err);
+    assert!(run(&found.out).out.contains("1 of 1 expectations · laws broken: acked-lost"));
+    assert_eq!(search("-", "crash", &format!("{script}{load}")).status, 0);
+    for (wrong, why) in [(search("-", "crash", script), "no load"), (search("-", "fire", ""), "no kind of fault")] {
+        assert!(wrong.status == 2 && wrong.err.contains(why), "{}", wrong.err);
+    }
+}
+
+#[test]
+fn a_breakpoint_stops_run_at_the_prompt() {
+    let typed = "kafka-topics.sh --create --topic t --replica-assignment 1:2\nbreak when leader changes\ncrash broker 1\n\
+                 run 10m\nshow time() < 20s\nbreak remove 2\nbreak remove 1\nbreak list\n";
+    let ran = terrarium(&["sh"], typed);
+    let end = "changed from broker 1 to broker 2.\ntrue\nRemoved breakpoint 1: leader changes.\nNo breakpoints.";
+    assert!(ran.out.contains(end) && ran.err.contains("no breakpoint 2"), "{}{}", ran.out, ran.err);
+}
+
+#[test]
+fn a_sick_cluster_keeps_its_secret_until_the_answer() {
+    let case = kafka_terrarium::explore::Case::new(1);
+    let (clue, repair) = (&case.par[0].line, case.repair.join("\n"));
+    let typed = format!("status\nscript\nrepair\n{clue}\nanswer {}\ncheck\n{repair}\ncheck\n", case.cause + 1);
+    let ran = terrarium(&["sick", "--seed", "1"], &typed);
+    let (before, after) = ran.out.split_once("Right. You used 1 command;").expect("the answer is right");
+    for secret in ["--create", "law ", &case.explanation, &repair] {
+        assert!(!before.contains(secret), "{before}");
+    }
+    assert!(after.contains(&case.explanation) && after.contains("Not cured") && after.contains("Cured"), "{after}");
 }

@@ -113,6 +113,11 @@ impl Laws {
         self.verdicts.lost_by.get(&producer).copied().unwrap_or(0)
     }
 
+    /// How many of those were in a topic; none if there never was one of this name.
+    pub fn lost_in(&self, topic: &str) -> Option<u64> {
+        self.topics.get(topic).map(|_| self.verdicts.lost_in.get(topic).copied().unwrap_or(0))
+    }
+
     /// The first loss of acknowledged records, whatever allowed it.
     pub fn first_loss(&self) -> Option<&Breach> {
         self.verdicts.breach_of(Law::AckedLost)

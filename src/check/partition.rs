@@ -406,6 +406,7 @@ impl PartitionLaw {
         let records = span.acked_beyond(kept);
         if records > 0 {
             let place = format!("{} @{}", look.tp, span.base);
+            *look.verdicts.lost_in.entry(look.tp.topic.clone()).or_default() += u64::from(records);
             look.verdicts.lost(
                 &span.acked.share(records),
                 &allowed,

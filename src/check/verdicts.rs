@@ -3,6 +3,7 @@
 use super::loss::Allowance;
 use crate::base::{EventId, HostId, OrdMap};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// A law.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,6 +67,8 @@ pub(super) struct Verdicts {
     pub(super) lost: u64,
     /// How many of those each producer had sent.
     pub(super) lost_by: OrdMap<HostId, u64>,
+    /// How many of those each topic had.
+    pub(super) lost_in: OrdMap<Arc<str>, u64>,
     pub(super) unexplained: Option<Box<Breach>>,
 }
 
@@ -76,6 +79,7 @@ impl Default for Verdicts {
             breaches: [const { None }; COUNT],
             lost: 0,
             lost_by: OrdMap::new(),
+            lost_in: OrdMap::new(),
             unexplained: None,
         }
     }

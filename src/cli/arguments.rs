@@ -2,6 +2,7 @@
 
 use super::text;
 use crate::base::SimTime;
+use crate::explore::{FaultKind, Options};
 use crate::session::{MemberChange, Trial};
 use lexopt::{Arg, Parser, ValueExt as _};
 use std::ffi::OsString;
@@ -29,6 +30,23 @@ pub enum Call {
     Tool(ToolArguments),
     /// `terrarium lesson`.
     Lesson(LessonArguments),
+    /// To search for the faults that break a set-up.
+    Search(SearchArguments),
+    /// To find the hidden fault of the case with this seed; none: of any case.
+    Sick(Option<u64>),
+}
+
+/// What `terrarium explore --never` was given.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SearchArguments {
+    /// A script, a saved session or a link.
+    pub file: PathBuf,
+    /// The script's seed; none: the default one.
+    pub seed: Option<u64>,
+    /// What must never be true.
+    pub never: String,
+    /// What the search may do.
+    pub options: Options,
 }
 
 /// What `terrarium sh` was given.
@@ -174,11 +192,11 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Call, Stri
             "serve" => serve(&mut parser),
             "lesson" => lesson(&mut parser),
             "sh" => sh(&mut parser),
+            "sick" => sick(&mut parser),
             "tool" => tool(&mut parser),
             "help" => help(&mut parser),
             other => {
-                let known =
-                    "`run`, `check`, `sh`, `lesson`, `compare`, `explore`, `gateway`, `tool`, `serve` or `help`";
+                let known = "`run`, `check`, `sh`, `lesson`, `compare`, `explore`, `sick`, `gateway`, `tool`, `serve` or `help`";
                 Err(format!("unknown command `{other}`; it is {known}"))
             }
         },
@@ -196,12 +214,13 @@ fn help(parser: &mut Parser) -> Result<Call, String> {
         Some(Arg::Value(about)) if about == "serve" => Ok(Call::Print(text::HELP_SERVE)),
         Some(Arg::Value(about)) if about == "lesson" => Ok(Call::Print(text::HELP_LESSON)),
         Some(Arg::Value(about)) if about == "sh" => Ok(Call::Print(text::HELP_SH)),
+        Some(Arg::Value(about)) if about == "sick" => Ok(Call::Print(text::HELP_SICK)),
         Some(Arg::Value(about)) if about == "tool" => Ok(Call::Print(text::HELP_TOOL)),
         Some(other) => {
             let problem = other.unexpected();
             Err(format!(
                 "no help on this: {problem}; there is help on `run`, `check`, `sh`, `lesson`, `compare`, `explore`, \
-                 `gateway`, `tool` and `serve`"
+                 `sick`, `gateway`, `tool` and `serve`"
             ))
         }
     }
@@ -240,7 +259,12 @@ fn compare(parser: &mut Parser) -> Result<Call, String> {
 }
 
 fn explore(parser: &mut Parser) -> Result<Call, String> {
-    let mut arguments = ExploreArguments { seeds: 1, from: 1, verbose: false, script: false };
+    const TAKES: &str = "explore takes --seeds, --from, --verbose and --script, or a file with --never, --faults, \
+                         --max-faults, --tries and --seed";
+    let unset = ExploreArguments { seeds: 1, from: 1, verbose: false, script: false };
+    let (mut arguments, mut options) = (unset, Options::default());
+    let (mut file, mut never, mut first_seed) = (None, None, None);
+    let small = |parser: &mut Parser| whole_number(parser).map(|number| u32::try_from(number).unwrap_or(u32::MAX));
     while let Some(argument) = parser.next().map_err(wrong)? {
         match argument {
             Arg::Long("help") | Arg::Short('h') => return Ok(Call::Print(text::HELP_EXPLORE)),
@@ -248,13 +272,45 @@ fn explore(parser: &mut Parser) -> Result<Call, String> {
             Arg::Long("from") => arguments.from = whole_number(parser)?,
             Arg::Long("verbose") => arguments.verbose = true,
             Arg::Long("script") => arguments.script = true,
-            other => {
-                let problem = wrong(other.unexpected());
-                return Err(format!("{problem}; explore takes --seeds, --from, --verbose and --script"));
-            }
+            Arg::Long("never") if never.is_some() => return Err("a second `--never`; join the two with `or`".into()),
+            Arg::Long("never") => never = Some(value_text(parser)?),
+            Arg::Long("faults") => options.faults = fault_kinds(&value_text(parser)?)?,
+            Arg::Long("max-faults") => options.max_faults = small(parser)?,
+            Arg::Long("tries") => options.tries = small(parser)?,
+            Arg::Long("seed") => first_seed = Some(seed(parser)?),
+            Arg::Value(value) if file.is_none() => file = Some(PathBuf::from(value)),
+            other => return Err(format!("{}; {TAKES}", wrong(other.unexpected()))),
         }
     }
-    Ok(Call::Explore(arguments))
+    match (file, never) {
+        (None, None) if first_seed.is_none() && options == Options::default() => Ok(Call::Explore(arguments)),
+        _ if arguments != unset => Err(format!("these flags do not go together; {TAKES}")),
+        (Some(file), Some(never)) => Ok(Call::Search(SearchArguments { file, seed: first_seed, never, options })),
+        _ => Err("a search needs what must never be, and a file: terrarium explore --never \"lost() > 0\" FILE".into()),
+    }
+}
+
+/// `crash,cut`.
+fn fault_kinds(names: &str) -> Result<Vec<FaultKind>, String> {
+    let kind = |name: &str| {
+        let found = FaultKind::ALL.into_iter().find(|kind| kind.name() == name.trim());
+        found.ok_or_else(|| {
+            format!("`{name}` is no kind of fault; they are {}", FaultKind::ALL.map(FaultKind::name).join(", "))
+        })
+    };
+    names.split(',').map(kind).collect()
+}
+
+fn sick(parser: &mut Parser) -> Result<Call, String> {
+    let mut case = None;
+    while let Some(argument) = parser.next().map_err(wrong)? {
+        match argument {
+            Arg::Long("help") | Arg::Short('h') => return Ok(Call::Print(text::HELP_SICK)),
+            Arg::Long("seed") => case = Some(seed(parser)?),
+            other => return Err(format!("{}; sick takes --seed", wrong(other.unexpected()))),
+        }
+    }
+    Ok(Call::Sick(case))
 }
 
 fn lesson(parser: &mut Parser) -> Result<Call, String> {

@@ -13,16 +13,18 @@ mod lesson;
 mod lines;
 mod narrator;
 mod run;
+mod search;
 mod serve;
 mod sh;
+mod sick;
 mod text;
 mod tool;
 mod trace;
 mod wire;
 
 pub use arguments::{
-    Call, CompareArguments, ExploreArguments, GatewayArguments, LessonArguments, RunArguments, ServeArguments,
-    ShArguments, ToolArguments, parse,
+    Call, CompareArguments, ExploreArguments, GatewayArguments, LessonArguments, RunArguments, SearchArguments,
+    ServeArguments, ShArguments, ToolArguments, parse,
 };
 
 use std::io::Write;
@@ -59,6 +61,8 @@ pub fn main(
         Ok(Call::Run(arguments)) => run::run(&arguments, &mut console),
         Ok(Call::Compare(arguments)) => compare::run(&arguments, &mut console),
         Ok(Call::Explore(arguments)) => explore::run(&arguments, &mut console),
+        Ok(Call::Search(arguments)) => search::run(&arguments, &mut console),
+        Ok(Call::Sick(seed)) => sick::run(seed, &mut console),
         Ok(Call::Gateway(arguments)) => gateway::gateway(&arguments, &mut console),
         Ok(Call::Sh(arguments)) => sh::sh(&arguments, &mut console),
         Ok(Call::Tool(arguments)) => tool::tool(&arguments, &mut console),

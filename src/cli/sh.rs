@@ -14,7 +14,7 @@ use super::keyboard::{self, Key};
 use super::run::{name_of, read};
 use super::{Console, Status};
 use crate::base::{SimDuration, SimTime};
-use crate::script::{Origin, Reply, Said, Seen, goes_on};
+use crate::script::{Breakpoints, Expression, Hit, Line, Origin, Reply, Said, Seen, Statement, goes_on};
 use crate::session::Session;
 use crate::view::{done, help};
 use std::sync::mpsc::{Receiver, channel};
@@ -43,9 +43,10 @@ Any command of the script language, and Kafka's own tools as a tutorial has them
 ";
 
 /// A session at a prompt.
-struct Shell<'a, 'b> {
-    session: Session,
-    console: &'a mut Console<'b>,
+pub(super) struct Shell<'a, 'b> {
+    pub(super) session: Session,
+    breakpoints: Breakpoints,
+    pub(super) console: &'a mut Console<'b>,
     keys: Receiver<Key>,
     /// Lines that came while a tool ran that does not read them.
     ahead: Vec<Key>,
@@ -71,23 +72,35 @@ fn open<'a, 'b>(arguments: &ShArguments, console: &'a mut Console<'b>) -> Result
     let name = arguments.file.as_deref().map_or("script".into(), name_of);
     let script = arguments.file.as_deref().map(read).transpose()?.unwrap_or_default();
     let session = Session::start(&script, arguments.seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?;
-    let (keys, taken) = channel();
-    let on_interrupt = keys.clone();
-    keyboard::interrupts(false, move || drop(on_interrupt.send(Key::Interrupt)))?;
-    keyboard::lines(move |key| keys.send(key).is_ok());
-    let prompts = keyboard::is_terminal();
-    let mut shell = Shell { session, console, keys: taken, ahead: Vec::new(), shown: 0, prompts, is_over: false };
+    let mut shell = Shell::new(session, console)?;
     while !shell.session.run_lines(TURNS) {
         shell.show_others(None);
     }
     shell.show_others(None);
+    // The script's breakpoints stay set. It has said already what came of these lines.
+    for line in &shell.session.script().lines {
+        if let Statement::Break(command) = &line.kind {
+            let _ = shell.breakpoints.command(command, shell.session.world());
+        }
+    }
     match shell.session.stopped() {
         Some(error) => Err(error.in_file(&name)),
         None => Ok(shell),
     }
 }
 
-impl Shell<'_, '_> {
+impl<'a, 'b> Shell<'a, 'b> {
+    /// Takes the keyboard. What the session has said so far is not shown.
+    pub(super) fn new(session: Session, console: &'a mut Console<'b>) -> Result<Self, String> {
+        let (keys, taken) = channel();
+        let on_interrupt = keys.clone();
+        keyboard::interrupts(false, move || drop(on_interrupt.send(Key::Interrupt)))?;
+        keyboard::lines(move |key| keys.send(key).is_ok());
+        let prompts = keyboard::is_terminal();
+        let (shown, breakpoints) = (session.outputs().len(), Breakpoints::default());
+        Ok(Self { session, breakpoints, console, keys: taken, ahead: Vec::new(), shown, prompts, is_over: false })
+    }
+
     fn run(mut self) {
         while let Some(text) = self.next_command() {
             match text.trim() {
@@ -100,7 +113,7 @@ impl Shell<'_, '_> {
     }
 
     /// The next command, of several lines where it goes on; none at the end.
-    fn next_command(&mut self) -> Option<String> {
+    pub(super) fn next_command(&mut self) -> Option<String> {
         let mut text = String::new();
         loop {
             if self.prompts {
@@ -127,7 +140,53 @@ impl Shell<'_, '_> {
         }
     }
 
-    fn command(&mut self, text: &str) {
+    /// Does a command of the language.
+    pub(super) fn command(&mut self, text: &str) {
+        let watches = !self.breakpoints.is_empty();
+        match Line::parse(text).map(|line| line.kind) {
+            Ok(Statement::Break(command)) => match self.breakpoints.command(&command, self.session.world()) {
+                Ok(sentence) => self.console.out(&format!("{sentence}\n")),
+                Err(message) => self.console.err(&format!("{message}\n")),
+            },
+            Ok(Statement::Run(span)) if watches => self.run_to_hit(span, None),
+            Ok(Statement::RunUntil { predicate, within }) if watches => self.run_to_hit(within, Some(&predicate)),
+            _ => self.give(text),
+        }
+    }
+
+    /// `run`, one turn at a time.
+    fn run_to_hit(&mut self, span: SimDuration, until: Option<&Expression>) {
+        let limit = self.session.world().now() + span;
+        let moments = until.map(Expression::moments).unwrap_or_default();
+        let (mut hit, mut is_over) = (None, false);
+        while hit.is_none() && !is_over && !until.is_some_and(|until| until.holds(self.session.world())) {
+            let stop = moments.iter().copied().filter(|at| *at > self.session.world().now()).fold(limit, SimTime::min);
+            is_over = self.session.advance_within(stop, 1) && stop == limit;
+            hit = self.look();
+        }
+        self.show_others(None);
+        let world = self.session.world();
+        match (hit, until) {
+            (Some(hit), _) => self.console.out(&format!("{hit}\n")),
+            (None, Some(until)) if until.holds(world) => {}
+            (None, Some(until)) => self.console.err(&format!("{}\n", until.why_not(world))),
+            (None, None) => self.console.err(&format!("No breakpoint was hit until {limit}.\n")),
+        }
+    }
+
+    fn look(&mut self) -> Option<Hit> {
+        let events = self.session.take_trace();
+        self.breakpoints.look(&events, self.session.world())
+    }
+
+    /// Tells of a hit where there is no `run` to stop.
+    fn look_in_passing(&mut self) {
+        if let Some(hit) = self.look() {
+            self.console.out(&format!("{}\n", hit.in_passing()));
+        }
+    }
+
+    fn give(&mut self, text: &str) {
         let reply = self.session.command(text);
         match reply {
             Ok(Reply::Done) => {
@@ -144,6 +203,7 @@ impl Shell<'_, '_> {
             Ok(Reply::Waits(origin)) => self.wait(origin),
             Err(error) => self.console.err(&format!("{}\n", error.message)),
         }
+        self.look_in_passing();
         self.show_others(None);
     }
 
@@ -211,6 +271,7 @@ impl Shell<'_, '_> {
             if self.session.advance_within(limit, 1) {
                 return true;
             }
+            self.look_in_passing();
         }
         false
     }

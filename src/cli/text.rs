@@ -9,15 +9,17 @@ Usage:
   terrarium check FILE [as run]
   terrarium sh [FILE] [--seed N]
   terrarium compare joins|leaves|dies [--members N] [--partitions N] [--seed N] [--json]
+  terrarium explore --never EXPRESSION FILE [--faults KINDS] [--max-faults N] [--tries N] [--seed N]
   terrarium explore [--seeds N] [--from S] [--verbose] [--script]
+  terrarium sick [--seed N]
   terrarium gateway [FILE] [--listen 127.0.0.1:9092] [--control 127.0.0.1:PORT] [--tools DIR] [--seed N] ...
   terrarium tool --control 127.0.0.1:PORT TOOL ...
   terrarium serve [--open] [--port 8080]
   terrarium lesson list | show FILE|ID | check FILE|ID|--all
-  terrarium help [run|check|sh|lesson|compare|explore|gateway|tool|serve]
+  terrarium help [run|check|sh|lesson|compare|explore|sick|gateway|tool|serve]
   terrarium --version
 
-Exit status: 0 all well; 1 an expectation failed, a law broke or `check` found an anomaly;
+Exit status: 0 all well; 1 an expectation failed, a law broke, or `check` or `explore` found something;
 2 the script or the command line is wrong; 3 a fault of our own.
 ";
 
@@ -62,8 +64,25 @@ Usage:
 
 /// `terrarium help explore`.
 pub(super) const HELP_EXPLORE: &str = "\
-Makes up clusters, loads and faults, one history from each seed, and checks that the laws hold and the cluster heals.
-Prints what failed, with a script to look at it again.
+Searches for the fewest and mildest faults that make an expression true in your set-up, and prints the shortest
+script that does. Ctrl+C stops with what it has. Exit status: 0 nothing found; 1 found; 2 it cannot search.
+
+Usage:
+  terrarium explore --never EXPRESSION FILE [--faults KINDS] [--max-faults N] [--tries N] [--seed N]
+
+  FILE               a script with a cluster, its topics and clients; or a saved session, or a link to one:
+                       cluster --brokers 3
+                       kafka-topics.sh --create --topic orders --replication-factor 3
+                       producer p --topic orders --rate 20/s --producer-property acks=1
+  --never EXPRESSION such as 'lost() > 0', 'lost(orders) > 0', 'duplicates(GROUP) > 0', 'failed(PRODUCER) > 0',
+                     'leader(orders-0) = none', 'not laws hold', or the name of a law
+  --faults KINDS     some of stop,slow,crash,client,pause,cut,power-loss,disk; all when left out
+  --max-faults N     the most faults of one try, 1 to 8; 3 when left out
+  --tries N          gives up after so many; 1000 when left out
+  --seed N           the first of the four seeds that it tries; 1 when left out
+
+Without a file it makes up clusters, loads and faults, one history from each seed, and checks that the laws hold
+and the cluster heals. Prints what failed, with a script to look at it again.
 
 Usage:
   terrarium explore [--seeds N] [--from S] [--verbose] [--script]
@@ -72,6 +91,17 @@ Usage:
   --from S           the first of them; 1 when left out
   --verbose          prints a line for every seed
   --script           prints the script of every seed
+";
+
+/// `terrarium help sick`.
+pub(super) const HELP_SICK: &str = "\
+Makes a cluster with one hidden fault, and tells what its customer complains of. Find the cause with Kafka's tools,
+in as few commands as you can, and name it with `answer N`. Then cure the cluster; `check` says whether you have.
+
+Usage:
+  terrarium sick [--seed N]
+
+  --seed N           the number of the case; another one each time when left out
 ";
 
 /// `terrarium help gateway`.
@@ -118,6 +148,7 @@ pub(super) const VERSION: &str = concat!("terrarium ", env!("CARGO_PKG_VERSION")
 pub(super) const HELP_SH: &str = "\
 Takes commands at a prompt: the script language, and Kafka's tools as a tutorial has them.
 The script runs first. The world's time passes while commands run; `run 10s` lets more of it pass.
+`break when leader changes` makes `run` stop there; `help` at the prompt lists the other breakpoints.
 
 Usage:
   terrarium sh [FILE] [--seed N]

@@ -6,11 +6,18 @@
 //! end, all replicas alike. The laws hold all the while; records may be lost only where a setting allows it.
 //!
 //! What was done is written down as a script, so that a run can be looked at again like any other.
+//!
+//! That tests the engine. A [`Search`] tests somebody's own set-up, and a [`Case`] is a cluster with a fault to find.
 
 mod healing;
 mod patience;
+mod search;
 mod setting;
+mod sick;
 mod walk;
+
+pub use search::{FaultKind, Found, Options, Outcome, Progress, Promise, Search, promises};
+pub use sick::{Case, Clue, Sickness, Verdict};
 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
 use crate::script::{Line, Runner, Script, Statement};
@@ -95,6 +102,11 @@ impl Explorer<'_> {
 /// The hosts of all clients that run, each once.
 fn client_hosts(world: &World) -> SortedSet<HostId> {
     world.producers().map(|(host, _)| host).chain(world.consumers().map(|(host, _)| host)).collect()
+}
+
+/// `1 try`, `2 tries`.
+fn counted(count: usize, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
 }
 
 /// One of several.

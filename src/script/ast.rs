@@ -1,5 +1,6 @@
 //! What a script means: its lines as values.
 
+use super::breakpoints::BreakCommand;
 use super::error::{Error, Position};
 use super::expression::Expression;
 use super::shell::Pipeline;
@@ -119,6 +120,8 @@ pub enum Statement {
     ExpectOutputMatches(Pattern),
     /// `expect error "TEXT"`: the command before failed, and its message has this in it.
     ExpectError(String),
+    /// `break when …`, `break list`, `break remove`.
+    Break(BreakCommand),
 }
 
 /// A regular expression of a script.

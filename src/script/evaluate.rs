@@ -163,7 +163,9 @@ impl<'a> Looker<'a> {
             ExpressionKind::And(left, right) => Value::Truth(self.truth(left) & self.truth(right)),
             ExpressionKind::Or(left, right) => Value::Truth(self.truth(left) | self.truth(right)),
             ExpressionKind::Not(inner) => Value::Truth(!self.truth(inner)),
-            ExpressionKind::LawsHold => Value::Truth(self.world.laws().iter().all(|law| law.breach.is_none())),
+            ExpressionKind::LawsHold => Value::Truth(self.world.laws_hold()),
+            // The grammar knows its name, and a search asks after every step.
+            ExpressionKind::LawHolds(_) if self.world.laws_hold() => Value::Truth(true),
             ExpressionKind::LawHolds(name) => self.law(name, expression.at),
         }
     }
@@ -211,10 +213,13 @@ impl<'a> Looker<'a> {
             }
             Query::BufferAvailable(name) => self.producer(name, at, |p| count(p.buffer_available_bytes())),
             Query::Lost(None) => count(self.world.lost()),
-            Query::Lost(Some(name)) => match self.world.lost_of(name) {
+            Query::Lost(Some(name)) => match self.world.lost_of(name).or_else(|| lost_in(self.world, name)) {
                 Some(lost) => count(lost),
-                None => self.miss(at, no_producer(self.world, name)),
+                None => self.miss(at, format!("{}; {}", no_producer(self.world, name), no_topic(self.world, name))),
             },
+            Query::LostIn(name) => {
+                lost_in(self.world, name).map_or_else(|| self.miss(at, no_topic(self.world, name)), count)
+            }
             Query::Requests(api, None) => count(self.world.requests(*api)),
             Query::Requests(api, Some(name)) => match self.world.requests_of(*api, name) {
                 Some(requests) => count(requests),
@@ -376,6 +381,16 @@ fn no_producer(world: &World, name: &str) -> String {
     no_such("producer", name, &names)
 }
 
+/// How many acknowledged records a topic has lost; none if there is no such topic.
+fn lost_in(world: &World, topic: &str) -> Option<u64> {
+    world.law_state().lost_in(topic)
+}
+
+fn no_topic(world: &World, name: &str) -> String {
+    let names: Vec<_> = world.topics().iter().map(|topic| topic.name.to_string()).collect();
+    no_such("topic", name, &names)
+}
+
 fn no_consumer(world: &World, name: &str) -> String {
     let names: Vec<_> = world.consumers().map(|(_, consumer)| consumer.name().to_owned()).collect();
     no_such("consumer", name, &names)
@@ -417,6 +432,12 @@ fn record(log: &Log, offset: i64) -> Option<String> {
     let batch = log.batches_from(offset).next()?;
     let (_, record) = records::decode(&batch.bytes).ok()?.into_iter().find(|(at, _)| *at == offset)?;
     record.value.map(|value| String::from_utf8_lossy(&value).into_owned())
+}
+
+/// Every partition of the world.
+pub(crate) fn partitions(world: &World) -> Vec<TopicPartition> {
+    let topics = world.topics().into_iter();
+    topics.flat_map(|topic| (0..topic.partitions).map(move |n| TopicPartition::new(topic.name.clone(), n))).collect()
 }
 
 fn broker_ids(world: &World) -> Vec<String> {

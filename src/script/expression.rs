@@ -1,7 +1,7 @@
 //! Expressions: what can be asked of a world.
 
 use super::ast::Node;
-use super::error::Position;
+use super::error::{Error, Position};
 use crate::base::{SimDuration, TopicPartition};
 use crate::wire::ApiKey;
 use std::fmt;
@@ -130,7 +130,10 @@ pub enum Query {
     /// `failed(producer)`: how many records it gave up.
     Failed(String),
     /// `lost([producer])`: acknowledged records that are in no committed log: all of them, or one producer's.
+    /// A name that no producer has is a topic's.
     Lost(Option<String>),
+    /// `lost(topic NAME)`: those of a topic, also where a producer has the same name.
+    LostIn(String),
     /// `requests(API[, client])`: how many requests of this API were sent: all of them, or those of one client since it
     /// last started.
     Requests(ApiKey, Option<String>),
@@ -273,6 +276,14 @@ impl Query {
 }
 
 impl Expression {
+    /// Reads an expression that is true or false.
+    ///
+    /// # Errors
+    /// What is wrong with it, and where.
+    pub fn predicate(text: &str) -> Result<Self, Error> {
+        super::grammar::predicate(text)
+    }
+
     /// The functions of the world that it asks, those that are arguments of others left out.
     pub fn queries(&self) -> Vec<&Query> {
         match &self.kind {

@@ -32,7 +32,7 @@ pub const FUNCTIONS: [Function; 40] = [
     function("unread", "tp", "the longest time without a reader, since it had one"),
     function("acked", "producer", "its records that were acknowledged"),
     function("failed", "producer", "its records that it gave up"),
-    function("lost", "[producer]", "acknowledged records that are gone"),
+    function("lost", "[producer or topic]", "acknowledged records that are gone"),
     function("slowest-ack", "producer", "the longest that a record waited for its acknowledgement"),
     function("last-error", "client", "why it gave up last"),
     function("producer-id", "producer", "the id by which brokers know it"),

@@ -17,9 +17,11 @@
 //! | `tools` | Kafka's command-line tools, handed to [`crate::tools`] |
 //! | `functions` | what expressions can ask for |
 //! | `evaluate` | what an expression comes to in a world |
+//! | `breakpoints` | what somebody waits for, and noticing it |
 //! | `runner` | a script and its world, turn by turn |
 
 mod ast;
+mod breakpoints;
 mod built;
 mod cursor;
 mod date;
@@ -39,9 +41,11 @@ mod tools;
 
 pub use crate::tools::ToolOutput;
 pub use ast::{Fault, Line, Named, Node, Pattern, Script, Stated, Statement};
+pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};
 pub use date::format_utc;
 pub use error::{Error, Position};
 pub use evaluate::Evaluated;
+pub(crate) use evaluate::partitions;
 pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 pub use functions::{FUNCTIONS, Function};
 pub use output::{Origin, Output, Said, Summary};

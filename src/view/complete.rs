@@ -5,7 +5,7 @@ use super::scene::{ConsumerView, Role, Scene};
 use super::select::group_word;
 use crate::base::{Sort, TopicPartition};
 use crate::cluster::config_defs;
-use crate::script::{FUNCTIONS, Function};
+use crate::script::{BREAKPOINTS, FUNCTIONS, Function};
 use crate::tools::{self, Invocation, Reading};
 
 /// One way to go on.
@@ -30,12 +30,13 @@ pub struct Completions {
 type Known = (&'static str, &'static str, &'static [(&'static str, &'static str)]);
 
 /// The language's own commands that somebody types at a prompt, with what they do and the flags they take.
-const COMMANDS: [Known; 41] = [
+const COMMANDS: [Known; 42] = [
     ("status", "what there is, and how it is", &[]),
     ("help", "what can be typed here", &[]),
     ("clear", "empties the terminal", &[]),
     ("run", "lets time pass, as in run 10m", &[]),
     ("show", "a value, as in show leader(orders-0)", &[]),
+    ("break", "stops time when something happens: break when leader changes", &[]),
     ("crash", "a process ends at once", &[]),
     ("start", "starts a node again, or all that are down: start all", &[]),
     ("stop", "shuts a node down in good order", &[]),
@@ -124,6 +125,10 @@ pub fn help() -> String {
     }
     text += "\nCommands of this cluster:\n";
     for (name, about, _) in COMMANDS {
+        text += &row(name, about);
+    }
+    text += "\nBreakpoints, behind `break when`; `break list` shows them, `break remove N` removes one:\n";
+    for (name, about) in BREAKPOINTS.into_iter().chain([("lag(g) > 100", "any expression becomes true")]) {
         text += &row(name, about);
     }
     text += "\nValues, for `show`, `expect` and `run until`; numbers can be computed with:\n";
@@ -407,6 +412,9 @@ fn readers(scene: &Scene, role: Role) -> Vec<Completion> {
 /// What one of the language's own commands goes on with.
 fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
     let (verb, last) = (words[0], words[words.len() - 1]);
+    if verb == "break" {
+        return after_break(&words[1..], scene);
+    }
     let flags = COMMANDS.iter().find(|(name, ..)| *name == verb).map_or(&[][..], |(_, _, flags)| flags);
     match last {
         "--topic" | "--from" | "--to" => return topics(scene),
@@ -449,6 +457,29 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
     let named = words.len() > 1 || flags.is_empty();
     let is_new = |(flag, _): &&(&str, &str)| named && (REPEATED.contains(flag) || !words.contains(flag));
     flags.iter().filter(is_new).map(|(flag, about)| item(*flag, *about)).collect()
+}
+
+/// What `break` goes on with.
+fn after_break(words: &[&str], scene: &Scene) -> Vec<Completion> {
+    match words {
+        [] => vec![item("when", "sets a breakpoint"), item("list", "shows them"), item("remove", "removes one")],
+        ["remove"] => vec![item("all", "every breakpoint")],
+        ["when"] => {
+            let events = BREAKPOINTS.map(|(text, about)| item(text.trim_end_matches(" KEY is read"), about));
+            events.into_iter().chain(questions(scene)).collect()
+        }
+        ["when", "key"] => Vec::new(),
+        ["when", "key", _] => vec![item("is read", "by any consumer")],
+        ["when", first] => {
+            let rest = |(text, about): &(&str, &str)| Some(item(text.strip_prefix(first)?.strip_prefix(' ')?, *about));
+            BREAKPOINTS.iter().filter_map(rest).collect()
+        }
+        ["when", _, "shrinks" | "changes"] => topics(scene),
+        ["when", _, "rebalances"] => groups(scene),
+        ["when", _, "breaks"] => crate::check::LAWS.map(|(name, title)| item(name, title)).into(),
+        [.., last] if goes_on(last) => questions(scene),
+        _ => Vec::new(),
+    }
 }
 
 /// Whether another value follows a word of an expression.

@@ -229,10 +229,7 @@ fn set(cursor: &mut Cursor<'_>) -> Result<Vec<Value>, Error> {
 fn call(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<ExpressionKind, Error> {
     if name == "law" {
         let (law, law_at) = argument(cursor, "a law's name")?;
-        if !LAWS.iter().any(|(known, _)| *known == law) {
-            let known: Vec<_> = LAWS.iter().map(|(known, _)| *known).collect();
-            return Err(Error::new(law_at, format!("no law is called `{law}`; the laws are {}", known.join(", "))));
-        }
+        let law = known_law(law, law_at)?;
         close(cursor, name)?;
         return match cursor.take_keyword("holds") {
             true => Ok(ExpressionKind::LawHolds(law)),
@@ -244,6 +241,27 @@ fn call(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<ExpressionK
     let query = query(cursor, name, at)?;
     close(cursor, name)?;
     Ok(ExpressionKind::Query(query))
+}
+
+/// The name, if a law has it.
+pub(super) fn known_law(law: String, at: Position) -> Result<String, Error> {
+    let known = LAWS.map(|(known, _)| known);
+    match known.contains(&law.as_str()) {
+        true => Ok(law),
+        false => Err(Error::new(at, format!("no law is called `{law}`; the laws are {}", known.join(", ")))),
+    }
+}
+
+/// What `lost(` was given: nothing, a name, or `topic` and a name.
+fn lost(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
+    if cursor.peek_token()?.0 == Token::Sign(")") {
+        return Ok(Query::Lost(None));
+    }
+    let (name, _) = argument(cursor, "a producer's or a topic's name")?;
+    match name == "topic" && cursor.peek_token()?.0 != Token::Sign(")") {
+        true => Ok(Query::LostIn(argument(cursor, "a topic's name")?.0)),
+        false => Ok(Query::Lost(Some(name))),
+    }
 }
 
 fn close(cursor: &mut Cursor<'_>, name: &str) -> Result<(), Error> {
@@ -279,10 +297,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "buffer-available" => Query::BufferAvailable(argument(cursor, "a producer's name")?.0),
         "slowest-ack" => Query::SlowestAck(argument(cursor, "a producer's name")?.0),
         "failed" => Query::Failed(argument(cursor, "a producer's name")?.0),
-        "lost" => match cursor.peek_token()?.0 {
-            Token::Sign(")") => Query::Lost(None),
-            _ => Query::Lost(Some(argument(cursor, "a producer's name")?.0)),
-        },
+        "lost" => lost(cursor)?,
         "requests" => {
             let api = api(cursor)?;
             let client = if cursor.take_sign(",") { Some(argument(cursor, "a client's name")?.0) } else { None };

@@ -33,7 +33,7 @@ pub(super) fn expect(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
 pub(super) fn allow(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let allowed = predicate(cursor)?;
     expression_end(cursor)?;
-    let asks_losses = allowed.queries().iter().any(|query| matches!(query, Query::Lost(_)));
+    let asks_losses = allowed.queries().iter().any(|query| matches!(query, Query::Lost(_) | Query::LostIn(_)));
     match asks_losses && !allowed.asks_laws() {
         true => Ok(Statement::Allow(allowed)),
         false => {

@@ -1,5 +1,6 @@
 //! The grammar: from a command's text to what it says.
 
+mod breaks;
 mod clients;
 mod consumers;
 mod copiers;
@@ -14,12 +15,12 @@ use super::ast::{Line, Script, Statement};
 use super::cursor::{Cursor, Word};
 use super::error::{Error, nearest};
 use super::source::{self, Item, Source};
-use super::{pasted, shell};
+use super::{Breakpoint, Expression, pasted, shell};
 use crate::base::{SimDuration, SimTime};
 use crate::tools::ToolInput;
 
 /// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 43] = [
+const VERBS: [&str; 44] = [
     "cluster",
     "broker",
     "producer",
@@ -63,6 +64,7 @@ const VERBS: [&str; 43] = [
     "status",
     "expect",
     "allow",
+    "break",
 ];
 
 /// How long `run until` waits when no `within` says otherwise: longer than any of Kafka's own timeouts.
@@ -106,10 +108,32 @@ pub(super) fn typed(text: &str) -> Result<Line, Error> {
     }
 }
 
+/// Reads a breakpoint that stands alone.
+pub(super) fn breakpoint(text: &str) -> Result<Breakpoint, Error> {
+    alone(text, "a breakpoint such as `leader changes`", breaks::breakpoint)
+}
+
+/// Reads a predicate that stands alone.
+pub(super) fn predicate(text: &str) -> Result<Expression, Error> {
+    alone(text, "an expression such as `lost() > 0`", expression::predicate)
+}
+
+fn alone<T>(text: &str, what: &str, read: fn(&mut Cursor<'_>) -> Result<T, Error>) -> Result<T, Error> {
+    let [Item::Command(source)] = &source::read(text)?[..] else {
+        return Err(Error::new(super::Position { line: 1, column: 1 }, format!("one line with {what} belongs here")));
+    };
+    let mut cursor = Cursor::new(source);
+    let read = read(&mut cursor)?;
+    expression_end(&mut cursor).map(|()| read)
+}
+
 /// Reads a line's command; `setup` is there while a script is read.
 fn command(source: &Source, setup: Option<&mut setup::SetUp>) -> Result<Line, Error> {
     let line = statement(&mut Cursor::new(source), setup, false)?;
-    let reads = matches!(line.kind, Statement::Tool(_) | Statement::Shell(_) | Statement::ExpectOutput(_));
+    let reads = match &line.kind {
+        Statement::At { then, .. } => matches!(then.kind, Statement::Tool(_) | Statement::Shell(_)),
+        kind => matches!(kind, Statement::Tool(_) | Statement::Shell(_) | Statement::ExpectOutput(_)),
+    };
     match &source.stdin {
         Some((at, _)) if !reads => Err(Error::new(*at, "`<<` after a command that reads no standard input")),
         _ => Ok(line),
@@ -131,7 +155,7 @@ fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::SetUp>, nested: 
     cursor.skip(pasted::before_command(&rest));
     let start = *cursor;
     let verb = cursor.expect_word("a command")?;
-    if nested && matches!(verb.text.as_str(), "cluster" | "run" | "at") {
+    if nested && matches!(verb.text.as_str(), "cluster" | "run" | "at" | "break") {
         let message = format!("`{}` behind `at`; `at 12s` takes a command that acts or looks", verb.text);
         return Err(verb.error(message));
     }
@@ -181,6 +205,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "show" => looking::show(cursor),
         "status" => cursor.end("`status`").map(|()| Statement::Status),
         "expect" => looking::expect(cursor),
+        "break" => breaks::command(cursor).map(Statement::Break),
         "allow" => looking::allow(cursor),
         "cluster" => Err(verb.error("`cluster` while the world runs; a cluster is set up by a script's first line")),
         "controller" => setup::join_controller(cursor),

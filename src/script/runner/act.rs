@@ -34,6 +34,7 @@ impl Runner {
         if let Err(error) = self.act(&line.kind, by.clone()) {
             self.stop(error, by);
         }
+        self.look_at_breakpoints();
     }
 
     /// Does a command that somebody types now, then whatever of the script is due by it.
@@ -113,6 +114,7 @@ impl Runner {
             }
             Statement::At { time, then } => return self.schedule(*time, then, by),
             Statement::Show(expression) => return self.show(expression, by),
+            Statement::Break(command) => return self.change_breakpoints(command, &by),
             Statement::Allow(expression) => self.world.allow(Arc::new(expression.clone())),
             Statement::Status => {
                 let text = self.status();
@@ -237,6 +239,7 @@ impl Runner {
 
     /// After something happened in the world: tools that have their answer end, and `run until` looks again.
     pub(super) fn look_around(&mut self) {
+        self.look_at_breakpoints();
         if matches!(self.wait, Wait::Cluster(_)) && self.world.is_up() {
             // Whole seconds are easier to tell of.
             let up = self.world.now().0;

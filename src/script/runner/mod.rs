@@ -7,6 +7,7 @@
 
 mod act;
 mod again;
+mod breaks;
 mod shell;
 mod status;
 mod verdict;
@@ -16,6 +17,7 @@ pub use again::Chosen;
 pub use shell::Seen;
 
 use super::ast::{Line, Script};
+use super::breakpoints::Breakpoints;
 use super::error::{Error, Position};
 use super::expression::Expression;
 use super::files::Files;
@@ -52,6 +54,8 @@ pub struct Runner {
     chosen: Vector<Chosen>,
     /// The nodes that they are to choose, because they chose them before.
     choices: OrdMap<Place, i32>,
+    /// Those that the script has set.
+    breakpoints: Breakpoints,
 }
 
 /// What the script waits for.
@@ -160,6 +164,7 @@ impl Runner {
             stopped: None,
             chosen: Vector::new(),
             choices: OrdMap::new(),
+            breakpoints: Breakpoints::default(),
         }
     }
 

@@ -113,12 +113,13 @@ impl Runner {
 
 impl Statement {
     /// Whether it only looks, so that the command before it is still the one before the next.
-    fn looks(&self) -> bool {
+    pub(crate) fn looks(&self) -> bool {
         matches!(
             self,
             Self::Note(_)
                 | Self::Show(_)
                 | Self::Status
+                | Self::Break(_)
                 | Self::Allow(_)
                 | Self::Expect(_)
                 | Self::ExpectOutput(_)

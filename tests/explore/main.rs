@@ -1,4 +1,9 @@
 //! Random histories are histories like any other: the same from the same seed, and their scripts tell them whole.
+//! The modules test what people do with their own clusters: stop them, break them, and find what they have.
+
+mod breakpoints;
+mod search;
+mod sick;
 
 use kafka_terrarium::explore::{Finding, explore};
 use kafka_terrarium::script::{Runner, Script};

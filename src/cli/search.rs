@@ -1,0 +1,65 @@
+//! `terrarium explore --never EXPRESSION FILE`.
+
+use super::arguments::{DEFAULT_SEED, SearchArguments};
+use super::run::{name_of, read_bytes, text_of};
+use super::{Console, Status, keyboard};
+use crate::explore::{Found, Outcome, Search};
+use crate::session::{Session, is_save};
+use std::io::IsTerminal as _;
+use std::sync::mpsc::channel;
+
+pub(super) fn run(arguments: &SearchArguments, console: &mut Console<'_>) -> Status {
+    match open(arguments, console).and_then(|search| drive(search, console)) {
+        Ok((Outcome::Found(Found { script, seed, sentence, .. }), tries)) => {
+            // All of it is a script, so that `> FILE` keeps it.
+            let again = format!("Found in try {tries}. To play it: terrarium run FILE --seed {seed}");
+            console.out(&format!("# {}\n# {again}\n{script}", sentence.replace('\n', " ")));
+            Status::Failed
+        }
+        Ok((Outcome::Nothing(tried), _)) => {
+            console.out(&format!("{}\n", tried.replace(". ", ".\n")));
+            Status::Good
+        }
+        Ok((Outcome::Unfit(message), _)) | Err(message) => {
+            console.err(&format!("{message}\n"));
+            Status::Wrong
+        }
+    }
+}
+
+fn open(arguments: &SearchArguments, console: &mut Console<'_>) -> Result<Search, String> {
+    let SearchArguments { file, seed, never, options } = arguments;
+    let (name, bytes) = (name_of(file), read_bytes(file)?);
+    let session = match is_save(&bytes) {
+        true if seed.is_some() => return Err("terrarium: a saved session has its seed; `--seed` is for scripts".into()),
+        true => Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?,
+        false => Session::start(&text_of(file, bytes)?, seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?,
+    };
+    if session.world().host_named("outside").is_some() {
+        console.err("What real clients sent through the gateway is left out: they cannot react to other faults.\n");
+    }
+    let done = session.log().iter().filter(|typed| typed.refused.is_none());
+    let mut typed: Vec<_> = done.map(|typed| (typed.at, typed.line.clone())).collect();
+    // A line that only looks tells how long the session went on.
+    typed.push((session.world().now(), "status".into()));
+    Search::new(session.source(), session.seed(), &typed, never, options.clone())
+        .map_err(|message| format!("terrarium: {message}"))
+}
+
+/// Searches to the end or to Ctrl+C. Gives the number of tries, too.
+fn drive(mut search: Search, console: &mut Console<'_>) -> Result<(Outcome, u32), String> {
+    let (stop, stopped) = channel();
+    keyboard::interrupts(false, move || stop.send(()).unwrap_or_default())?;
+    let is_watched = std::io::stderr().is_terminal();
+    loop {
+        let progress = search.step();
+        let outcome = progress.outcome.or_else(|| stopped.try_recv().ok().map(|()| search.stop()));
+        if is_watched {
+            let line = format!("Try {} of {}. {}", progress.tries, progress.of, progress.sentence);
+            console.err(&format!("\r{:<72}\r", if outcome.is_some() { "" } else { &line }));
+        }
+        if let Some(outcome) = outcome {
+            return Ok((outcome, progress.tries));
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! `terrarium sick`: a cluster with a hidden fault, at a prompt.
+
+use super::sh::Shell;
+use super::{Console, Status};
+use crate::explore::Case;
+use crate::session::Session;
+use crate::view::{help, tool_called};
+
+const TO_FIND: &str = "\
+Look with Kafka's tools, such as `kafka-topics.sh --describe`; `help` lists them. `run 10s` waits.
+`answer N` names the cause, `case` shows the case again, `give up` tells the cause, `exit` ends.
+";
+
+const TO_CURE: &str = "\
+Now cure it. All commands work from here on, such as `status` and `start broker 1`; `help` lists them.
+`check` says whether it is cured, `repair` shows a way, `script` shows how the cluster was made.
+";
+
+/// Somebody's work on a case.
+struct Visit {
+    case: Case,
+    /// How many tools they have called.
+    commands: u32,
+    knows_cause: bool,
+}
+
+pub(super) fn run(seed: Option<u64>, console: &mut Console<'_>) -> Status {
+    let case = Case::new(seed.unwrap_or_else(any_seed));
+    let mut session = Session::start(&case.script, case.seed).expect("a case has a script");
+    session.run_lines(u64::MAX);
+    let mut visit = Visit { case, commands: 0, knows_cause: false };
+    console.out(&format!("{}\n{TO_FIND}", visit.question()));
+    match Shell::new(session, console).map(|shell| visit.run(shell)) {
+        Ok(()) => Status::Good,
+        Err(message) => {
+            console.err(&format!("{message}\n"));
+            Status::Wrong
+        }
+    }
+}
+
+/// Another case each time, with a number that is short enough to pass on.
+#[expect(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "the seed is printed, and the rest follows from it"
+)]
+fn any_seed() -> u64 {
+    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    (now.as_millis() % 10_000) as u64
+}
+
+impl Visit {
+    fn run(&mut self, mut shell: Shell<'_, '_>) {
+        while let Some(text) = shell.next_command() {
+            let said = match (&text.split_whitespace().collect::<Vec<_>>()[..], self.knows_cause) {
+                ([], _) => continue,
+                (["exit" | "quit"], _) => return,
+                (["case"], _) => self.question(),
+                (["help"], false) => format!("{}\n\n{TO_FIND}", help().split("\n\n").next().unwrap_or_default()),
+                (["help"], true) => format!("{}\n{TO_CURE}", help()),
+                (["answer", rest @ ..], false) => self.answer(&rest.concat()),
+                ([number], false) if number.parse::<usize>().is_ok() => self.answer(number),
+                (["give", "up"], _) | (["answer", ..], true) => self.reveal(),
+                (["check" | "repair" | "script"], false) => "First name the cause: `answer N`, or `give up`.\n".into(),
+                (["check"], true) => self.case.check(shell.session.world()).sentence + "\n",
+                (["repair"], true) => format!("One way is to type:\n  {}\n", self.case.repair.join("\n  ")),
+                (["script"], true) => self.case.script.clone(),
+                _ => {
+                    self.command(&text, &mut shell);
+                    continue;
+                }
+            };
+            shell.console.out(&said);
+        }
+    }
+
+    fn command(&mut self, text: &str, shell: &mut Shell<'_, '_>) {
+        match Case::allows(text) {
+            Err(why) if !self.knows_cause => shell.console.err(&format!("{why}\n")),
+            _ => {
+                self.commands += u32::from(tool_called(text).is_some() && !text.contains("--help"));
+                shell.command(text);
+            }
+        }
+    }
+
+    fn question(&self) -> String {
+        let Case { seed, complaint, setting, causes, .. } = &self.case;
+        let causes: String = causes.iter().zip(1..).map(|(cause, n)| format!("  {n}  {cause}\n")).collect();
+        format!("Case {seed}. A customer calls:\n  “{complaint}”\n{setting}\n\nWhat is the cause?\n{causes}",)
+    }
+
+    fn answer(&mut self, number: &str) -> String {
+        let choice = number.parse::<usize>().unwrap_or(0).wrapping_sub(1);
+        let verdict = self.case.verdict(choice, self.commands);
+        format!("{}\n{}", verdict.sentence, if verdict.is_right { self.reveal() } else { String::new() })
+    }
+
+    fn reveal(&mut self) -> String {
+        self.knows_cause = true;
+        let Case { causes, cause, explanation, par, .. } = &self.case;
+        let par: String = par.iter().map(|clue| format!("  {}\n", clue.line)).collect();
+        format!("{}.\n{explanation}\nThis shows it:\n{par}\n{TO_CURE}", causes[*cause])
+    }
+}

@@ -1,0 +1,188 @@
+//! The faults that a cluster can have, and schedules made of them.
+
+use super::plan::{SECOND, Timed};
+use crate::base::{Rng, SimDuration, SimTime, Sort};
+use crate::explore::{chance, client_hosts};
+use crate::script::partitions;
+use crate::sim::World;
+use serde::{Deserialize, Serialize};
+
+/// A kind of fault. The milder ones come first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum FaultKind {
+    /// A node shuts down in good order, and starts again.
+    Stop,
+    /// A link is slow.
+    Slow,
+    /// A node's process dies, and starts again.
+    Crash,
+    /// A client dies or stands still.
+    Client,
+    /// A node's process stands still.
+    Pause,
+    /// Links are cut.
+    Cut,
+    /// A node loses its power.
+    PowerLoss,
+    /// A broker's disk breaks, and is replaced by an empty one.
+    Disk,
+}
+
+impl FaultKind {
+    /// All of them, the mildest first.
+    pub const ALL: [Self; 8] =
+        [Self::Stop, Self::Slow, Self::Crash, Self::Client, Self::Pause, Self::Cut, Self::PowerLoss, Self::Disk];
+
+    /// Its name on the command line.
+    pub fn name(self) -> &'static str {
+        self.words().0
+    }
+
+    /// What it is.
+    pub fn about(self) -> &'static str {
+        self.words().1
+    }
+
+    fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Stop => ("stop", "a node shuts down in good order"),
+            Self::Slow => ("slow", "a link is slow"),
+            Self::Crash => ("crash", "a node's process dies"),
+            Self::Client => ("client", "a client dies or stands still"),
+            Self::Pause => ("pause", "a node stands still, as in a long garbage collection"),
+            Self::Cut => ("cut", "a link is cut, or a broker is cut off from other nodes"),
+            Self::PowerLoss => ("power-loss", "a node loses what was not on its disk"),
+            Self::Disk => ("disk", "a broker's disk breaks, and is replaced by an empty one"),
+        }
+    }
+}
+
+/// One fault: the lines that begin it, and those that end it.
+#[derive(Clone, Debug)]
+pub(super) struct Fault {
+    pub(super) kind: FaultKind,
+    victim: String,
+    /// It hits a broker, and no link to a client.
+    is_of_broker: bool,
+    begin: Vec<String>,
+    end: Vec<String>,
+}
+
+/// In a larger cluster only so many brokers, and so many clients, get faults.
+pub(super) const MAX_VICTIMS: usize = 6;
+
+/// Every fault of these kinds, the mildest first. `wanted` is the expression: what it names goes first.
+pub(super) fn possible(world: &World, kinds: &[FaultKind], wanted: &str) -> Vec<Fault> {
+    let name = |host| world.host_name(host).to_owned();
+    let mut all_partitions = partitions(world);
+    all_partitions.order_by_key(|tp| {
+        (!wanted.contains(&tp.to_string()), !wanted.contains(&*tp.topic), tp.topic.starts_with("__"))
+    });
+    let holders: Vec<i32> =
+        all_partitions.iter().filter_map(|tp| world.partition(tp)).flat_map(|p| p.replicas).collect();
+    let mut brokers: Vec<_> = world.brokers().map(|(host, server)| (server.id(), name(host))).collect();
+    brokers.order_by_key(|(id, _)| holders.iter().position(|holder| holder == id).unwrap_or(usize::MAX));
+    let brokers: Vec<String> = brokers.into_iter().map(|(_, name)| name).take(MAX_VICTIMS).collect();
+    let controllers: Vec<String> = world.controllers().iter().map(|controller| name(controller.host)).collect();
+    let mut nodes = brokers.clone();
+    nodes.extend(controllers.iter().filter(|controller| !brokers.contains(controller)).cloned());
+    let mut clients: Vec<String> = client_hosts(world).iter().map(|host| name(*host)).collect();
+    clients.retain(|client| ["producer ", "consumer ", "copier "].iter().any(|kind| client.starts_with(kind)));
+    clients.truncate(MAX_VICTIMS);
+
+    let mut all = Vec::new();
+    for node in &nodes {
+        all.extend(
+            [FaultKind::Stop, FaultKind::Crash, FaultKind::PowerLoss].map(|k| of_host(k, k.name(), "start", node)),
+        );
+        all.push(of_host(FaultKind::Pause, "pause", "resume", node));
+    }
+    for client in &clients {
+        all.push(of_host(FaultKind::Client, "crash", "restart", client));
+        all.push(of_host(FaultKind::Client, "pause", "resume", client));
+    }
+    for (index, broker) in brokers.iter().enumerate() {
+        for other in brokers[index + 1..].chunks(1).chain(clients.chunks(1)) {
+            all.extend([FaultKind::Slow, FaultKind::Cut].map(|kind| of_links(kind, broker, other)));
+        }
+        // A controller's disk cannot be replaced.
+        let mend = if controllers.contains(broker) { "repair disk" } else { "replace disk" };
+        let mut disk = of_host(FaultKind::Disk, "fail disk", mend, broker);
+        disk.end.push(format!("start {broker}"));
+        all.push(disk);
+        for others in [&brokers, &controllers, &nodes] {
+            let fault = of_links(FaultKind::Cut, broker, others);
+            if !fault.begin.is_empty() && all.iter().all(|known| known.begin != fault.begin) {
+                all.push(fault);
+            }
+        }
+    }
+    all.retain(|fault| kinds.contains(&fault.kind));
+    all.order_by_key(|fault| (fault.kind, fault.begin.len()));
+    all
+}
+
+fn of_host(kind: FaultKind, begin: &str, end: &str, host: &str) -> Fault {
+    let (begin, end) = (vec![format!("{begin} {host}")], vec![format!("{end} {host}")]);
+    Fault { kind, victim: host.to_owned(), is_of_broker: host.starts_with("broker"), begin, end }
+}
+
+fn of_links(kind: FaultKind, broker: &str, others: &[String]) -> Fault {
+    let others = others.iter().filter(|other| *other != broker);
+    let begin = others.clone().map(|other| match kind {
+        FaultKind::Slow => format!("slow link {broker} {other} --latency 2s"),
+        _ => format!("cut {broker} {other}"),
+    });
+    Fault {
+        kind,
+        victim: format!("links of {broker}"),
+        is_of_broker: others.clone().any(|other| other.starts_with("broker")),
+        begin: begin.collect(),
+        end: others.map(|other| format!("heal {broker} {other}")).collect(),
+    }
+}
+
+impl Fault {
+    /// Its lines, if it begins then and lasts so many seconds.
+    pub(super) fn lines(&self, at: SimTime, seconds: u64) -> Vec<Timed> {
+        let end = at + SimDuration::from_secs(seconds);
+        let all = self.begin.iter().map(|line| (at, line)).chain(self.end.iter().map(|line| (end, line)));
+        all.map(|(at, line)| Timed { at, line: line.clone(), is_added: true }).collect()
+    }
+}
+
+/// So many faults from `at` on, none worse than `worst`. They overlap, since Kafka is built to survive one at a time.
+pub(super) fn schedule(
+    rng: &mut Rng,
+    all: &[Fault],
+    (count, worst): (u32, FaultKind),
+    mut at: SimTime,
+    spans: &[u64],
+) -> Vec<Timed> {
+    // The same fault on several nodes at once has one cause in real life: a rack's power, a bad release.
+    let are_alike = chance(rng, 25);
+    let of_brokers = chance(rng, 70);
+    let (mut lines, mut victims) = (Vec::new(), Vec::new());
+    let place_of_worst = rng.below(u64::from(count));
+    for place in 0..u64::from(count) {
+        let mut fitting: Vec<&Fault> = all.iter().filter(|fault| fault.kind <= worst).collect();
+        prefer(&mut fitting, |fault| fault.kind == worst || !(are_alike || place == place_of_worst));
+        prefer(&mut fitting, |fault| fault.is_of_broker || !of_brokers);
+        prefer(&mut fitting, |fault| !victims.contains(&&fault.victim));
+        let Some(fault) = fitting.get(rng.below(fitting.len() as u64) as usize).copied() else { break };
+        victims.push(&fault.victim);
+        let seconds = spans[rng.below(spans.len() as u64) as usize];
+        lines.extend(fault.lines(at, seconds));
+        let gaps = [0, 1, seconds / 2, seconds - 1, seconds - 1, seconds];
+        at.0 += if are_alike && chance(rng, 60) { 0 } else { gaps[rng.below(gaps.len() as u64) as usize] * SECOND };
+    }
+    lines.order_by_key(|line| line.at);
+    lines
+}
+
+/// Keeps those that are wanted, if there are any.
+fn prefer(faults: &mut Vec<&Fault>, is_wanted: impl Fn(&Fault) -> bool) {
+    if faults.iter().any(|fault| is_wanted(fault)) {
+        faults.retain(|fault| is_wanted(fault));
+    }
+}

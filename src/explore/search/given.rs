@@ -1,0 +1,167 @@
+//! From what somebody gives, a script and typed commands, to a plan. The script runs once, to learn when each line acts.
+
+use super::plan::{Plan, Timed};
+use crate::base::SimTime;
+use crate::script::{Line, Runner, Said, Script, Statement};
+use crate::sim::Command;
+use crate::tools::{Invocation, ToolInput};
+
+/// Turns in one step of a search: about as many as a try takes.
+const SLICE: u32 = 20_000;
+/// A script that takes more steps than this could not be tried often enough.
+const MAX_STEPS: u64 = 3_000_000;
+
+/// A script while it runs for the first time.
+#[derive(Clone, Debug)]
+pub(super) struct Given {
+    runner: Runner,
+    source: String,
+    typed: Vec<(SimTime, String)>,
+    /// When each line began.
+    began: Vec<SimTime>,
+}
+
+impl Given {
+    pub(super) fn new(source: &str, seed: u64, typed: &[(SimTime, String)]) -> Result<Self, String> {
+        let script = Script::parse(source).map_err(|error| format!("line {}: {}", error.line, error.message))?;
+        let source = source.replace("\r\n", "\n").replace('\r', "\n");
+        Ok(Self { runner: Runner::new(script, seed), source, typed: typed.to_vec(), began: Vec::new() })
+    }
+
+    /// Runs a slice. In the end it gives the plan, and the moment up to which the script goes.
+    pub(super) fn step(&mut self) -> Result<Option<(Plan, SimTime)>, String> {
+        for _ in 0..SLICE {
+            if self.runner.lines_are_over() {
+                let end = self.typed.iter().map(|(at, _)| *at).fold(self.runner.world().now(), SimTime::max);
+                return self.plan().map(|plan| Some((plan, end)));
+            }
+            self.runner.turn(SimTime(u64::MAX));
+            self.began.resize(self.runner.next_line(), self.runner.world().now());
+        }
+        self.runner.world_mut().take_trace();
+        match self.runner.world().steps() > MAX_STEPS {
+            true => Err(format!("The script is too long to search: it still runs at {}.", self.runner.world().now())),
+            false => Ok(None),
+        }
+    }
+
+    fn plan(&self) -> Result<Plan, String> {
+        if let Some(error) = self.runner.stopped() {
+            return Err(format!("The script stops at line {}: {}.", error.line, error.message));
+        }
+        let mut plan = Plan { seed: self.runner.world().seed(), ..Plan::default() };
+        let (mut timed, mut sets_up) = (Vec::new(), true);
+        let lines = &self.runner.script().lines;
+        for (index, line) in lines.iter().enumerate() {
+            sets_up &= !matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. } | Statement::Fault(_));
+            if !acts(&line.kind) || self.fails_on_purpose(line)? {
+                continue;
+            }
+            let text = self.text_of(line, lines.get(index + 1));
+            match sets_up && !matches!(line.kind, Statement::At { .. }) {
+                true => plan.set_up.push(text),
+                false => timed.push(at_its_moment(line, &text, self.began[index])),
+            }
+        }
+        timed.extend(typed(&self.typed));
+        Ok(plan.with(timed))
+    }
+
+    /// Whether a line was refused as the script expects. A tool that fails otherwise leaves another set-up than was meant.
+    fn fails_on_purpose(&self, line: &Line) -> Result<bool, String> {
+        let mut fails = false;
+        for output in self.runner.outputs().iter().filter(|output| output.at.line == line.at.line) {
+            match &output.said {
+                Said::Failed(why) => return Err(format!("The script fails at line {}: {why}", line.at.line)),
+                Said::Refused(_) => fails = true,
+                Said::Tool(tool) => fails |= tool.exit != 0,
+                _ => {}
+            }
+        }
+        Ok(fails)
+    }
+
+    /// A line's text, with its `<<END` if it has one.
+    fn text_of(&self, line: &Line, next: Option<&Line>) -> String {
+        let end = next.map_or(usize::MAX, |next| next.at.line as usize - 1);
+        let mut whole = String::new();
+        for row in self.source.lines().take(end).skip(line.at.line as usize - 1) {
+            whole += row;
+            if !crate::script::goes_on(&whole) {
+                break;
+            }
+            whole.push('\n');
+        }
+        if whole.contains("<<") { whole.trim().to_owned() } else { line.text.to_string() }
+    }
+}
+
+fn at_its_moment(line: &Line, text: &str, now: SimTime) -> Timed {
+    match &line.kind {
+        Statement::At { time, .. } => {
+            let behind = |text: &str| text.trim_start_matches(|c: char| !c.is_whitespace()).trim_start().to_owned();
+            let line = behind(&behind(text.trim_start_matches(['$', ' '])));
+            Timed { at: *time, line, is_added: false }
+        }
+        _ => Timed { at: now, line: text.to_owned(), is_added: false },
+    }
+}
+
+/// Typed commands as a script can have them. No keyboard is there, so each line for a console producer gets its own.
+fn typed(all: &[(SimTime, String)]) -> Vec<Timed> {
+    let (mut timed, mut console) = (Vec::new(), None);
+    for (at, text) in all {
+        let Ok(line) = Line::parse(text) else { continue };
+        match &line.kind {
+            Statement::Tool(tool) if tool.reads_input() && tool.stdin.is_none() => console = Some(line.text.clone()),
+            Statement::Input(ToolInput::Line(record)) => timed.extend(console.as_ref().map(|console| {
+                let tag = if record.trim() == "END" { "EOF" } else { "END" };
+                Timed { at: *at, line: format!("{console} <<{tag}\n{}\n{tag}", record.trim_end()), is_added: false }
+            })),
+            Statement::Input(_) | Statement::Front(_) => {}
+            kind if acts(kind) => timed.push(at_its_moment(&line, text.trim(), *at)),
+            _ => {}
+        }
+    }
+    timed
+}
+
+/// Whether a line does more than to look or to wait.
+fn acts(statement: &Statement) -> bool {
+    match statement {
+        Statement::At { then, .. } => acts(&then.kind),
+        Statement::Run(_) | Statement::RunUntil { .. } => false,
+        Statement::Allow(_) => true,
+        other => !other.looks(),
+    }
+}
+
+/// Whether a line says how the cluster or a client is configured. Without it, a run would be about another set-up.
+pub(super) fn configures(line: &str) -> bool {
+    match Line::parse(line).map(|line| line.kind) {
+        Ok(Statement::Tool(tool)) => tool_configures(&tool),
+        Ok(Statement::Change(Command::Restart(_))) => line.contains(" --"),
+        Ok(Statement::Shell(_)) => line.contains('>') || CHANGING.iter().any(|flag| line.contains(flag)),
+        // `cluster` is no line that could be typed.
+        Err(_) | Ok(Statement::Change(Command::Broker(_) | Command::Controller(_))) => true,
+        Ok(_) => false,
+    }
+}
+
+/// The words with which Kafka's tools change how a cluster is configured.
+const CHANGING: [&str; 10] = [
+    "--create",
+    "--alter",
+    "--delete",
+    "--execute",
+    "--add",
+    "--remove",
+    "upgrade",
+    "downgrade",
+    "add-controller",
+    "remove-controller",
+];
+
+fn tool_configures(tool: &Invocation) -> bool {
+    tool.args.iter().any(|word| CHANGING.contains(&word.as_str()))
+}

@@ -1,0 +1,169 @@
+//! Find what breaks it: the fewest and mildest faults that make an expression true, as the shortest script.
+//!
+//! What somebody gives becomes a plan (`given`, `plan`). Schedules of faults (`faults`) are tried on snapshots of its run
+//! (`tries`) until the expression (`goal`) is true. Then the run is made as short as it can be (`shrink`). A search is a
+//! function of what it is given, and goes on one try at a time, so that whoever drives it can show progress and stop.
+
+mod faults;
+mod given;
+mod goal;
+mod plan;
+mod shrink;
+mod tries;
+
+pub use faults::FaultKind;
+pub use goal::{Promise, promises};
+
+use super::counted;
+use crate::base::SimTime;
+use crate::script::Expression;
+use given::Given;
+use serde::{Deserialize, Serialize};
+use shrink::Shrinker;
+use tries::Tries;
+
+/// What a search may do.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Options {
+    /// The kinds of faults that it adds.
+    pub faults: Vec<FaultKind>,
+    /// After how many tries it gives up. Shrinking comes on top.
+    pub tries: u32,
+    /// The most faults of one try, 1 to 8.
+    pub max_faults: u32,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { faults: FaultKind::ALL.into(), tries: 1_000, max_faults: 3 }
+    }
+}
+
+/// How far a search is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress {
+    /// How many tries it has made.
+    pub tries: u32,
+    /// How many it makes at most.
+    pub of: u32,
+    /// What it does.
+    pub sentence: String,
+    /// What came of it, once it is over.
+    pub outcome: Option<Outcome>,
+}
+
+/// What came of a search.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// It breaks.
+    Found(Found),
+    /// Nothing broke it; the text says what was tried.
+    Nothing(String),
+    /// The set-up cannot answer the question; the text says why.
+    Unfit(String),
+}
+
+/// A run that makes the expression true.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Found {
+    /// Its script, which ends at that moment.
+    pub script: String,
+    /// Its seed.
+    pub seed: u64,
+    /// How many commands the script has.
+    pub lines: u32,
+    /// When its first fault comes.
+    pub first_fault: Option<SimTime>,
+    /// When the expression comes true.
+    pub at: SimTime,
+    /// Whether the search had to add faults; else it broke as it was given.
+    pub needs_faults: bool,
+    /// What has happened then, and why.
+    pub sentence: String,
+}
+
+/// A search for the faults that make an expression true.
+#[derive(Clone, Debug)]
+pub struct Search {
+    never: Expression,
+    options: Options,
+    tries: u32,
+    phase: Phase,
+}
+
+#[derive(Clone, Debug)]
+enum Phase {
+    Reading(Box<Given>),
+    Trying(Box<Tries>),
+    Shrinking(Box<Shrinker>),
+    Over(Outcome),
+}
+
+impl Search {
+    /// A search in the run of a script and of the commands that were typed after it. `never` is a predicate or a law's name.
+    ///
+    /// # Errors
+    /// What is wrong with the script, the predicate or the options.
+    pub fn new(
+        script: &str,
+        seed: u64,
+        typed: &[(SimTime, String)],
+        never: &str,
+        options: Options,
+    ) -> Result<Self, String> {
+        if options.tries == 0 || options.faults.is_empty() {
+            return Err("a search needs at least one try and one kind of fault".into());
+        }
+        if !(1..=8).contains(&options.max_faults) {
+            return Err("a try has 1 to 8 faults".into());
+        }
+        let never = goal::read(never)?;
+        Ok(Self { never, options, tries: 0, phase: Phase::Reading(Box::new(Given::new(script, seed, typed)?)) })
+    }
+
+    /// Does one try.
+    pub fn step(&mut self) -> Progress {
+        if let Some(next) = self.next_phase().unwrap_or_else(|why| Some(Phase::Over(Outcome::Unfit(why)))) {
+            self.phase = next;
+        }
+        let (sentence, outcome) = match &self.phase {
+            Phase::Trying(tries) if tries.level() > 0 => {
+                (format!("Trying {} at a time.", counted(tries.level(), "fault", "faults")), None)
+            }
+            Phase::Reading(_) | Phase::Trying(_) => ("Running it as it is.".into(), None),
+            Phase::Shrinking(it) => (format!("It breaks. Shortening the script: {} lines.", it.lines()), None),
+            Phase::Over(outcome) => ("Done.".into(), Some(outcome.clone())),
+        };
+        Progress { tries: self.tries, of: self.options.tries, sentence, outcome }
+    }
+
+    fn next_phase(&mut self) -> Result<Option<Phase>, String> {
+        let (never, options) = (&self.never, &self.options);
+        let is_over = match &mut self.phase {
+            Phase::Reading(given) => {
+                let tries = given.step()?.map(|(plan, end)| Tries::new(plan, end, options.clone()));
+                return Ok(tries.map(|tries| Phase::Trying(Box::new(tries))));
+            }
+            Phase::Trying(tries) => {
+                self.tries += 1;
+                if let Some(broken) = tries.step(never)? {
+                    return Ok(Some(Phase::Shrinking(Box::new(Shrinker::new(broken, options.faults.clone(), never)))));
+                }
+                self.tries == options.tries
+            }
+            Phase::Shrinking(shrinker) => !shrinker.step(never),
+            Phase::Over(_) => false,
+        };
+        Ok(is_over.then(|| Phase::Over(self.stop())))
+    }
+
+    /// What it has if it stops now: the shortest script so far, or what was tried.
+    pub fn stop(&self) -> Outcome {
+        match &self.phase {
+            Phase::Trying(tries) if self.tries > 0 => Outcome::Nothing(tries.report(&self.never)),
+            Phase::Reading(_) | Phase::Trying(_) => Outcome::Nothing("Stopped before the first try.".into()),
+            Phase::Shrinking(shrinker) => Outcome::Found(shrinker.found(&self.never)),
+            Phase::Over(outcome) => outcome.clone(),
+        }
+    }
+}

@@ -1,0 +1,242 @@
+//! The tries of a search: the run as it was given, each single fault, then schedules of two and more.
+
+use super::faults::{self, Fault, FaultKind, MAX_VICTIMS};
+use super::given::configures;
+use super::plan::{Plan, SECOND, Timed, breaks};
+use super::{Options, counted, goal};
+use crate::base::{Rng, SimDuration, SimTime};
+use crate::explore::chance;
+use crate::script::{Expression, Line, Query, Runner};
+
+/// On how many seeds. A seed decides where replicas lie, who leads, and how long each message takes.
+const SEEDS: usize = 4;
+/// How many snapshots are kept of each.
+const SNAPSHOTS: u64 = 8;
+/// How long a fault lasts, in seconds: beyond a broker's session (9 s), within it, beyond a follower's allowed lag (up to
+/// 45 s) and a consumer's session (45 s), beyond a producer's `delivery.timeout.ms` (120 s).
+const SPANS: [u64; 4] = [15, 2, 50, 150];
+/// How long clients get to find their leaders and groups.
+const WARM_UP: SimDuration = SimDuration::from_secs(20);
+
+/// A run that breaks, and its runner at that moment.
+pub(super) type Broken = (Plan, Runner);
+
+/// The run without added faults, on one seed.
+#[derive(Clone, Debug)]
+struct Base {
+    plan: Plan,
+    /// In the order of time. Faults begin within a second after one.
+    snapshots: Vec<Runner>,
+    faults: Vec<Fault>,
+}
+
+/// See the module.
+#[derive(Clone, Debug)]
+pub(super) struct Tries {
+    plan: Plan,
+    /// Up to when the given script goes.
+    end: SimTime,
+    options: Options,
+    rng: Rng,
+    bases: Vec<Base>,
+    seeds_tried: usize,
+    /// How many tries there were with no added fault, with one, with two …
+    done: Vec<u32>,
+    /// In how many of them a given command was refused, so that they ended early.
+    cut_short: u32,
+    /// What somebody should know before trusting a search that finds nothing.
+    caveats: Vec<String>,
+    simulated: SimDuration,
+}
+
+impl Tries {
+    pub(super) fn new(plan: Plan, end: SimTime, options: Options) -> Self {
+        let (rng, done) = (Rng::stream(plan.seed, "search"), vec![0; options.max_faults as usize + 1]);
+        let (bases, caveats, simulated) = (Vec::new(), Vec::new(), SimDuration::ZERO);
+        Self { plan, end, options, rng, bases, seeds_tried: 0, done, cut_short: 0, caveats, simulated }
+    }
+
+    pub(super) fn count(&self) -> u32 {
+        self.done.iter().sum()
+    }
+
+    /// How many faults the latest try had.
+    pub(super) fn level(&self) -> usize {
+        self.done.iter().rposition(|done| *done > 0).unwrap_or(0)
+    }
+
+    /// Does one try.
+    ///
+    /// # Errors
+    /// Why this set-up cannot be searched.
+    pub(super) fn step(&mut self, never: &Expression) -> Result<Option<Broken>, String> {
+        // The given seed has all single faults first: what it shows is nearest to what somebody has seen.
+        let is_round_over = self.bases.first().is_none_or(|base| self.done[1] >= self.singles(base, never).0);
+        if is_round_over && self.seeds_tried < SEEDS {
+            let seed = self.plan.seed.wrapping_add(self.seeds_tried as u64);
+            (self.seeds_tried, self.done[0]) = (self.seeds_tried + 1, self.done[0] + 1);
+            // A script may fit its own seed alone, as when it starts the broker that happened to lead.
+            return self.base(seed, never).or_else(|why| if self.bases.is_empty() { Err(why) } else { Ok(None) });
+        }
+        let base = if is_round_over { self.rng.below(self.bases.len() as u64) as usize } else { 0 };
+        let snapshot = self.rng.below(self.bases[base].snapshots.len() as u64) as usize;
+        let mut runner = self.bases[base].snapshots[snapshot].clone();
+        let began = runner.world().now();
+        // Half of them close to the snapshot, where a given command has just sent something.
+        let within = if chance(&mut self.rng, 50) { 150 } else { 1_000 };
+        let at = began + SimDuration::from_millis(self.rng.below(within));
+        let schedule = self.schedule(base, at, never);
+        let plan = &self.bases[base].plan;
+        let added = play(&mut runner, schedule, never, plan.last());
+        self.simulated = self.simulated + runner.world().now().since(began);
+        self.cut_short += u32::from(runner.stopped().is_some());
+        Ok(added.map(|added| (plan.with(added), runner)))
+    }
+
+    /// How many tries go through the list of single faults, and how many have a single fault in all.
+    fn singles(&self, base: &Base, never: &Expression) -> (u32, u32) {
+        let share = self.options.tries.div_ceil(self.options.max_faults);
+        let round = (base.faults.len() * spans(never).len()) as u32;
+        (round.min(share), if self.options.max_faults == 1 { share } else { (2 * round).min(share) })
+    }
+
+    /// The next schedule, which it counts.
+    fn schedule(&mut self, base: usize, at: SimTime, never: &Expression) -> Vec<Timed> {
+        let (round, singles) = self.singles(&self.bases[0], never);
+        let (all, spans) = (&self.bases[base].faults, spans(never));
+        if self.done[1] < singles {
+            // With few tries it takes every so-manieth, so that the worst kinds have their turn.
+            let nth = (self.done[1] % round) as usize * all.len() * spans.len() / round as usize;
+            self.done[1] += 1;
+            return all[nth / spans.len()].lines(at, spans[nth % spans.len()]);
+        }
+        let most = self.options.max_faults;
+        let share = (self.options.tries - singles - self.done[0]).div_ceil(most - 1);
+        let count = (2..most).find(|count| self.done[*count as usize] < share).unwrap_or(most);
+        let mut kinds: Vec<FaultKind> = all.iter().map(|fault| fault.kind).collect();
+        kinds.dedup();
+        // A worse kind gets more tries, since it is combined with all milder ones.
+        let done = u64::from(self.done[count as usize]);
+        let worst = kinds[(done * (kinds.len() as u64).pow(2) / u64::from(share)).isqrt() as usize % kinds.len()];
+        self.done[count as usize] += 1;
+        faults::schedule(&mut self.rng, all, (count, worst), at, spans)
+    }
+
+    /// Runs the plan as it is, and keeps snapshots.
+    fn base(&mut self, seed: u64, never: &Expression) -> Result<Option<Broken>, String> {
+        let mut plan = Plan { seed, ..self.plan.clone() };
+        let fails = |why: String| format!("The set-up cannot run: {why}.");
+        plan.fit().map_err(fails)?;
+        let mut runner = plan.start().map_err(fails)?;
+        if never.holds(runner.world()) {
+            plan.warm_up = warm_up(runner, never);
+            runner = plan.start().map_err(fails)?;
+        }
+        let moments = moments(&plan, &runner, self.end);
+        let end = self.end.max(moments.iter().copied().fold(plan.last(), SimTime::max) + goal::patience(never));
+        let mut snapshots = Vec::new();
+        for moment in moments.into_iter().chain([end]) {
+            if breaks(&mut runner, never, moment) {
+                let mut later = runner.clone();
+                later.advance_to(runner.world().now() + WARM_UP);
+                goal::check_names(never, runner.world()).or_else(|_| goal::check_names(never, later.world()))?;
+                return Ok(Some((plan, runner)));
+            }
+            runner.world_mut().take_trace();
+            snapshots.extend((moment < end).then(|| runner.clone()));
+        }
+        if let Some(error) = runner.stopped() {
+            return Err(fails(error.message.clone()));
+        }
+        let world = runner.world();
+        goal::check_names(never, world)?;
+        goal::check_load(never, world)?;
+        let faults = faults::possible(world, &self.options.faults, &never.text);
+        if faults.is_empty() {
+            return Err("None of the chosen kinds of faults can happen in this set-up.".into());
+        }
+        self.caveats = goal::caveats(never, world);
+        if world.brokers().count().max(crate::explore::client_hosts(world).len()) > MAX_VICTIMS {
+            self.caveats.push(format!("At most {MAX_VICTIMS} brokers and {MAX_VICTIMS} clients got faults."));
+        }
+        self.bases.push(Base { plan, snapshots, faults });
+        Ok(None)
+    }
+
+    /// What was tried, for somebody who wants to know what it is worth that nothing broke.
+    pub(super) fn report(&self, never: &Expression) -> String {
+        let level = |(faults, done): (usize, &u32)| match faults {
+            0 => format!("{done} as given"),
+            _ => format!("{done} with {}", counted(faults, "fault", "faults")),
+        };
+        let levels: Vec<String> = self.done.iter().enumerate().filter(|(_, done)| **done > 0).map(level).collect();
+        let (tries, seeds) =
+            (counted(self.count() as usize, "try", "tries"), counted(self.bases.len(), "seed", "seeds"));
+        let mut said = vec![format!("Nothing made {} true in {tries} on {seeds}: {}.", never.text, levels.join(", "))];
+        if self.level() > 0 {
+            let mut kinds: Vec<&str> = self.bases[0].faults.iter().map(|fault| fault.kind.name()).collect();
+            kinds.dedup();
+            let longest = spans(never).last().copied().unwrap_or_default();
+            let mean = self.simulated.0 / SECOND / u64::from(self.count() - self.done[0]);
+            said.push(format!("It chose faults from {}, each up to {longest} s long.", kinds.join(", ")));
+            said.push(format!("A try covered {mean} s on average."));
+        }
+        if self.cut_short > 0 {
+            said.push(format!("{} ended early: a fault made one of your commands impossible.", self.cut_short));
+        }
+        said.extend(self.caveats.iter().cloned());
+        said.join(" ") + " This is no proof: other faults or other moments may break it."
+    }
+}
+
+/// The longest faults take time, and cannot show more about losses and laws than the others.
+fn spans(never: &Expression) -> &'static [u64] {
+    if never.queries().iter().all(|query| matches!(query, Query::Lost(_) | Query::LostIn(_))) {
+        &SPANS[..3]
+    } else {
+        &SPANS
+    }
+}
+
+/// After how long an expression that is true at the start is false; zero if it stays true.
+fn warm_up(mut runner: Runner, never: &Expression) -> SimDuration {
+    let start = runner.world().now();
+    let is_over = |span: &SimDuration| {
+        runner.advance_to(start + *span);
+        !never.holds(runner.world())
+    };
+    [SimDuration(WARM_UP.0 / 2), WARM_UP].into_iter().find(is_over).unwrap_or_default()
+}
+
+/// The moments from which faults begin. None lies before the last change of a config: the question is about that set-up.
+fn moments(plan: &Plan, runner: &Runner, end: SimTime) -> Vec<SimTime> {
+    let configured = plan.timed.iter().rfind(|one| configures(&one.line)).map(|one| one.at.0 + SECOND);
+    let from = runner.world().now().0.max(configured.unwrap_or(0));
+    let mut own: Vec<u64> = plan.timed.iter().map(|one| one.at.0).filter(|at| *at >= from).collect();
+    if plan.set_up.iter().any(|line| line.starts_with("send ")) {
+        own.push(from);
+    }
+    // Steady load is the same at any time, once the clients have found their places.
+    let first = (from + 5 * SECOND).next_multiple_of(5 * SECOND);
+    let stride = (end.max(plan.last()).0.saturating_sub(first) / SNAPSHOTS).max(1).next_multiple_of(SECOND);
+    let own = own.iter().step_by(own.len().div_ceil(SNAPSHOTS as usize).max(1));
+    let around = own.flat_map(|at| [at.saturating_sub(SECOND).max(from), *at]);
+    let all: crate::base::SortedSet<u64> = (0..SNAPSHOTS).map(|n| first + n * stride).chain(around).collect();
+    all.iter().copied().map(SimTime).collect()
+}
+
+/// Plays a schedule. If `never` comes true: the lines that were done until then.
+fn play(runner: &mut Runner, schedule: Vec<Timed>, never: &Expression, last_given: SimTime) -> Option<Vec<Timed>> {
+    let mut done = Vec::new();
+    for timed in schedule {
+        if breaks(runner, never, timed.at) {
+            return Some(done);
+        }
+        // A node that is down already cannot crash: such a line is left out.
+        if runner.stopped().is_none() && Line::parse(&timed.line).is_ok_and(|line| runner.type_line(&line).is_ok()) {
+            done.push(timed);
+        }
+    }
+    let end = runner.world().now().max(last_given) + goal::patience(never);
+    breaks(runner, never, end).then_some(done)
+}

@@ -1,0 +1,396 @@
+//! The sicknesses: what each does to a cluster, how Kafka's tools show it, and what cures it.
+
+use super::Clue;
+use super::shop::Shop;
+use serde::{Deserialize, Serialize};
+
+/// What a cluster can have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Sickness {
+    /// `min.insync.replicas` asks for all replicas, and a broker is down.
+    TooFewInSync,
+    /// A partition's only replica is on a broker that is down.
+    NoLeader,
+    /// `max.message.bytes` is smaller than some records.
+    RecordsTooLarge,
+    /// An ACL denies writing.
+    WriteDenied,
+    /// `__consumer_offsets` has one replica, on a broker that is down.
+    NoCoordinator,
+    /// A transaction stays open.
+    OpenTransaction,
+    /// Another application uses the same `group.id`.
+    SharedGroup,
+    /// Most records have one key.
+    HotKey,
+    /// There are more consumers than partitions.
+    TooFewPartitions,
+    /// A follower cannot reach its leader.
+    CutLink,
+    /// A broker leads nothing since it was restarted.
+    LeadersNotBack,
+    /// A broker has joined, and has no replicas.
+    EmptyBroker,
+    /// One of a broker's two disks has failed.
+    FailedDisk,
+}
+
+/// What a customer notices.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Complaint {
+    WritesFail,
+    NothingArrives,
+    QuietBroker,
+}
+
+/// The fields of a case that depend on its sickness.
+pub(super) struct Finding {
+    pub(super) explanation: String,
+    pub(super) par: Vec<Clue>,
+    pub(super) repair: Vec<String>,
+    pub(super) symptom: String,
+    pub(super) cured: String,
+}
+
+impl Complaint {
+    pub(super) fn words(self, Shop { topic, producer, group, .. }: &Shop) -> String {
+        match self {
+            Self::WritesFail => {
+                format!(
+                    "We are losing business: `{producer}` cannot save many of our {topic}. It worked earlier today."
+                )
+            }
+            Self::NothingArrives => format!(
+                "`{producer}` says that all {topic} are saved. But `{group}` has not handled many of them, and it gets worse."
+            ),
+            Self::QuietBroker => {
+                "Everything works, but one broker has less traffic than it should. Do we have to worry?".into()
+            }
+        }
+    }
+}
+
+impl Sickness {
+    /// All of them.
+    pub const ALL: [Self; 13] = [
+        Self::TooFewInSync,
+        Self::NoLeader,
+        Self::RecordsTooLarge,
+        Self::WriteDenied,
+        Self::NoCoordinator,
+        Self::OpenTransaction,
+        Self::SharedGroup,
+        Self::HotKey,
+        Self::TooFewPartitions,
+        Self::CutLink,
+        Self::LeadersNotBack,
+        Self::EmptyBroker,
+        Self::FailedDisk,
+    ];
+
+    pub(super) fn complaint(self) -> Complaint {
+        match self {
+            Self::TooFewInSync | Self::NoLeader | Self::RecordsTooLarge | Self::WriteDenied => Complaint::WritesFail,
+            Self::CutLink | Self::LeadersNotBack | Self::EmptyBroker | Self::FailedDisk => Complaint::QuietBroker,
+            _ => Complaint::NothingArrives,
+        }
+    }
+
+    /// It as an answer, and what one would see if it were the right one.
+    pub(super) fn cause(self) -> (&'static str, &'static str) {
+        match self {
+            Self::TooFewInSync => (
+                "Leaders refuse writes: too few replicas are in sync",
+                "Then a partition with a leader would have a shorter `Isr` than `min.insync.replicas`.",
+            ),
+            Self::NoLeader => {
+                ("A partition of their topic has no leader", "Then their topic would show `Leader: none`.")
+            }
+            Self::RecordsTooLarge => {
+                ("Records are larger than the topic allows", "Then the topic would have a small `max.message.bytes`.")
+            }
+            Self::WriteDenied => ("An ACL forbids writing", "Then `kafka-acls.sh --list` would show it."),
+            Self::NoCoordinator => {
+                ("The group has no coordinator", "Then a partition of `__consumer_offsets` would have no leader.")
+            }
+            Self::OpenTransaction => (
+                "An open transaction holds the readers back",
+                "Then `kafka-transactions.sh list` would show one as `Ongoing`.",
+            ),
+            Self::SharedGroup => (
+                "Another application takes a part of the records",
+                "Then the group would have a member that the customer has not named.",
+            ),
+            Self::HotKey => {
+                ("Most records have the same key", "Then one partition would be far longer than the others.")
+            }
+            Self::TooFewPartitions => {
+                ("The topic has too few partitions for the group", "Then members would have no partition.")
+            }
+            Self::CutLink => (
+                "Two brokers cannot reach each other",
+                "Then a broker with sound disks would be missing from the `Isr` of some partitions.",
+            ),
+            Self::LeadersNotBack => (
+                "A broker did not get its leaderships back",
+                "Then it would be the first of the `Replicas` and in sync, but not the `Leader`.",
+            ),
+            Self::FailedDisk => {
+                ("A disk of a broker has failed", "Then `kafka-log-dirs.sh --describe` would show an error.")
+            }
+            Self::EmptyBroker => {
+                ("A broker has no replicas of the topic", "Then it would be in no partition's `Replicas`.")
+            }
+        }
+    }
+
+    pub(super) fn infect(self, shop: &mut Shop) -> Finding {
+        match self {
+            Self::TooFewInSync => too_few_in_sync(shop),
+            Self::NoLeader => no_leader(shop),
+            Self::RecordsTooLarge => records_too_large(shop),
+            Self::WriteDenied => write_denied(shop),
+            Self::NoCoordinator => no_coordinator(shop),
+            Self::OpenTransaction => open_transaction(shop),
+            Self::SharedGroup => shared_group(shop),
+            Self::HotKey => hot_key(shop),
+            Self::TooFewPartitions => too_few_partitions(shop),
+            Self::CutLink => cut_link(shop),
+            Self::LeadersNotBack => leaders_not_back(shop),
+            Self::EmptyBroker => empty_broker(shop),
+            Self::FailedDisk => failed_disk(shop),
+        }
+    }
+}
+
+fn clue(line: impl Into<String>, shows: impl Into<String>) -> Clue {
+    Clue { line: line.into(), shows: shows.into() }
+}
+
+fn describe(topic: &str, shows: impl Into<String>) -> Clue {
+    clue(format!("kafka-topics.sh --describe --topic {topic}"), shows)
+}
+
+fn alter(topic: &str, config: &str) -> String {
+    format!("kafka-configs.sh --alter --topic {topic} --add-config {config}")
+}
+
+/// A sickness in which partition 0 takes no records. It has got fewer than 50 before, so more show the cure.
+fn writes_fail(shop: &mut Shop, explanation: String, par: Clue, repair: String) -> Finding {
+    let Shop { topic, producer, .. } = *shop;
+    shop.producer_flags +=
+        " --producer-property request.timeout.ms=10000 --producer-property delivery.timeout.ms=20000";
+    let (symptom, cured) = (format!("failed({producer}) > 5"), format!("hw({topic}-0) > 50"));
+    Finding { explanation, par: vec![par], repair: vec![repair], symptom, cured }
+}
+
+/// A sickness in which the group falls behind. A healthy one lags by what comes between two commits, up to 20 records.
+fn falls_behind(Shop { group, producer, .. }: &Shop, explanation: String, par: Vec<Clue>, repair: String) -> Finding {
+    let (symptom, cured) = (format!("lag({group}) > 30 and failed({producer}) = 0"), format!("lag({group}) <= 20"));
+    Finding { explanation, par, repair: vec![repair], symptom, cured }
+}
+
+fn too_few_in_sync(shop: &mut Shop) -> Finding {
+    let victim = shop.brokers[0];
+    shop.configure("min.insync.replicas=3");
+    shop.after.push(format!("stop broker {victim}"));
+    let explanation = format!(
+        "The topic has `min.insync.replicas=3`, and broker {victim} is down. Where it has a replica, the `Isr` has only two, \
+         and the leader refuses writes with acks=all. With 2, one broker may be down."
+    );
+    let par = describe(shop.topic, r"(?s)min.insync.replicas=3.*Isr: \d,\d\s");
+    writes_fail(shop, explanation, par, alter(shop.topic, "min.insync.replicas=2"))
+}
+
+fn no_leader(shop: &mut Shop) -> Finding {
+    let victim = shop.brokers[0];
+    shop.replicas = 1;
+    shop.configure("min.insync.replicas=1");
+    shop.after.push(format!("crash broker {victim}"));
+    let explanation = format!(
+        "Each partition has one replica, and broker {victim} is down. What it had shows `Leader: none`, and records whose \
+         keys belong there time out. With three replicas another broker would lead."
+    );
+    let par = describe(shop.topic, format!(r"Leader: none\s+Replicas: {victim}\s"));
+    writes_fail(shop, explanation, par, format!("start broker {victim}"))
+}
+
+fn records_too_large(shop: &mut Shop) -> Finding {
+    shop.producer_flags += " --value-size 17000-20000";
+    shop.after.push(alter(shop.topic, "max.message.bytes=1024"));
+    let explanation = "Somebody has set `max.message.bytes=1024` on the topic, and perhaps meant kilobytes. The records \
+                       have about 18 kB, so the leaders refuse them, and the producer does not try again.";
+    let par = describe(shop.topic, r"max.message.bytes=1024\b");
+    writes_fail(shop, explanation.into(), par, alter(shop.topic, "max.message.bytes=1048588"))
+}
+
+fn write_denied(shop: &mut Shop) -> Finding {
+    let topic = shop.topic;
+    let acl = format!("--deny-principal User:ANONYMOUS --operation Write --topic {topic}");
+    shop.broker_configs.push("authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    shop.broker_configs.push("allow.everyone.if.no.acl.found=true");
+    shop.before.push(format!("kafka-acls.sh --add --allow-principal 'User:*' --operation All --topic {topic}"));
+    shop.after.push(format!("kafka-acls.sh --add {acl}"));
+    let explanation = "An ACL denies `User:ANONYMOUS` to write to the topic. That is every client that does not log in, \
+                       the producer too. A DENY wins over any ALLOW.";
+    let par = clue("kafka-acls.sh --list", "operation=WRITE, permissionType=DENY");
+    writes_fail(shop, explanation.into(), par, format!("kafka-acls.sh --remove --force {acl}"))
+}
+
+fn no_coordinator(shop: &mut Shop) -> Finding {
+    let (victim, Shop { consumer, group, .. }) = (shop.brokers[0], &*shop);
+    let symptom = format!("coordinator({group}) = none and delivered({consumer}1) = 0");
+    shop.before.push(format!("kafka-topics.sh --create --topic __consumer_offsets --replica-assignment {victim}"));
+    shop.after.push(format!("stop broker {victim}\nrun 5s"));
+    shop.after.extend(shop.members().iter().map(|name| format!("restart consumer {name}")));
+    let explanation = format!(
+        "`__consumer_offsets` has one replica, on broker {victim}, which is down. Its leader would be the group's \
+         coordinator. The consumers were restarted, and without a coordinator they cannot join."
+    );
+    let par = clue("kafka-topics.sh --describe --unavailable-partitions", r"__consumer_offsets.*Leader: none");
+    Finding { symptom, ..falls_behind(shop, explanation, vec![par], format!("start broker {victim}")) }
+}
+
+fn open_transaction(shop: &mut Shop) -> Finding {
+    let Shop { topic, other, .. } = *shop;
+    shop.broker_configs.extend(["transaction.max.timeout.ms=86400000", "transaction.state.log.num.partitions=1"]);
+    shop.consumer_flags += "--consumer-property isolation.level=read_committed";
+    shop.after.push(format!(
+        "producer {other} --topic {topic} --producer-property transactional.id={other} \
+         --producer-property transaction.timeout.ms=86400000\nbegin {other}\nrun 5s\n\
+         send {other} value=correction partition=0\nsend {other} value=correction partition=1\nrun 2s\ncrash producer {other}"
+    ));
+    let explanation = format!(
+        "`{other}` began a transaction, wrote to two partitions and died. Its timeout is a day. Consumers with \
+         `read_committed` cannot read past its first record while it is `Ongoing`."
+    );
+    let par = vec![
+        clue("kafka-transactions.sh list", format!("{other}.*Ongoing")),
+        clue(format!("kafka-transactions.sh describe --transactional-id {other}"), format!("86400000.*{topic}-0")),
+    ];
+    let repair = format!("kafka-transactions.sh forceTerminateTransaction --transactionalId {other}");
+    falls_behind(shop, explanation, par, repair)
+}
+
+fn shared_group(shop: &mut Shop) -> Finding {
+    let Shop { topic, group, other, .. } = *shop;
+    shop.consumers = 2;
+    shop.after.push(format!("consumer {other} --topic {topic} --group {group}"));
+    Finding {
+        explanation: format!(
+            "`{other}` reads with the same `group.id`, so Kafka gives it a share of the partitions. It commits what it \
+             reads: there is no lag, and the others never see those records. Each application needs a group of its own."
+        ),
+        par: vec![clue(format!("kafka-consumer-groups.sh --describe --group {group}"), format!("{topic} .* {other}"))],
+        repair: vec![format!("restart consumer {other} --group {other}")],
+        symptom: format!("worked({other}) > 10"),
+        cured: format!("members({group}) = {{{}}}", shop.members().join(",")),
+    }
+}
+
+fn hot_key(shop: &mut Shop) -> Finding {
+    let Shop { topic, producer, group, .. } = *shop;
+    shop.consumers = 3;
+    shop.producer_flags = "--keys hot:500,0.95".into();
+    shop.consumer_flags += "--work 330ms";
+    let explanation = "One partition is far longer than the others, and has nearly all the lag: most records have the key \
+                       `key-00`. One member has to handle them all, so more members would not help. The producer needs finer keys.";
+    let partition = crate::base::partition_for_key(b"key-00", shop.partitions as _);
+    let read = format!("kafka-console-consumer.sh --topic {topic} --partition {partition} --offset earliest");
+    let par = vec![
+        clue(
+            format!("kafka-consumer-groups.sh --describe --group {group}"),
+            format!(r"{topic} +{partition} +\d+ +\d{{3}} +\d\d"),
+        ),
+        clue(
+            format!("{read} --max-messages 10 --property print.key=true --property print.value=false"),
+            r"(?s)(key-00.*){7}",
+        ),
+    ];
+    falls_behind(shop, explanation.into(), par, format!("restart producer {producer} --keys uniform:500"))
+}
+
+fn too_few_partitions(shop: &mut Shop) -> Finding {
+    let Shop { topic, group, .. } = *shop;
+    (shop.partitions, shop.consumers) = (1, 3);
+    shop.consumer_flags += "--work 330ms";
+    let explanation = "The topic has one partition, and a partition has one reader in a group. Two members have nothing to \
+                       do, and the third cannot keep up. More partitions help, but keys then move to other partitions.";
+    let par = clue(format!("kafka-consumer-groups.sh --describe --group {group} --members"), r"(?m) 0 *$");
+    falls_behind(shop, explanation.into(), vec![par], format!("kafka-topics.sh --alter --topic {topic} --partitions 3"))
+}
+
+fn cut_link(shop: &mut Shop) -> Finding {
+    let (topic, [leader, victim, third]) = (shop.topic, [0, 1, 2].map(|place| shop.brokers[place]));
+    shop.after.push(format!("cut broker {leader} broker {victim}"));
+    Finding {
+        explanation: format!(
+            "Broker {victim} runs: it leads a partition. But it is missing from the `Isr` wherever broker {leader} leads, so \
+             it cannot fetch from that one. If one more replica fails there, writes stop."
+        ),
+        par: vec![describe(topic, format!(r"(?s)Isr: {leader},{third}\s.*Leader: {victim}"))],
+        repair: vec![format!("heal broker {leader} broker {victim}")],
+        symptom: format!("leo({topic}-0) - leo({topic}-0, {victim}) > 10 and failed({}) = 0", shop.producer),
+        cured: format!("isr({topic}-0) = replicas({topic}-0) and isr({topic}-1) = replicas({topic}-1)"),
+    }
+}
+
+fn leaders_not_back(shop: &mut Shop) -> Finding {
+    let (topic, victim) = (shop.topic, shop.brokers[0]);
+    shop.broker_configs.push("auto.leader.rebalance.enable=false");
+    shop.after.push(format!("restart broker {victim}"));
+    Finding {
+        explanation: format!(
+            "Broker {victim} is the first of the `Replicas` of partition 0 and in sync, but leads nothing. It was restarted, \
+             and with `auto.leader.rebalance.enable=false` leaders do not move back by themselves."
+        ),
+        par: vec![describe(topic, format!(r"Leader: [^{victim}]\s+Replicas: {victim},\S+\s+Isr: \d,\d,\d"))],
+        repair: vec!["kafka-leader-election.sh --election-type preferred --all-topic-partitions".into()],
+        symptom: (0..shop.partitions)
+            .map(|n| format!("leader({topic}-{n}) != {victim}"))
+            .collect::<Vec<_>>()
+            .join(" and "),
+        cured: format!("leader({topic}-0) = {victim}"),
+    }
+}
+
+fn failed_disk(shop: &mut Shop) -> Finding {
+    let (topic, victim) = (shop.topic, shop.brokers[0]);
+    shop.broker_configs.push("log.dirs=/data/a,/data/b");
+    shop.after.push(format!("fail disk broker {victim} --dir /data/b"));
+    let in_sync: Vec<String> =
+        (0..shop.partitions).map(|n| format!("isr({topic}-{n}) = replicas({topic}-{n})")).collect();
+    let cured = in_sync.join(" and ");
+    Finding {
+        explanation: format!(
+            "Broker {victim} reports a `KafkaStorageException` for `/data/b`. It goes on with its other disk, and the \
+             replicas on this one are out of sync. The directory stays offline until the broker starts again."
+        ),
+        par: vec![clue("kafka-log-dirs.sh --describe", "KafkaStorageException.,.logDir.:./data/b")],
+        repair: vec![format!("repair disk broker {victim}"), format!("restart broker {victim}")],
+        symptom: format!("state(broker {victim}) = running and not ({cured})"),
+        cured,
+    }
+}
+
+fn empty_broker(shop: &mut Shop) -> Finding {
+    let (topic, new) = (shop.topic, shop.brokers.len() + 1);
+    shop.after.push(format!("broker {new}"));
+    let replicas = format!("{new},{},{}", shop.brokers[0], shop.brokers[1]);
+    let plan = format!(r#"{{"version":1,"partitions":[{{"topic":"{topic}","partition":0,"replicas":[{replicas}]}}]}}"#);
+    let holds: Vec<String> = (0..shop.partitions).map(|n| format!("leo({topic}-{n}, {new}) > 0")).collect();
+    let holds = format!("({})", holds.join(" or "));
+    Finding {
+        explanation: format!(
+            "Broker {new} joined after the topic was made, and is in no partition's `Replicas`. Kafka moves nothing to a new \
+             broker by itself: that takes `kafka-reassign-partitions.sh`."
+        ),
+        par: vec![describe(topic, format!(r"(.*Replicas: [^{new}\s]+\s.*\n){{{}}}", shop.partitions))],
+        repair: vec![
+            format!("echo '{plan}' > move.json"),
+            "kafka-reassign-partitions.sh --execute --reassignment-json-file move.json".into(),
+        ],
+        symptom: format!("state(broker {new}) = running and not {holds}"),
+        cured: holds,
+    }
+}

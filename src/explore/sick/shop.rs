@@ -1,0 +1,124 @@
+//! A healthy cluster with a topic, a producer and a group, in names and sizes that a seed chooses.
+
+use super::shuffle;
+use crate::base::Rng;
+use crate::explore::one_of;
+
+/// Topic, producer, consumers, group, and another application.
+const NAMES: [[&str; 5]; 6] = [
+    ["orders", "checkout", "packer", "shipping", "reports"],
+    ["payments", "till", "booker", "ledger", "audit"],
+    ["bookings", "website", "mailer", "confirmations", "statistics"],
+    ["readings", "meters", "rater", "billing", "forecast"],
+    ["tickets", "helpdesk", "router", "support", "archive"],
+    ["rides", "app", "matcher", "dispatch", "heatmap"],
+];
+
+/// Configs that do no harm, so that a config in a tool's output is no answer by itself.
+const HARMLESS: [&str; 4] =
+    ["retention.ms=259200000", "max.message.bytes=2097152", "segment.ms=86400000", "cleanup.policy=delete"];
+
+/// See the module. A sickness changes its fields.
+pub(super) struct Shop {
+    pub(super) topic: &'static str,
+    pub(super) producer: &'static str,
+    pub(super) consumer: &'static str,
+    pub(super) group: &'static str,
+    pub(super) other: &'static str,
+    /// The brokers' ids in a random order. The first leads partition 0, and is the victim where one is needed.
+    pub(super) brokers: Vec<usize>,
+    pub(super) partitions: usize,
+    pub(super) replicas: usize,
+    pub(super) consumers: usize,
+    pub(super) broker_configs: Vec<&'static str>,
+    pub(super) topic_configs: Vec<&'static str>,
+    pub(super) producer_flags: String,
+    pub(super) consumer_flags: String,
+    /// Lines before the clients start.
+    pub(super) before: Vec<String>,
+    /// Lines after they have worked for a while.
+    pub(super) after: Vec<String>,
+}
+
+impl Shop {
+    pub(super) fn new(rng: &mut Rng) -> Self {
+        let [topic, producer, consumer, group, other] = NAMES[rng.below(NAMES.len() as u64) as usize];
+        let mut brokers: Vec<usize> = (1..=3 + rng.below(3) as usize).collect();
+        shuffle(rng, &mut brokers);
+        Self {
+            topic,
+            producer,
+            consumer,
+            group,
+            other,
+            partitions: brokers.len() + rng.below(2) as usize,
+            brokers,
+            replicas: 3,
+            consumers: 2 + rng.below(2) as usize,
+            broker_configs: vec!["offsets.topic.num.partitions=1"],
+            topic_configs: vec!["min.insync.replicas=2", one_of(rng, &HARMLESS)],
+            producer_flags: "--keys uniform:500".into(),
+            consumer_flags: String::new(),
+            before: Vec::new(),
+            after: Vec::new(),
+        }
+    }
+
+    /// Sets a config of the topic, in place of one of the same name.
+    pub(super) fn configure(&mut self, config: &'static str) {
+        self.topic_configs.retain(|known| known.split('=').next() != config.split('=').next());
+        self.topic_configs.push(config);
+    }
+
+    /// The replicas of a partition, its preferred leader first.
+    fn replicas_of(&self, partition: usize) -> String {
+        let ids = self.brokers.iter().cycle().skip(partition).take(self.replicas);
+        ids.map(usize::to_string).collect::<Vec<_>>().join(":")
+    }
+
+    /// The consumers' names.
+    pub(super) fn members(&self) -> Vec<String> {
+        (1..=self.consumers).map(|n| format!("{}{n}", self.consumer)).collect()
+    }
+
+    pub(super) fn script(&self) -> String {
+        let Self { topic, producer, group, producer_flags, consumer_flags, .. } = self;
+        let flags = |flag: &str, all: &[&str]| all.iter().map(|one| format!(" {flag} {one}")).collect::<String>();
+        let assignment: Vec<String> = (0..self.partitions).map(|partition| self.replicas_of(partition)).collect();
+        let (assignment, configs) = (assignment.join(","), flags("--config", &self.topic_configs));
+        let mut lines = vec![
+            format!("cluster --brokers {} --controllers 1{}", self.brokers.len(), flags("--set", &self.broker_configs)),
+            format!("kafka-topics.sh --create --topic {topic} --replica-assignment {assignment}{configs}"),
+        ];
+        lines.extend(self.before.iter().cloned());
+        // With Kafka's five minutes, clients would notice a repair too late for somebody who waits for it.
+        lines.push(format!(
+            "producer {producer} --topic {topic} --rate 4/s {producer_flags} --producer-property metadata.max.age.ms=10000"
+        ));
+        lines.extend(self.members().iter().map(|name| {
+            format!(
+                "consumer {name} --topic {topic} --group {group} --consumer-property auto.offset.reset=earliest \
+                 --consumer-property metadata.max.age.ms=10000 --consumer-property max.poll.records=5 {consumer_flags}"
+            )
+        }));
+        lines.push("run 20s".into());
+        lines.extend(self.after.iter().cloned());
+        lines.push("run 60s".into());
+        lines.iter().map(|line| format!("{}\n", line.trim_end())).collect()
+    }
+
+    pub(super) fn setting(&self) -> String {
+        let Self { topic, producer, group, .. } = self;
+        let members = self.members().join("`, `");
+        format!(
+            "They have {} brokers. `{producer}` writes to the topic `{topic}`. The group `{group}` reads it: `{members}`.",
+            self.brokers.len() + self.after.iter().filter(|line| line.starts_with("broker ")).count()
+        )
+    }
+
+    /// What must hold after any repair: it is no cure to switch the application off, or to lose records.
+    pub(super) fn is_working(&self) -> String {
+        let Self { producer, group, .. } = self;
+        format!("state(producer {producer}) = running and state({group}) = Stable and lost() = 0")
+    }
+}

@@ -1,0 +1,52 @@
+//! `break when …`, `break list`, `break remove`.
+
+use super::expression::{known_law, predicate};
+use super::expression_end;
+use crate::script::breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, When};
+use crate::script::cursor::Cursor;
+use crate::script::error::Error;
+
+/// Reads what follows `break`.
+pub(super) fn command(cursor: &mut Cursor<'_>) -> Result<BreakCommand, Error> {
+    let Some(word) = cursor.word() else { return Ok(BreakCommand::List) };
+    let command = match word.text.as_str() {
+        "when" => BreakCommand::Add(breakpoint(cursor)?),
+        "list" => BreakCommand::List,
+        "remove" if cursor.take_word("all").is_some() => BreakCommand::RemoveAll,
+        "remove" => {
+            let number = cursor.expect_word("a breakpoint's number, or `all`,")?;
+            let wrong = |_| number.error(format!("`{}` where a breakpoint's number, or `all`, belongs", number.text));
+            BreakCommand::Remove(number.text.parse().map_err(wrong)?)
+        }
+        other => return Err(word.error(format!("`break {other}`; it is `break when`, `break list` or `break remove`"))),
+    };
+    cursor.end("`break` and what it takes")?;
+    Ok(command)
+}
+
+/// Reads what follows `break when`.
+pub(super) fn breakpoint(cursor: &mut Cursor<'_>) -> Result<Breakpoint, Error> {
+    let (at, start) = (cursor.position(), *cursor);
+    let name = |cursor: &mut Cursor<'_>| cursor.word().map(|word| word.text);
+    let [first, second] = [name(cursor), name(cursor)].map(Option::unwrap_or_default);
+    let when = match (first.to_lowercase().as_str(), second.as_str()) {
+        ("isr", "shrinks") => When::IsrShrinks(name(cursor)),
+        ("leader", "changes") => When::LeaderChanges(name(cursor)),
+        ("group", "rebalances") => When::GroupRebalances(name(cursor)),
+        ("law", "breaks") => When::LawBreaks(cursor.word().map(|law| known_law(law.text, law.at)).transpose()?),
+        ("key", _) if cursor.take_word("is").and(cursor.take_word("read")).is_some() => When::KeyIsRead(second),
+        _ => {
+            *cursor = start;
+            // Without a function or a law it cannot be meant as an expression.
+            if !cursor.rest().contains('(') && !cursor.rest().contains("laws") {
+                let all = BREAKPOINTS.map(|(text, _)| format!("`{text}`")).join(", ");
+                return Err(Error::new(at, format!("a breakpoint is {all}, or an expression such as `lost() > 0`")));
+            }
+            let expression = predicate(cursor)?;
+            expression_end(cursor)?;
+            When::True(Box::new(expression))
+        }
+    };
+    cursor.end("a breakpoint")?;
+    Ok(Breakpoint { text: cursor.text_since(start), when })
+}

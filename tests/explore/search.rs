@@ -1,0 +1,152 @@
+//! The search for what breaks a set-up. docs/EXPLORE.md lists the known failures.
+
+use kafka_terrarium::base::SimTime;
+use kafka_terrarium::explore::{FaultKind, Found, Options, Outcome, Search, promises};
+use kafka_terrarium::script::{Runner, Script};
+
+const LOSS: &str = "lost() > 0";
+const THREE: &str = "--replication-factor 3";
+const SAFE: &str = "--replication-factor 3 --config min.insync.replicas=2";
+const ACKS_1: &str = "--producer-property acks=1";
+
+fn set_up(topic: &str, rest: &str) -> String {
+    format!(
+        "cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1\n\
+         kafka-topics.sh --create --topic orders {topic}\nproducer p --topic orders --rate 10/s {rest}\n"
+    )
+}
+
+fn only(faults: &[FaultKind], tries: u32) -> Options {
+    Options { faults: faults.into(), tries, ..Options::default() }
+}
+
+fn finish(search: Result<Search, String>) -> Outcome {
+    let mut search = search.expect("a search");
+    std::iter::repeat_with(|| search.step().outcome).flatten().next().expect("it ends")
+}
+
+fn search(script: &str, never: &str, options: Options) -> Outcome {
+    finish(Search::new(script, 1, &[], never, options))
+}
+
+fn ran(script: &str, seed: u64) -> Runner {
+    let mut runner = Runner::new(Script::parse(script).expect("a script"), seed);
+    runner.finish();
+    runner
+}
+
+/// What was found. It is short, and replays to the very moment.
+fn found(outcome: Outcome) -> Found {
+    let Outcome::Found(found) = outcome else { panic!("{outcome:?}") };
+    let runner = ran(&found.script, found.seed);
+    let summary = runner.summary();
+    assert_eq!((runner.stopped(), summary.met, summary.failed, summary.time), (None, 1, 0, found.at), "{found:?}");
+    assert!(found.lines <= 8 && found.lines as usize == runner.script().lines.len(), "{}", found.script);
+    found
+}
+
+#[test]
+fn known_failures_shrink_to_at_most_8_lines() {
+    use FaultKind::{Client, Crash, Cut, PowerLoss, Stop};
+    let unclean = "--replication-factor 2 --config unclean.leader.election.enable=true";
+    let reader = "\nconsumer c --topic orders --group g --work 90ms";
+    for (topic, rest, never, kinds, fault, cause) in [
+        (SAFE, ACKS_1, LOSS, &[Cut][..], "cut leader(orders-0)", "allowed by acks=1"),
+        ("", "", LOSS, &[Crash, PowerLoss], "power-loss leader(orders-0)", "a power loss before a flush"),
+        (THREE, "", LOSS, &[Cut, PowerLoss], "power-loss", "a power loss before a flush"),
+        (SAFE, "", LOSS, &[PowerLoss], "power-loss", "a power loss before a flush"),
+        (unclean, "", LOSS, &[Stop], "stop leader(orders-0)", "unclean.leader.election.enable=true"),
+        (SAFE, reader, "duplicates(g) > 0", &[Client], "crash consumer c", "duplicates(g) is"),
+        (&SAFE.replace("=2", "=3"), "", "failed(p) > 0", &FaultKind::ALL, "at 10s stop", "failed(p) is"),
+    ] {
+        let script = set_up(topic, rest);
+        let found = found(search(&script, never, only(kinds, 150)));
+        assert!(found.needs_faults && found.script.contains(fault) && found.sentence.contains(cause), "{found:?}");
+        assert!(script.lines().all(|line| found.script.contains(line.trim())), "the set-up stays: {found:?}");
+    }
+}
+
+#[test]
+fn it_says_what_it_tried() {
+    let outcome = search(&set_up(SAFE, ""), LOSS, only(&[FaultKind::Crash], 24));
+    let Outcome::Nothing(said) = outcome else { panic!("{outcome:?}") };
+    let tried = "Nothing made lost() > 0 true in 24 tries on 4 seeds: 4 as given, 8 with 1 fault, 6 with 2 faults, \
+                 6 with 3 faults. It chose faults from crash,";
+    assert!(said.starts_with(tried) && said.contains("no proof"), "{said}");
+    for tries in 1..=8 {
+        let outcome = search(&set_up("", "--producer-property acks=0"), LOSS, only(&[FaultKind::Slow], tries));
+        assert!(matches!(&outcome, Outcome::Nothing(said) if said.contains("p has acks=0")), "{outcome:?}");
+    }
+}
+
+#[test]
+fn a_set_up_that_cannot_answer_is_told_so() {
+    for (script, never, why) in [
+        ("kafka-topics.sh --create --topic t".into(), LOSS, "has no load"),
+        (set_up("", "\nkafka-topics.sh --create --topic idle"), "lost(idle) > 0", "--topic idle --rate"),
+        (set_up("", ""), "lost(order) > 0", "no topic order"),
+        (set_up("", ""), "leader(order-0) = none", "no partition order-0"),
+        (set_up("", ""), "duplicates(g) > 0", "no group g"),
+        (set_up("--replication-factor 4", ""), LOSS, "fails at line 2"),
+        (set_up("--config max.message.bytes=10", ""), LOSS, "broken without faults"),
+        (set_up("", "\ncrash broker 9"), LOSS, "stops at line 4"),
+    ] {
+        let outcome = search(&script, never, only(&FaultKind::ALL, 2));
+        assert!(matches!(&outcome, Outcome::Unfit(said) if said.contains(why)), "{never}: {outcome:?}");
+    }
+    for never in ["", "lost()", "laws hold", "lost() > 0 x", "lost() > 0\nstatus"] {
+        assert!(Search::new("", 1, &[], never, Options::default()).is_err(), "{never}");
+    }
+}
+
+#[test]
+fn a_session_that_lost_records_shrinks_to_what_lost_them() {
+    let typed = [
+        (7_123_456, "consumer c --topic orders"),
+        (9_000_001, "kafka-topics.sh --describe"),
+        (11_500_000, "kafka-topics.sh --create --topic other"),
+        (13_000_000, "kafka-console-producer.sh --topic other"),
+        (14_000_000, "input it's #1"),
+        (15_000_000, "input --end"),
+        (17_300_000, "pause broker 3"),
+        (19_300_000, "resume broker 3"),
+        (23_456_789, "power-loss broker 2"),
+        (25_000_000, "show lost()"),
+        (26_000_000, "at 41s start broker 2"),
+    ];
+    let typed = typed.map(|(at, line)| (SimTime(at), line.to_owned()));
+    let script = set_up("--replica-assignment 2", "");
+    let found = found(finish(Search::new(&script, 5, &typed, "acked-lost", Options::default())));
+    let end =
+        "at 10s power-loss leader(orders-0)  # broker 2\nat 10s start broker 2\nrun until not law(acked-lost) holds";
+    assert_eq!(found.script, format!("{}\n{end}\n", script.trim()));
+    assert!(!found.needs_faults && found.sentence.starts_with("Your own commands break it"), "{found:?}");
+}
+
+#[test]
+fn what_is_true_while_clients_start_does_not_count() {
+    let script = set_up(SAFE, "\nconsumer c --topic orders --group g --work 90ms --commit first");
+    assert!(found(search(&script, "state(g) != Stable", Options::default())).needs_faults);
+    let found = found(search(&script, "unprocessed(g) > 0", Options::default()));
+    assert!(found.sentence.starts_with("This set-up is broken without faults."), "{found:?}");
+}
+
+#[test]
+fn losses_are_counted_by_topic() {
+    let rest = "\nkafka-topics.sh --create --topic p --replica-assignment 1\nsend p topic=p value=a\nrun 5s\n\
+                power-loss broker 2\nstart all\nrun 20s\nexpect lost(orders) > 0 and lost(orders) = lost(p) and lost(topic p) = 0";
+    let runner = ran(&set_up("--replica-assignment 2", rest), 1);
+    assert_eq!((runner.summary().met, runner.summary().failed), (1, 0));
+    let nevers: Vec<String> = promises(runner.world()).into_iter().map(|promise| promise.never).collect();
+    assert_eq!(nevers[..3], ["lost(orders) > 0", "lost(topic p) > 0", "failed(p) > 0"]);
+}
+
+#[test]
+fn a_search_that_is_stopped_gives_what_it_has() {
+    let options = only(&[FaultKind::PowerLoss], 50);
+    let mut search = Search::new(&set_up("", ""), 1, &[], LOSS, options).expect("a search");
+    while matches!(search.stop(), Outcome::Nothing(_)) {
+        assert_eq!(search.step().outcome, None);
+    }
+    found(search.stop());
+}

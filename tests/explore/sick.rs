@@ -1,0 +1,84 @@
+//! Sick clusters: the symptom is real, the par shows the evidence, the repair cures, and nothing else does.
+
+use kafka_terrarium::explore::{Case, Sickness};
+use kafka_terrarium::lesson::{Lesson, answer};
+use kafka_terrarium::script::{Expression, Said};
+use kafka_terrarium::session::Session;
+
+fn cases(kind: Sickness) -> impl Iterator<Item = Case> {
+    (0..).map(Case::new).filter(move |case| case.kind == kind)
+}
+
+fn sick(case: &Case) -> Session {
+    let mut session = Session::start(&case.script, case.seed).expect("a script");
+    session.run_lines(u64::MAX);
+    assert!(session.stopped().is_none() && session.summary().is_good(), "{:?} {case:#?}", session.stopped());
+    session.take_trace();
+    session
+}
+
+fn output(session: &mut Session, line: &str) -> String {
+    match answer(session, line).expect(line) {
+        Some(Said::Tool(tool)) if tool.exit == 0 => tool.stdout,
+        None => String::new(),
+        other => panic!("{line}: {other:?}"),
+    }
+}
+
+fn prove(case: &Case) {
+    let (mut session, name) = (sick(case), format!("{:?} {}", case.kind, case.seed));
+    let symptom = session.command(&format!("expect {}", case.symptom));
+    assert!(Expression::predicate(&case.symptom).expect("a predicate").holds(session.world()), "{name}: {symptom:?}");
+    for clue in &case.par {
+        assert_eq!(Case::allows(&clue.line), Ok(()));
+        let printed = output(&mut session, &clue.line);
+        assert!(
+            regex_lite::Regex::new(&clue.shows).expect("a pattern").is_match(&printed),
+            "{name}: {clue:?}\n{printed}"
+        );
+    }
+    assert!(!case.check(session.world()).is_right, "{name} heals by itself");
+    for line in &case.repair {
+        output(&mut session, line);
+    }
+    let verdict = case.check(session.world());
+    assert!(verdict.is_right, "{name}: {}", verdict.sentence);
+}
+
+#[test]
+fn every_sickness_is_real_and_can_be_found_and_cured() {
+    Sickness::ALL.into_iter().flat_map(|kind| cases(kind).take(3)).for_each(|case| prove(&case));
+}
+
+#[test]
+fn switching_the_producer_off_is_no_cure() {
+    let case = cases(Sickness::HotKey).next().expect("a case");
+    let mut session = sick(&case);
+    let producer = session.world().producers().next().expect("a producer").1.name().to_owned();
+    output(&mut session, &format!("close {producer}"));
+    let sentence = format!("Not cured: in three minutes, state(producer {producer}) is closed.");
+    assert_eq!(case.check(session.world()).sentence, sentence);
+}
+
+#[test]
+fn one_answer_is_right_and_its_place_tells_nothing() {
+    let mut places = [0; 4];
+    for case in (0..200).map(Case::new) {
+        let right: Vec<usize> = (0..5).filter(|choice| case.verdict(*choice, 1).is_right).collect();
+        assert_eq!(right, [case.cause]);
+        places[case.cause] += 1;
+    }
+    assert!(places.iter().all(|count| *count > 30), "{places:?}");
+    for line in ["status", "show isr(t-0)", "run until lost() > 0", "at 1h status", "start all", "break list"] {
+        assert!(Case::allows(line).is_err(), "{line}");
+    }
+}
+
+#[test]
+fn a_case_is_a_lesson() {
+    for case in Sickness::ALL.into_iter().filter_map(|kind| cases(kind).next()) {
+        let lesson = Lesson::parse(&case.lesson()).unwrap_or_else(|error| panic!("{error}\n{}", case.lesson()));
+        assert!(lesson.asks_why());
+        lesson.tell(1).unwrap_or_else(|error| panic!("{error}\n{}", case.lesson()));
+    }
+}
