@@ -4,7 +4,9 @@
 //! get wrong are few, and a command can be left out.
 
 use super::read::{Change, Lesson};
+use super::rehearse::Begun;
 use crate::script::Position;
+use crate::view::{Comparison, Pair, Side, Tone, Track, Unwatched, Watch};
 use serde::{Deserialize, Serialize};
 
 /// A change with which one option comes true, and no other.
@@ -82,6 +84,57 @@ impl Search {
         }
         true
     }
+}
+
+impl Lesson {
+    /// The lesson's run beside the one in which `option` holds. Each ends where its script does: there the bet is decided.
+    ///
+    /// # Errors
+    /// Why there is no such run, in a sentence.
+    pub fn beside(&self, option: usize, seed: u64) -> Result<Pair, String> {
+        let none = || "This lesson has no cluster in which that answer is right.".to_owned();
+        let choice = self.choices.get(option).filter(|choice| !choice.elsewhere.is_empty()).ok_or_else(none)?;
+        let Begun { told, watched, .. } = self.begin(seed).map_err(|error| error.to_string())?;
+        let mut history = Unwatched::default();
+        let other =
+            self.changed(&choice.elsewhere).and_then(|it| it.run(seed, |run, events| history.take_in(run, events)));
+        let other = other.ok().filter(|run| choice.holds.holds(run.session.world())).ok_or_else(none)?;
+        let tracks = [Track::new(watched), Track::new(Watch::after(other.session, history))];
+        let (bet, held) = (&told.choices[option], told.choices.iter().find(|it| it.holds));
+        let results = [held.map(|it| (it.answer.clone(), Tone::Quiet)), Some((bet.answer.clone(), Tone::Plain))];
+        let sides = [0, 1].map(|n| Side {
+            name: ["lesson", "your bet"][n].into(),
+            change: changed_words(&choice.elsewhere, n),
+            value: String::new(),
+            result: results[n].clone(),
+            end: tracks[n].end(),
+        });
+        let (from, end) = (told.moments.begin.min(other.moments.begin), sides[0].end.max(sides[1].end));
+        let comparison = Comparison {
+            sentence: "In this cluster you would have been right.".into(),
+            detail: bet.elsewhere.clone().unwrap_or_default(),
+            sides,
+            contrasts: Vec::new(),
+            subject: Some(told.stage),
+            from,
+            fork: from,
+            start: end,
+            end,
+        };
+        Ok(Pair::of_runs(tracks, comparison))
+    }
+}
+
+/// What the old script (side 0) or the new one has at the places that change. What is only added to needs no words.
+fn changed_words(changes: &[Change], side: usize) -> String {
+    let words = |change: &Change| {
+        let [own, other] = if side == 0 { [&change.old, &change.new] } else { [&change.new, &change.old] };
+        let is_nothing = own == LEFT_OUT || own.starts_with('#') || other.starts_with(&format!("{own} --"));
+        let own = own.strip_prefix(other.as_str()).filter(|more| more.starts_with(" --")).unwrap_or(own);
+        let is_noise = |word: &&str| word.ends_with("-property") || matches!(*word, "--config" | "--set");
+        (!is_nothing).then(|| own.split_whitespace().filter(|word| !is_noise(word)).collect::<Vec<_>>().join(" "))
+    };
+    changes.iter().filter_map(words).collect::<Vec<_>>().join("; ")
 }
 
 /// What can be otherwise in a script, what teaches most first.

@@ -21,7 +21,7 @@ pub(super) struct Rehearsal {
     /// The world at the bet.
     pub(super) before: Session,
     pub(super) causes: Causes,
-    moments: Moments,
+    pub(super) moments: Moments,
 }
 
 /// A lesson that begins.
@@ -165,6 +165,7 @@ impl Choice {
             reason: self.reason.tell(now)?,
             reply: self.reply.iter().map(|text| text.tell(then)).collect::<Result<_, _>>()?,
             elsewhere,
+            holds_elsewhere: !self.elsewhere.is_empty(),
             holds: self.holds.holds(then),
         })
     }

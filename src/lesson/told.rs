@@ -67,6 +67,8 @@ pub struct ToldChoice {
     pub reply: Vec<String>,
     /// Where one would be right with it.
     pub elsewhere: Option<String>,
+    /// Whether the lesson has a change of its script with which one would.
+    pub holds_elsewhere: bool,
     /// Whether it came so.
     pub holds: bool,
 }

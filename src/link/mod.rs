@@ -9,7 +9,8 @@ use crate::lesson::{Elsewhere, Made, Told, Wrong};
 use crate::save::Mark;
 use crate::session::{Course, Rebalancing, Trial};
 use crate::view::{
-    Answer, Chapter, Dissection, Frame, Goal, Position, Query, Question, Records, Scene, Sought, Undoable,
+    Answer, BranchEdit, BranchList, Chapter, Dissection, Frame, Goal, PairNews, PairWish, Position, Query, Question,
+    Records, Scene, Sought, Undoable, WhatIf,
 };
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -101,9 +102,15 @@ pub enum ToWorker {
         id: u32,
         /// The line.
         line: String,
-        /// Whether, in the past, it replaces what came after.
+        /// Whether, in the past, it starts a branch.
         anew: bool,
     },
+    /// Compute a what-if and open its branch. It is answered like a seek for [`Goal::WhatIf`].
+    WhatIf(WhatIf),
+    /// Rename or remove a branch.
+    EditBranch(BranchEdit),
+    /// Something about two histories side by side.
+    Pair(PairWish),
     /// Save now.
     Save {
         /// A number that the answer repeats.
@@ -179,6 +186,12 @@ pub enum Act {
     Undo,
     /// It is done again.
     Redo,
+    /// The branch with this number is opened.
+    Branch(u32),
+    /// A what-if is computed.
+    WhatIf(WhatIf),
+    /// A branch is renamed or removed.
+    EditBranch(BranchEdit),
 }
 
 /// An entry of the page's journal.
@@ -208,6 +221,9 @@ impl ToWorker {
             Self::Command { line, .. } => Some(Act::Line(line.clone())),
             Self::Seek { goal: Goal::Undo } => Some(Act::Undo),
             Self::Seek { goal: Goal::Redo } => Some(Act::Redo),
+            Self::Seek { goal: Goal::Branch(id) } => Some(Act::Branch(*id)),
+            Self::WhatIf(what) => Some(Act::WhatIf(what.clone())),
+            Self::EditBranch(edit) => Some(Act::EditBranch(edit.clone())),
             _ => None,
         }
     }
@@ -269,13 +285,17 @@ pub enum ToPage {
         /// The moment; none when there is none such.
         sought: Option<Box<Sought>>,
     },
-    /// History goes another way after its first so many events: somebody did something in the past.
+    /// A branch begins after the first so many events: somebody did something in the past.
     Forgot {
         /// How many events are left.
         events: u64,
     },
     /// What can be undone and done again is something else now.
     Undoable(Undoable),
+    /// Which branches there are.
+    Branches(BranchList),
+    /// Something about two histories side by side.
+    Pair(Box<PairNews>),
     /// The answer to a command.
     Commanded {
         /// The command's number.

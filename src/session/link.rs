@@ -58,10 +58,19 @@ impl std::error::Error for LinkError {}
 /// # Errors
 /// When the bytes are no save that this version reads.
 pub fn link_of(save: &[u8]) -> Result<String, LoadError> {
+    let mut save = thinned(save)?;
+    for branch in save.tree.branches.iter_mut().filter_map(|(_, save)| save.as_mut()) {
+        *branch = thinned(branch)?.to_bytes();
+    }
+    Ok(packed(&save.to_bytes()))
+}
+
+/// A save with as few checkpoints as a link has.
+fn thinned(save: &[u8]) -> Result<Save, LoadError> {
     let mut save = Save::from_bytes(save)?;
     let every = save.checkpoints.len().div_ceil(CHECKPOINTS).max(1);
     save.checkpoints = save.checkpoints.into_iter().skip(every - 1).step_by(every).collect();
-    Ok(packed(&save.to_bytes()))
+    Ok(save)
 }
 
 /// Bytes as a link has them.

@@ -298,6 +298,11 @@ impl SessionLoader {
         if session.stopped().is_none() || self.stop != Stop::Unseen {
             return;
         }
+        // The save itself lets it go on. Doing that twice would cut the next `run` short.
+        let goes_on = External::ScriptGoesOn { done: session.runner.lines_done() as u32 };
+        if matches!(&self.next_input, Some(Given::Outside(came)) if came.what == goes_on) {
+            return;
+        }
         match &self.known {
             Some(known) if known.stopped && session.runner.lines_done() as u32 >= known.script => {
                 self.stop = Stop::Right

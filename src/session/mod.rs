@@ -18,6 +18,7 @@ mod outside;
 mod past;
 mod save;
 mod side_by_side;
+mod tree;
 
 pub use difference::Difference;
 pub use engine::engine;
@@ -27,6 +28,7 @@ pub use outside::{External, FromOutside};
 pub use past::Ladder;
 pub use save::{Described, FORMAT_VERSION, describe, is_save, retitled};
 pub use side_by_side::{Course, Fate, MemberChange, Observation, Reading, Rebalancing, Trial, reading};
+pub use tree::{Branch, ChangedSetting, Fork, Tree};
 
 use crate::base::{SimDuration, SimTime, Vector};
 use crate::script::{

@@ -73,6 +73,7 @@ impl From<SaveV2> for Save {
             known: None,
             failed: None,
             shown: None,
+            tree: super::Tree::default(),
             later: Vec::new(),
         }
     }

@@ -15,7 +15,7 @@ use super::answers::Failed;
 use super::checkpoints::Checkpoint;
 use super::load::LoadError;
 use super::older::{SaveV1, SaveV2};
-use super::{FromOutside, Session, Typed, engine};
+use super::{FromOutside, Session, Tree, Typed, engine};
 use crate::base::SimTime;
 use crate::script::Chosen;
 use serde::{Deserialize, Serialize};
@@ -50,6 +50,9 @@ pub(super) struct Save {
     /// The moment that somebody looked at, when that is not the end; appended behind `failed`.
     #[serde(skip)]
     pub(super) shown: Option<SimTime>,
+    /// The branches; appended behind `shown`.
+    #[serde(skip)]
+    pub(super) tree: Tree,
     /// What a later version appended.
     #[serde(skip)]
     pub(super) later: Vec<u8>,
@@ -80,6 +83,14 @@ impl Session {
     /// # Panics
     /// As [`Session::to_save`].
     pub fn to_save_at(&self, shown: Option<SimTime>) -> Vec<u8> {
+        self.to_save_with(shown, Tree::default())
+    }
+
+    /// The same, as the open branch of a tree.
+    ///
+    /// # Panics
+    /// As [`Session::to_save`].
+    pub fn to_save_with(&self, shown: Option<SimTime>, tree: Tree) -> Vec<u8> {
         let outside = self.outside.as_ref().expect("a run is saved that keeps what comes from outside");
         let save = Save {
             engine: engine().into(),
@@ -97,6 +108,7 @@ impl Session {
             }),
             failed: Some(self.answers.failed().cloned().collect()),
             shown: shown.filter(|at| *at < self.world().now()),
+            tree,
             later: Vec::new(),
         };
         save.to_bytes()
@@ -147,6 +159,7 @@ impl Save {
         let mut body = postcard::to_allocvec(self).expect("a save can be written to memory");
         if let Some(failed) = &self.failed {
             body = postcard::to_extend(&(failed, self.shown), body).expect("a save can be written to memory");
+            body = self.tree.append(body);
         }
         body.extend_from_slice(&self.later);
         sealed(&body, FORMAT_VERSION)
@@ -187,9 +200,10 @@ impl Save {
             return Ok(save);
         }
         let (shown, later) = postcard::take_from_bytes(rest).map_err(|_| LoadError::Corrupted)?;
+        let (tree, later) = Tree::take(later)?;
         match shown {
             Some(at) if at > save.position.at => Err(LoadError::Corrupted),
-            _ => Ok(Self { shown, later: later.to_vec(), ..save }),
+            _ => Ok(Self { shown, tree, later: later.to_vec(), ..save }),
         }
     }
 

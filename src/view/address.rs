@@ -19,6 +19,7 @@
 //!
 //! Parts that mean nothing here are kept as they are.
 
+use super::compare::Sides;
 use super::settings::Owner;
 use crate::base::SimTime;
 use crate::session::MemberChange;
@@ -126,6 +127,12 @@ pub enum Dialog {
     Judgement,
     /// How groups rebalance when this happens to a member.
     Rebalancing(MemberChange),
+    /// The list of branches.
+    Branches,
+    /// The form for a change of the past.
+    WhatIf,
+    /// Two histories side by side. It covers the whole view.
+    Compare(Sides),
     /// The form for something new.
     New,
     /// The choice of a new cluster.
@@ -146,6 +153,10 @@ impl Dialog {
             Self::Rebalancing(MemberChange::Joins) => "rebalancing:joins".into(),
             Self::Rebalancing(MemberChange::Leaves) => "rebalancing:leaves".into(),
             Self::Rebalancing(MemberChange::Dies) => "rebalancing:dies".into(),
+            Self::Branches => "branches".into(),
+            Self::WhatIf => "what-if".into(),
+            Self::Compare(Sides::Branches([left, right])) => format!("compare:{left}:{right}"),
+            Self::Compare(Sides::Bet(option)) => format!("compare:bet:{option}"),
             Self::New => "new".into(),
             Self::Cluster => "cluster".into(),
             Self::Configs(Owner::Brokers) => "configs:brokers".into(),
@@ -169,6 +180,12 @@ impl Dialog {
             (Some("rebalancing"), Some("joins"), _) => Self::Rebalancing(MemberChange::Joins),
             (Some("rebalancing"), Some("leaves"), _) => Self::Rebalancing(MemberChange::Leaves),
             (Some("rebalancing"), Some("dies"), _) => Self::Rebalancing(MemberChange::Dies),
+            (Some("branches"), None, _) => Self::Branches,
+            (Some("what-if"), None, _) => Self::WhatIf,
+            (Some("compare"), Some("bet"), Some(option)) => Self::Compare(Sides::Bet(option.parse().ok()?)),
+            (Some("compare"), Some(left), Some(right)) => {
+                Self::Compare(Sides::Branches([left.parse().ok()?, right.parse().ok()?]))
+            }
             (Some("new"), None, _) => Self::New,
             (Some("cluster"), None, _) => Self::Cluster,
             (Some("configs"), Some("brokers"), None) => Self::Configs(Owner::Brokers),
@@ -246,10 +263,11 @@ impl Address {
         Some(())
     }
 
-    /// The sandbox, for a session that a link holds: what was open belonged to another one.
+    /// The sandbox, for a session that a link holds: what was open belonged to another one. A link may ask for a comparison.
     pub fn of_session(before: &Self) -> Self {
-        let Self { present, embed, rest, .. } = before.clone();
-        Self { view: View::Sandbox, present, embed, rest, ..Self::default() }
+        let Self { present, embed, rest, dialog, .. } = before.clone();
+        let dialog = dialog.filter(|dialog| matches!(dialog, Dialog::Compare(Sides::Branches(_))));
+        Self { view: View::Sandbox, dialog, present, embed, rest, ..Self::default() }
     }
 
     /// The address as it follows a URL's path: with its `?`, or nothing where all is as usual.

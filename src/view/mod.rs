@@ -5,12 +5,14 @@
 //! [`PacketView`] is one message of the trace: the picture cannot lie.
 
 mod address;
+mod branches;
 mod browse;
 mod cargo;
 mod catalogue;
 mod changes;
 mod chronicle;
 mod client_configs;
+mod compare;
 mod complete;
 mod cues;
 mod delta;
@@ -56,10 +58,12 @@ mod words;
 mod writes;
 
 pub use address::{Address, Dialog, Tab, View};
+pub use branches::{BranchEdit, BranchList, BranchView, Branches, BranchesLoader, Track, WhatIf, WhatIfChoices};
 pub use browse::{Format, From, Query, Records, Stored, quoted, send_line, shown};
 pub use catalogue::{Catalogue, KnownConfig, Verdict};
 pub use changes::changes;
 pub use chronicle::{Assignment, Chapter, Chronicle, Leadership, Mark, MarkKind, Outage, ProcessChange};
+pub use compare::{Comparison, Contrast, Pair, PairLane, PairNews, PairPlayer, PairSpeed, PairWish, Side, Sides};
 pub use complete::{Completion, Completions, complete, help, is_command, tool_called};
 pub use cues::Cues;
 pub use delta::{Delta, MapDelta};

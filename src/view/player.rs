@@ -154,6 +154,8 @@ pub struct Player {
     line_count: u64,
     hop: SimDuration,
     least: f64,
+    /// Microseconds of the world in a millisecond, if another clock moves it.
+    led: Option<f64>,
     speed: Speed,
     playing: bool,
     asked: bool,
@@ -192,6 +194,7 @@ impl Player {
             line_count: 0,
             hop,
             least: 0.0,
+            led: None,
             speed: Speed::ONE,
             playing: false,
             asked: false,
@@ -301,6 +304,12 @@ impl Player {
         }
     }
 
+    /// Goes on to `now` by another clock, which runs at `rate` microseconds in a millisecond.
+    pub(super) fn follow(&mut self, now: f64, rate: f64) {
+        self.led = Some(rate);
+        self.show_until(now.min(self.computed.at.0 as f64));
+    }
+
     /// Plays.
     pub fn play(&mut self) {
         self.playing = true;
@@ -319,7 +328,13 @@ impl Player {
 
     /// Shows another moment. What was computed ahead of the picture and never seen is not part of history.
     pub fn jump(&mut self, sought: Sought) {
-        let Sought { frame, tip, undone } = sought;
+        let Sought { frame, tip, undone, branch } = sought;
+        if let Some((history, undone)) = branch {
+            (self.chronicle, self.gauges, self.ribbon) = Default::default();
+            self.chronicle.hear(history);
+            self.undone = undone;
+            self.version += 1;
+        }
         for ahead in self.queue.drain(..) {
             ahead.delta.apply(&mut self.scene);
         }
@@ -422,7 +437,8 @@ impl Player {
 
     /// How long a typical hop takes on screen, as the picture runs now, in milliseconds.
     pub fn hop_ms(&self) -> f64 {
-        if self.playing { self.hop.0.max(1) as f64 / self.tempo.rate().max(1e-6) } else { HOP_MS }
+        let rate = self.led.unwrap_or_else(|| self.tempo.rate());
+        if self.playing { self.hop.0.max(1) as f64 / rate.max(1e-6) } else { HOP_MS }
     }
 
     /// What is waited for now, what matters most first.

@@ -118,7 +118,8 @@ pub fn timeline(chronicle: &Chronicle, scene: &Scene, end: f64, width: f64) -> T
     }
 }
 
-fn marks(marks: &[Mark], end: f64, width: f64) -> Vec<MarkGroup> {
+/// Marks in groups, for a track of `width` pixels that shows `end` microseconds.
+pub(super) fn marks(marks: &[Mark], end: f64, width: f64) -> Vec<MarkGroup> {
     let mut out: Vec<MarkGroup> = Vec::new();
     let mut last = f64::NEG_INFINITY;
     for mark in marks {
@@ -219,7 +220,7 @@ fn cut_by_outages(leadership: &Leadership, until: f64, chronicle: &Chronicle) ->
 }
 
 /// A ruler with a label every 90 pixels or more, at round numbers of seconds.
-fn ticks(end: f64, width: f64) -> Vec<(f64, String)> {
+pub(super) fn ticks(end: f64, width: f64) -> Vec<(f64, String)> {
     let most = (width / 90.0).max(2.0);
     let seconds = end / 1e6;
     let step = [1.0, 2.0, 5.0, 10.0, 20.0, 30.0, 60.0, 120.0, 300.0, 600.0, 1_800.0, 3_600.0]

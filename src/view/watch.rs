@@ -38,6 +38,10 @@ pub enum Goal {
     Redo,
     /// Back to a time, where what came after it was computed ahead and nobody has seen it: it is not part of history.
     Unseen(SimTime),
+    /// To the same time in the branch with this number; see [`Branches`](super::Branches).
+    Branch(u32),
+    /// To the branch of the what-if that was prepared last.
+    WhatIf,
 }
 
 /// A moment of a session, and what must be known of what led to it.
@@ -57,6 +61,8 @@ pub struct Sought {
     pub tip: Option<Position>,
     /// How many events the history that is left has; what came after them was undone.
     pub undone: Option<u64>,
+    /// If the moment is in another branch: its whole history, and what redo can bring back in it.
+    pub branch: Option<(Chapter, Vec<Chapter>)>,
 }
 
 /// What the last commands were that can be undone and done again.
@@ -222,10 +228,20 @@ impl Watch {
     /// whether it has arrived.
     pub fn go_on(&mut self, to: SimTime) -> (Option<Frame>, bool) {
         match to.since(self.position().at) {
-            far if far > UNWATCHED => self.within(to, LEAP),
+            far if far > UNWATCHED => self.leap(to),
             far if far > FAR => self.stride(to),
             _ => self.advance(to),
         }
+    }
+
+    /// Takes many turns towards `to`, and makes one frame of them: for a stretch that nobody watches.
+    pub(super) fn leap(&mut self, to: SimTime) -> (Option<Frame>, bool) {
+        self.within(to, LEAP)
+    }
+
+    /// Lets the script go on behind a line that was refused.
+    pub(super) fn skip_refused_line(&mut self) {
+        self.session.script_goes_on();
     }
 
     /// Takes one turn towards `to`: the frame, and whether it has arrived.
@@ -243,13 +259,14 @@ impl Watch {
     }
 
     /// Takes turns for at most so much of the world, up to the next thing worth telling, and makes one frame of them.
-    fn within(&mut self, to: SimTime, most: SimDuration) -> (Option<Frame>, bool) {
+    pub(super) fn within(&mut self, to: SimTime, most: SimDuration) -> (Option<Frame>, bool) {
         let begun = self.session.world().now();
         let mut events = Vec::new();
+        let was_stopped = self.session.stopped().is_some();
         loop {
             let arrived = self.session.advance_within(to, 1);
             let fresh = self.session.take_trace();
-            let told = fresh.iter().any(Chapter::is_told);
+            let told = fresh.iter().any(Chapter::is_told) || self.session.stopped().is_some() != was_stopped;
             events.extend(fresh);
             if arrived || told || self.session.world().now().since(begun) >= most {
                 return (self.frame(&events), arrived);
@@ -284,7 +301,7 @@ impl Watch {
             _ if self.tip.is_some() && !anew => {
                 return Err(Error::new(
                     parsed.at,
-                    "this is the past: to do something else here replaces what came after",
+                    "this is the past: a command here starts a branch, and that was not asked for",
                 ));
             }
             _ => {
@@ -337,6 +354,7 @@ impl Watch {
         let (steps, at) = match goal {
             Goal::Time(at) | Goal::Unseen(at) => (None, Some(at)),
             Goal::Steps(steps) => (Some(steps), None),
+            Goal::Branch(_) | Goal::WhatIf => return,
             Goal::Undo => match self.session.log().last() {
                 Some(typed) => (Some(typed.steps), Some(typed.at)),
                 None => return,
@@ -409,7 +427,7 @@ impl Watch {
                 session.leave();
                 self.ladder.cut(session.world().steps());
             }
-            Goal::Time(_) | Goal::Steps(_) | Goal::Unseen(_) => {
+            Goal::Time(_) | Goal::Steps(_) | Goal::Unseen(_) | Goal::Branch(_) | Goal::WhatIf => {
                 let whole = self.tip.take().unwrap_or(here);
                 self.tip = session.is_before(&whole.session).then_some(whole);
             }
@@ -423,7 +441,7 @@ impl Watch {
         self.observer.survey(self.session.world(), annals);
         let delta = Delta::between(old.scene(), self.observer.scene());
         let frame = Frame { position: self.position(), delta, ..self.recent() };
-        Sought { frame, tip: self.tip(), undone }
+        Sought { frame, tip: self.tip(), undone, branch: None }
     }
 }
 

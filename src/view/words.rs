@@ -4,7 +4,7 @@ use super::scene::{Scene, Standing};
 use crate::base::TopicPartition;
 
 /// How much words matter, and in which colour they stand.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Tone {
     /// As it should be.
     Quiet,

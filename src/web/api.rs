@@ -14,12 +14,14 @@
 //! | `undo()`, `redo()` | takes the last command back, or does it again; a promise |
 //! | `speed(factor)` | one of 1/16, ¼, ½, 1, 4, 16, 64; anything else throws |
 //! | `autoTempo(on)` | whether the picture runs ahead where nothing happens and slows down before what matters |
-//! | `command(line, anew)` | a line of the script language; a promise of what it printed, or an error with the column. In the past it is refused unless `anew` is true: then it replaces what came after |
+//! | `command(line, anew)` | a line of the script language; a promise of what it printed, or an error with the column. In the past it is refused unless `anew` is true: then it starts a branch and goes on there |
+//! | `openBranch(name)` | the same moment in another branch, at most its end; a promise. An unknown name throws |
 //! | `save()` | a promise of whether the session is stored in the browser |
 //! | `restart(script, seed)` | begins again: with the first scenario, or with a script of one's own; without a seed, with a fresh one. A script that is wrong is told of in a notice, and the session goes on |
 //! | `on(event, listener)` | calls `listener` on `"opened"`, `"advanced"`, `"notice"`; gives nothing |
 //!
-//! `state()`: `{ time, end, played, playing, speed, autoTempo, seed, steps, events, traceHash, marks, inFlight, scene }`: `time` in
+//! `state()`: `{ time, end, played, playing, speed, autoTempo, seed, steps, events, traceHash, marks, inFlight, branch, branches, scene }`:
+//! `branch` the name of the open branch, `branches` a list of `{ name, parent, from, end }`, `time` in
 //! seconds since the world's start, `end` where its history ends, `played` how many seconds the picture has run on screen, `marks` how many events worth stopping at that has, `inFlight` how many messages are under way, `seed` and `traceHash` as text, `scene` with `brokers`, `controllers`, `topics`, `partitions`, `producers`,
 //! `consumers`, `groups`, `laws` as lists. A broker: `{ id, rack, process, fenced, leads }`, `process` being `running`, `paused`,
 //! `down` or `stopped`; a controller: `{ id, process, role, active, epoch }`; a partition: `{ name, leader, leaderEpoch,
@@ -29,7 +31,7 @@
 
 use super::desk::{Desk, Event};
 use crate::base::{SimTime, TopicPartition};
-use crate::view::{ConsumerView, Goal, GroupView, Player, ProducerView, Scene, Speed, process_word};
+use crate::view::{BranchView, ConsumerView, Goal, GroupView, Player, ProducerView, Scene, Speed, process_word};
 use js_sys::{Error, Function, Object, Promise, Reflect};
 use serde::Serialize;
 use std::rc::Rc;
@@ -51,7 +53,17 @@ struct State {
     steps: u64,
     events: u64,
     trace_hash: String,
+    branch: Option<String>,
+    branches: Vec<BranchState>,
     scene: SceneState,
+}
+
+#[derive(Serialize)]
+struct BranchState {
+    name: String,
+    parent: Option<String>,
+    from: f64,
+    end: f64,
 }
 
 #[derive(Serialize)]
@@ -140,6 +152,14 @@ struct LawState {
 
 fn state(desk: &Desk, player: &Player) -> State {
     let position = player.position();
+    let list = desk.branches();
+    let name = |id| list.get(id).map(|branch| branch.name.clone());
+    let branch = |BranchView { branch, end }: &BranchView| BranchState {
+        name: branch.name.clone(),
+        parent: branch.fork.as_ref().and_then(|fork| name(fork.parent)),
+        from: branch.fork.as_ref().map_or(0.0, |fork| fork.at.0 as f64 / 1e6),
+        end: end.0 as f64 / 1e6,
+    };
     State {
         time: player.now() / 1e6,
         end: player.end() / 1e6,
@@ -153,6 +173,8 @@ fn state(desk: &Desk, player: &Player) -> State {
         steps: position.steps,
         events: position.events,
         trace_hash: format!("{:016x}", position.hash),
+        branch: name(list.open),
+        branches: list.all.iter().map(branch).collect(),
         scene: scene_state(player.scene()),
     }
 }
@@ -325,6 +347,14 @@ fn travelling(api: &Object, desk: &Rc<Desk>) {
     };
     set(api, "seek", &Closure::<dyn Fn(f64) -> JsValue>::new(seek).into_js_value());
     let at = desk.clone();
+    let open = move |name: String| {
+        let found = at.branches().all.into_iter().find(|view| view.branch.name == name);
+        let found = found.ok_or_else(|| Error::new(&format!("there is no branch {name}")))?;
+        at.seek(Goal::Branch(found.branch.id));
+        Ok(until_done(&at))
+    };
+    set(api, "openBranch", &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open).into_js_value());
+    let at = desk.clone();
     let mark = move |next: JsValue| {
         at.seek_mark(next != JsValue::FALSE);
         until_done(&at)
@@ -351,7 +381,7 @@ fn listening(api: &Object, desk: &Rc<Desk>) {
                 Event::Opened => ("opened", JsValue::UNDEFINED),
                 Event::Advanced => ("advanced", JsValue::UNDEFINED),
                 Event::Notice(notice) => ("notice", super::notices::sentence(notice).into()),
-                Event::Changed | Event::Download(..) | Event::Recorded(_) => return,
+                Event::Changed | Event::Branched | Event::Download(..) | Event::Recorded(_) => return,
             };
             if said.0 == name {
                 // A listener that throws is its own affair.

@@ -20,8 +20,8 @@ use super::terms::{Explain, Terms};
 use super::time::Time;
 use super::zoom::Zoom;
 use super::{
-    api, bottom, class, course, dialog, groups, handout, lesson, maker, menu, navigation, notices, present, sandbox,
-    sessions, speech, stage, terminal, terms,
+    api, bottom, class, compare, course, dialog, groups, handout, lesson, maker, menu, navigation, notices, present,
+    sandbox, sessions, speech, stage, terminal, terms,
 };
 use crate::base::{SortedSet, TopicPartition};
 use crate::lesson::{SEEDS, Step, Told};
@@ -96,8 +96,8 @@ pub(super) enum Msg {
     Do(String),
     /// Ask the worker something.
     Ask(Question),
-    /// Whether the past shall be changed.
-    Answer(bool),
+    /// A what-if is computed.
+    Branched,
     /// Begin another session.
     Begin(&'static Scenario),
     /// Ask for something about saves.
@@ -227,6 +227,7 @@ impl Component for App {
         app.enter(ctx);
         app.follow_link();
         app.settle();
+        app.learn();
         app
     }
 
@@ -277,6 +278,7 @@ impl Component for App {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let view = match &self.address.view {
+            _ if compare::sides(self).is_some() => compare::page(self, ctx),
             // Records on their way move in a lesson: it does not take turns with other parts.
             _ if self.address.present && self.desk.is_for_lessons() => present::hall(self, ctx),
             _ if self.address.present => self.part(Part::Stage, || present::hall(self, ctx)),
@@ -429,7 +431,7 @@ impl App {
                 self.desk.command(&line);
             }
             Msg::Ask(question) => self.desk.question(question),
-            Msg::Answer(yes) => self.desk.answer(yes),
+            Msg::Branched => compare::after_what_if(self),
             Msg::Begin(scenario) => {
                 self.address.dialog = None;
                 self.desk.begin(Some(scenario.script.into()), scenario.seed());
@@ -507,7 +509,8 @@ impl App {
     fn learn(&self) {
         let learns = is_lesson(&self.address.view) && self.learner.step != Step::Task;
         self.preferences.keys.learning.set(learns);
-        self.preferences.keys.making.set(matches!(self.address.view, View::Make(_)));
+        let compares = matches!(self.address.dialog, Some(Dialog::Compare(_)));
+        self.preferences.keys.making.set(compares || matches!(self.address.view, View::Make(_)));
     }
 
     /// Opens the session that the page's address holds, if it holds one.
@@ -651,6 +654,7 @@ fn frames(ctx: &Context<App>, desk: &Rc<Desk>, canvas: &Canvas) -> FrameLoop {
 fn listen(ctx: &Context<App>, desk: &Rc<Desk>, canvas: &Canvas) {
     let (painter, link) = (canvas.painter.clone(), ctx.link().clone());
     desk.listen(move |event| match event {
+        Event::Branched => link.send_message(Msg::Branched),
         Event::Recorded(Ok(text)) => link.send_message(Msg::Own(Own::Make(text.clone()))),
         Event::Recorded(Err(reason)) => gloo::dialogs::alert(reason),
         Event::Download(key, bytes) => super::download::offer(&format!("kafka-terrarium-{key}.save"), bytes),

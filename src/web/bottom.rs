@@ -4,7 +4,7 @@ use super::app::{App, Msg};
 use super::choice::Choose;
 use super::icons::icon;
 use super::records::Browser;
-use super::{details, groups, metrics, panels, terminal, timeline, transport};
+use super::{branches, details, groups, metrics, panels, terminal, timeline, transport};
 use crate::base::TopicPartition;
 use crate::view::{Selection, Tab, free_client};
 use yew::prelude::*;
@@ -52,9 +52,10 @@ pub(super) fn bottom(app: &App, ctx: &Context<App>) -> Html {
     let height = format!("min-height: {:.0}px", if is_tall(app) { tall(app) } else { least(app) });
     html! {
         <section class="bottom" aria-label="Playback and lists">
-            <div class="tabs">{ tabs(ctx, &offered, shown) }if shown != Tab::Terminal { { room(app, ctx) } }</div>
+            <div class="tabs">{ tabs(ctx, &offered, shown) }{ branches::buttons(app, ctx) }if shown != Tab::Terminal { { room(app, ctx) } }</div>
             { transport::transport(app, ctx) }
             { timeline::track(app, ctx, made.as_ref()) }
+            { branches::lines(app, ctx, made.as_ref()) }
             if shown != Tab::Terminal {
                 <div class="panel" role="tabpanel" id="panel" aria-labelledby={tab_id(shown)} tabindex="0" style={height}>{ content }</div>
             }

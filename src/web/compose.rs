@@ -100,7 +100,8 @@ fn input(field: &Blank, edit: Callback<String>, wrong: bool) -> Html {
     html! { <select onchange={picked}>{ for field.choices.iter().map(option) }</select> }
 }
 
-fn value(target: Option<EventTarget>) -> String {
+/// What a field holds.
+pub(super) fn value(target: Option<EventTarget>) -> String {
     let Some(target) = target else { return String::new() };
     match target.dyn_into::<HtmlInputElement>() {
         Ok(input) => input.value(),

@@ -3,6 +3,7 @@
 
 mod about;
 mod answers;
+mod branches;
 mod lessons;
 mod life;
 mod lines;
@@ -47,6 +48,7 @@ pub(crate) struct Desk {
     teaches: Option<lessons::Teaching>,
     about: about::About,
     answers: answers::Answers,
+    branching: branches::Branching,
     life: life::Life,
     /// Whether anybody sees the session: unseen, it stands still.
     watched: Cell<bool>,
@@ -77,6 +79,8 @@ pub(crate) enum Event {
     Opened,
     /// A step or the end of a computation was shown.
     Advanced,
+    /// A what-if is computed, and its branch is open.
+    Branched,
     /// The person should know something.
     Notice(Notice),
     /// Bytes to be offered as a download.
@@ -101,6 +105,7 @@ impl Desk {
             teaches: None,
             about: about::About::default(),
             answers: answers::Answers::default(),
+            branching: branches::Branching::default(),
             life: life::Life::default(),
             watched: Cell::new(true),
             lines: lines::Lines::default(),
@@ -199,6 +204,8 @@ impl Desk {
                     player.forget_after(events);
                 }
             }
+            ToPage::Branches(list) => self.has_branches(list),
+            ToPage::Pair(news) => self.tell_pair(Some(*news)),
             ToPage::Undoable(undoable) => self.can_undo(undoable),
             ToPage::Commanded { id, result } => self.commanded(id, result),
             ToPage::Saved { id, status, .. } => self.saved(id, status),
@@ -234,7 +241,7 @@ impl Desk {
     fn open(&self, opened: Opened) {
         self.about.begin(&opened);
         let opened_to_stand = opened.stands;
-        self.lines.begin();
+        self.branching.computes.set(false);
         self.prompt.begin();
         self.answers.renumber();
         Token::forget_keys();
@@ -248,6 +255,7 @@ impl Desk {
         self.player.replace(Some(player));
         self.enter(Phase::Open);
         self.say(&Event::Opened);
+        self.tell_pair(None);
     }
 
     /// Looks at the player, if the session stands.

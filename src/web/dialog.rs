@@ -1,11 +1,10 @@
-//! Dialogs: what must be answered or closed before the page goes on. At most one is open, as the address says; a question
-//! whether the past shall be changed lies over it.
+//! Dialogs: what must be answered or closed before the page goes on. At most one is open, as the address says.
 
 use super::app::{App, Msg};
 use super::compose::Compose;
 use super::configs::Configs;
 use super::desk::{Desk, Phase};
-use super::{help, laws, rebalancing, scenarios, sessions, share, stage, terms};
+use super::{branches, help, laws, rebalancing, scenarios, sessions, share, stage, terms, what_if};
 use crate::link::ToWorker;
 use crate::view::{Addition, Dialog, Draft, Question};
 use wasm_bindgen::JsCast;
@@ -16,6 +15,7 @@ use yew::prelude::*;
 pub(super) fn ask(dialog: &Dialog, desk: &Desk) {
     match dialog {
         Dialog::Keys | Dialog::Terms | Dialog::Cluster | Dialog::Laws => {}
+        Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => desk.stand_still(),
         Dialog::Sessions => desk.about_saves(&ToWorker::Saves),
         Dialog::Share if desk.is_for_lessons() => {}
         Dialog::Share => desk.share(),
@@ -30,10 +30,10 @@ pub(super) fn ask(dialog: &Dialog, desk: &Desk) {
     }
 }
 
-/// What is open, and what lies over it.
+/// The dialog that is open.
 pub(super) fn dialogs(app: &App, ctx: &Context<App>) -> Html {
     let open = app.address.dialog.as_ref().filter(|_| app.desk.phase() == Phase::Open);
-    html! { <>{ for open.map(|dialog| self::dialog(dialog, app, ctx)) }{ past(app, ctx) }</> }
+    open.map(|dialog| self::dialog(dialog, app, ctx)).unwrap_or_default()
 }
 
 fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
@@ -44,6 +44,10 @@ fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
         Dialog::Keys => help::help(ctx),
         Dialog::Terms => terms::list(close),
         Dialog::Cluster => scenarios::dialog(ctx),
+        Dialog::Branches => branches::dialog(app, ctx),
+        Dialog::WhatIf => html! { <what_if::Form desk={app.desk.clone()} {close} /> },
+        // It takes the place of the view.
+        Dialog::Compare(_) => Html::default(),
         Dialog::Sessions => sessions::sessions(app, ctx),
         Dialog::Share => share::share(app, ctx),
         Dialog::Laws => laws::dialog(app, ctx),
@@ -62,28 +66,6 @@ fn drafts(app: &App) -> Vec<Draft> {
     let topic = app.partition().map(|tp| tp.topic.to_string());
     let draft = |addition| app.desk.with(|p| Draft::new(addition, p.scene(), topic.as_deref())).flatten();
     Addition::ALL.into_iter().filter_map(draft).collect()
-}
-
-/// Asks whether the past shall be changed, if somebody is about to.
-fn past(app: &App, ctx: &Context<App>) -> Html {
-    let Some(line) = app.desk.asking() else { return Html::default() };
-    let (now, end) = app.desk.with(|p| (p.now() / 1e6, p.end() / 1e6)).unwrap_or_default();
-    let yes = ctx.link().callback(|_| Msg::Answer(true));
-    let no = ctx.link().callback(|_| Msg::Answer(false));
-    let body = html! {
-        <>
-            <p>{ format!("You are at {now:.3} s. The session goes on until {end:.3} s.") }</p>
-            <p><code>{ line }</code></p>
-            <p>{ "If you do this here, it replaces everything that happened later." }</p>
-        </>
-    };
-    let buttons = html! {
-        <>
-            <button class="btn line first" onclick={no.reform(|_: MouseEvent| ())}>{ "Leave it as it was" }</button>
-            <button class="btn line fault" onclick={yes}>{ "Continue from here" }</button>
-        </>
-    };
-    frame("Change the past?", no, body, buttons)
 }
 
 /// A dialog with a title; `close` is called on Escape and on a press beside it.
@@ -110,32 +92,22 @@ pub(super) fn frame(title: &str, close: Callback<()>, body: Html, buttons: Html)
     }
 }
 
-/// What lies on top.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) enum Top {
-    /// A dialog.
-    Open(Dialog),
-    /// The question whether the past shall be changed.
-    Past,
-}
-
 /// What lies on top, if a dialog is open.
-pub(super) fn top(app: &App) -> Option<Top> {
-    let open = || app.address.dialog.clone().filter(|_| app.desk.phase() == Phase::Open).map(Top::Open);
-    app.desk.asking().map(|_| Top::Past).or_else(open)
+pub(super) fn top(app: &App) -> Option<Dialog> {
+    app.address.dialog.clone().filter(|_| app.desk.phase() == Phase::Open)
 }
 
 /// Follows what lies on top with the focus, and brings it back.
 #[derive(Default)]
 pub(super) struct Focus {
-    top: Option<Top>,
+    top: Option<Dialog>,
     /// What had the focus before the first dialog opened.
     before: Option<HtmlElement>,
 }
 
 impl Focus {
     /// Something else may lie on top now.
-    pub(super) fn settle(&mut self, top: Option<Top>, canvas: &NodeRef) {
+    pub(super) fn settle(&mut self, top: Option<Dialog>, canvas: &NodeRef) {
         if top == self.top {
             return;
         }

@@ -59,8 +59,13 @@ impl Held {
         if made.0 != self.due[at] {
             *made = (self.due[at], make());
         }
-        html! { <Kept made={made.0} html={made.1.clone()} /> }
+        kept_as(made.0, &made.1)
     }
+}
+
+/// What is not compared with the document again as long as `made` is the same.
+pub(super) fn kept_as(made: u64, html: &Html) -> Html {
+    html! { <Kept {made} html={html.clone()} /> }
 }
 
 /// What is the same as long as it was not made again; it need not be compared.

@@ -24,11 +24,12 @@ const STAGE: [(&str, &str); 7] = [
     ("N", "Add something with your own settings"),
     ("Esc", "Close a menu or a dialog, put a tool away, end the presentation"),
 ];
-const PAGE: [(&str, &str); 7] = [
+const PAGE: [(&str, &str); 8] = [
     ("E", "Explain what has the focus: Tab moves into the card, Esc closes it"),
     ("1 to 9", "The lists below the stage, in their order"),
     ("/", "The command line"),
     ("S", "Saved sessions"),
+    ("W", "What if …? Change one thing in the past, and compare"),
     ("U", "Share: a link to this moment of the session"),
     ("F", "Present: PageDown and PageUp to the next and previous event, Home to the first, B blanks, N opens notes"),
     ("?", "This list"),

@@ -18,7 +18,7 @@ pub(super) struct Keys {
     pub(super) letters: Cell<bool>,
     /// Whether it is presented to a hall.
     pub(super) presenting: Cell<bool>,
-    /// Whether a lesson is being made: then all keys are for its form.
+    /// Whether all keys belong to what is shown: the form of a lesson that is being made, or a comparison.
     pub(super) making: Cell<bool>,
     /// Whether a lesson is open in which there is nothing to do to its cluster yet.
     pub(super) learning: Cell<bool>,
@@ -138,6 +138,7 @@ fn letter(key: &str) -> Option<Msg> {
         "a" | "A" => Time::AutoTempo.into(),
         "f" | "F" => Msg::Present,
         "s" | "S" => Msg::Open(Dialog::Sessions),
+        "w" | "W" => Msg::Open(Dialog::WhatIf),
         "u" | "U" => Msg::Open(Dialog::Share),
         "n" | "N" => Msg::Open(Dialog::New),
         "e" | "E" => Msg::Explain(Explain::Focused),

@@ -13,10 +13,12 @@ use yew::prelude::*;
 /// The laws strip.
 pub(super) fn laws(app: &App, ctx: &Context<App>) -> Html {
     let laws = sorted(app);
+    let list = app.desk.branches();
+    let branch = list.get(list.open).filter(|_| list.all.len() > 1).map(|branch| format!(" in {}", branch.name));
     let judge = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Judgement));
     html! {
         <section class="laws" aria-label="Laws">
-            <b>{ "Laws" }</b>
+            <b>{ "Laws" }{ branch }</b>
             <ul tabindex="0" aria-label="Laws">{ for laws.iter().map(law) }</ul>
             <button class="btn line judge" onclick={judge} aria-haspopup="dialog">{ "Judge" }<span class="long">{ " the history" }</span></button>
         </section>

@@ -2,7 +2,7 @@
 //! its run; here a moment of it is chosen and shown.
 
 mod hall;
-mod narrow;
+pub(super) mod narrow;
 mod panel;
 pub(super) mod stage;
 

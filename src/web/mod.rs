@@ -6,11 +6,13 @@
 pub mod api;
 mod app;
 mod bottom;
+mod branches;
 mod bytes;
 mod canvas;
 mod choice;
 mod class;
 mod clipboard;
+mod compare;
 mod compose;
 mod configs;
 mod course;
@@ -60,6 +62,7 @@ mod tools;
 mod topbar;
 mod topic;
 mod transport;
+mod what_if;
 mod worker;
 mod zoom;
 

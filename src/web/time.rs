@@ -21,6 +21,8 @@ pub(super) enum Time {
     Rewind,
     /// Go to a moment.
     Seek(SimTime),
+    /// Open the branch with this number.
+    Branch(u32),
     /// Take the last command back.
     Undo,
     /// Do it again.
@@ -44,6 +46,7 @@ impl Time {
             Self::Slide(next) => slide(desk, next),
             Self::Rewind => desk.seek(Goal::Time(desk.with(begin).unwrap_or_default())),
             Self::Seek(at) => desk.seek(Goal::Time(at)),
+            Self::Branch(id) => desk.seek(Goal::Branch(id)),
             Self::Undo => desk.undo(),
             Self::Redo => desk.seek(Goal::Redo),
             Self::AutoTempo => desk.set_auto_tempo(!desk.with(Player::auto_tempo).unwrap_or(true)),

@@ -18,8 +18,9 @@ pub(super) type Made = (Timeline, f64, f64);
 /// Makes the timeline for the page's width.
 pub(super) fn made(app: &App) -> Option<Made> {
     let width = (app.canvas.center_width() - LABELS).max(200.0);
+    let longest = app.desk.branches().all.iter().map(|branch| branch.end.0).max().unwrap_or(0) as f64;
     let make = |p: &Player| {
-        let whole = timeline(p.chronicle(), p.scene(), p.end(), width);
+        let whole = timeline(p.chronicle(), p.scene(), p.end().max(longest), width);
         let (now, tip) = (p.now() / whole.end, p.end() / whole.end);
         (whole, now, tip)
     };
@@ -81,7 +82,7 @@ fn marks(ctx: &Context<App>, marks: &MarkGroup, now: f64) -> Html {
 }
 
 /// A mark's icon and shape.
-fn face(kind: MarkKind) -> (&'static str, &'static str) {
+pub(super) fn face(kind: MarkKind) -> (&'static str, &'static str) {
     match kind {
         MarkKind::Command => ("you", "square"),
         MarkKind::Repair => ("check", "square"),
@@ -197,10 +198,12 @@ fn span(span: &Span) -> Html {
     }
 }
 
-fn at(x: f64) -> String {
+/// The style of something at a fraction of the width.
+pub(super) fn at(x: f64) -> String {
     format!("left: {:.3}%", x * 100.0)
 }
 
-fn wide(from: f64, to: f64) -> String {
+/// The style of a stretch between two fractions of the width.
+pub(super) fn wide(from: f64, to: f64) -> String {
     format!("left: {:.3}%; width: {:.3}%", from * 100.0, (to - from).max(0.0) * 100.0)
 }

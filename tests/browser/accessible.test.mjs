@@ -61,8 +61,14 @@ for (const colorScheme of ["light", "dark"]) {
         await page.keyboard.press("Shift+ArrowLeft");
         await until(page, `(s) => s.time < ${time}`);
         await page.keyboard.press("p");
-        await page.getByRole("dialog", { name: "Change the past?" }).waitFor();
-        await check(page, "a question");
+        await page.getByRole("group", { name: "Branches" }).waitFor();
+        await page.keyboard.press("w");
+        await page.getByRole("dialog", { name: "What if …?" }).waitFor();
+        await check(page, "a what-if");
+        await page.getByRole("button", { name: "Cancel" }).click();
+        await page.getByRole("button", { name: "Compare" }).click();
+        await page.getByRole("list", { name: "Differences" }).waitFor();
+        await check(page, "a comparison");
       },
       { colorScheme, viewport: { width: 1280, height: 720 } },
     ));

@@ -193,7 +193,7 @@ test("undo takes back that a new cluster was begun", () =>
     await until(page, (s) => s.scene.producers.length === 3);
   }, wide));
 
-test("a question lies over the dialog that caused it", () =>
+test("a config that is set in the past starts a branch", () =>
   withPage(async (page) => {
     const { time } = await pausedAfter(page, 2);
     await page.keyboard.press("Shift+ArrowLeft");
@@ -202,8 +202,7 @@ test("a question lies over the dialog that caused it", () =>
     const configs = page.getByRole("dialog", { name: "Configs of orders" });
     await configs.getByLabel(/^min\.insync\.replicas/).fill("1");
     await page.keyboard.press("Enter");
-    // A press reaches only what nothing else covers.
-    await page.getByRole("dialog", { name: "Change the past?" }).getByRole("button", { name: "Continue from here" }).click();
+    await until(page, (s) => s.branch === "what if");
     await advance(page, 2);
     await configs.locator("li.set", { hasText: "min.insync.replicas" }).waitFor();
   }, wide));

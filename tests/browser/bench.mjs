@@ -1,10 +1,10 @@
 // How fast the page is: work of the main thread per frame, seeking in a session of ten minutes, the first picture, what is
-// transferred, and a cluster of a hundred brokers.
+// transferred, a cluster of a hundred brokers, and branches.
 //
 //   cargo xtask serve --release --port 8123
 //   TERRARIUM_URL=http://127.0.0.1:8123/ CHROME_PATH=/usr/bin/chromium node tests/browser/bench.mjs [PART …]
 //
-// PART: first, frames, seek, hundred; without one, all. It prints percentiles and judges nothing: a shared machine is no
+// PART: first, frames, seek, hundred, branches; without one, all. It prints percentiles and judges nothing: a shared machine is no
 // yardstick. As a yardstick within the same run it prints how long the main thread takes for a fixed piece of arithmetic.
 
 import { brotliCompressSync } from "node:zlib";
@@ -149,6 +149,69 @@ const hundred = () =>
     await seeks(page, "a seek among 100 brokers", 20);
   }, wide);
 
-const parts = { first, frames: crowd, seek: ten, hundred };
+/** In ten minutes: starting a branch at any moment, and opening another one there, each until it is drawn. */
+async function branching(page) {
+  await opened(page);
+  await paused(page);
+  const [started, switched] = await page.evaluate(async () => {
+    const { terrarium } = window;
+    const timed = async (all, deed) => {
+      const begun = performance.now();
+      await deed();
+      await new Promise(requestAnimationFrame);
+      all.push(performance.now() - begun);
+    };
+    await terrarium.advance(600);
+    await terrarium.seek(12);
+    await terrarium.command("crash broker 3", true);
+    await terrarium.advance(600);
+    const [started, switched] = [[], []];
+    for (let n = 0; n < 40; n += 1) {
+      await terrarium.seek(13 + ((n * 0.618_034) % 1) * 590);
+      await timed(switched, () => terrarium.openBranch(n % 2 ? "what if" : "main"));
+      await timed(started, () => terrarium.command("crash broker 2", true));
+      await terrarium.undo();
+    }
+    return [started, switched];
+  });
+  print("starting a branch in ten minutes", started);
+  print("opening another branch in ten minutes", switched);
+}
+
+/** Two whole clusters side by side, slowly enough that every message is drawn. */
+async function comparing(page) {
+  page.setDefaultTimeout(600_000);
+  await opened(page);
+  await paused(page);
+  await page.evaluate(async () => {
+    const { terrarium } = window;
+    for (let n = 0; n < 140; n += 1) await terrarium.command(`producer many${n} --topic orders --rate 40/s --keys uniform:7`);
+    await terrarium.advance(3);
+    await terrarium.seek(terrarium.state().time - 0.5);
+    await terrarium.command("crash producer kiosk", true);
+  });
+  await page.getByRole("button", { name: "Compare" }).click();
+  await page.getByLabel("What the pictures show").selectOption("Whole cluster");
+  for (const name of ["To the beginning", "Slow", "Play"]) await page.getByRole("button", { name, exact: true }).click();
+  await page.waitForTimeout(4_000);
+  const { gaps, counts } = await page.evaluate(async () => {
+    const [gaps, counts, sides] = [[], [], [...document.querySelectorAll(".its-cluster")]];
+    for (let last = await new Promise(requestAnimationFrame), end = last + 8_000; last < end; ) {
+      const now = await new Promise(requestAnimationFrame);
+      gaps.push(now - last);
+      counts.push(sides.reduce((sum, side) => sum + Number(side.ariaLabel.match(/\d+/)), 0));
+      last = now;
+    }
+    return { gaps, counts };
+  });
+  print(`two branches, ${percentile(counts, 0.5)} messages under way, ${(gaps.length / 8).toFixed(0)} frames a second, from frame to frame`, gaps);
+}
+
+async function branches() {
+  await withPage(branching, wide);
+  await withPage(comparing, wide);
+}
+
+const parts = { first, frames: crowd, seek: ten, hundred, branches };
 const chosen = process.argv.slice(2);
 for (const [name, part] of Object.entries(parts)) if (chosen.length === 0 || chosen.includes(name)) await part();

@@ -1,4 +1,4 @@
-// Back and forth in time: any moment is found again, the past is changed only when that is asked for, commands are undone.
+// Back and forth in time: any moment is found again, acting in the past starts a branch, commands are undone.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -37,10 +37,8 @@ test("a leader crashes, the person goes back before it and does otherwise", () =
     assert.match(refused, /the past/);
     await page.locator("canvas[role=listbox]").focus();
     await page.keyboard.press("x");
-    const dialog = page.getByRole("dialog", { name: "Change the past?" });
-    await dialog.waitFor();
-    await page.getByRole("button", { name: "Leave it as it was" }).click();
-    await dialog.waitFor({ state: "detached" });
+    await until(page, (s) => s.branch === "what if");
+    await call(page, "undo");
     assert.equal((await state(page)).end, after.time, "nothing was replaced");
     const other = (leader % 3) + 1;
     await call(page, "command", `crash broker ${other}`, true);
@@ -49,6 +47,9 @@ test("a leader crashes, the person goes back before it and does otherwise", () =
     assert.equal(end, time);
     const down = scene.brokers.filter((b) => b.process === "down").map((b) => b.id);
     assert.deepEqual(down, [other]);
+    await call(page, "openBranch", "main");
+    await call(page, "seek", after.time + 1);
+    assert.deepEqual(picture(await state(page)), picture(after), "the first future is still there");
   }, wide));
 
 test("a step back is undone by a step forward, and the arrow keys do both", () =>

@@ -53,7 +53,7 @@ fn pausing_stays_where_the_picture_is_and_forgets_what_nobody_saw() {
     player.receive(vec![frame(650, 10)], position(700, 10), None, true);
     assert_eq!((player.now(), player.position().steps), (now, 8));
     let back = Frame { lines: vec![line(5, "before")], ..frame(10, 8) };
-    player.jump(Sought { frame: back, tip: None, undone: None });
+    player.jump(Sought { frame: back, tip: None, ..Sought::default() });
     assert_eq!((player.now(), player.position()), (10.0, position(10, 8)));
     let told: Vec<&str> = player.lines().iter().map(|(_, line)| line.text.as_str()).collect();
     assert_eq!((told, player.recalled()), (vec!["before"], 1));
@@ -70,7 +70,7 @@ fn a_message_that_was_delayed_before_the_moment_is_under_way_at_it() {
     let (held, lost) = (packets[0].id, packets[1].id);
     let (frame, mut player) = (frame(99_000_000, 3), player());
     let frame = Frame { sent: packets, delayed: vec![(held, None)], lost: vec![lost], ..frame };
-    player.jump(Sought { frame, tip: Some(position(99_500_000, 4)), undone: None });
+    player.jump(Sought { frame, tip: Some(position(99_500_000, 4)), ..Sought::default() });
     assert_eq!(player.flights().iter().map(|p| p.id).collect::<Vec<_>>(), [held]);
     assert_eq!((player.tip(), player.end()), (Some(position(99_500_000, 4)), 99_500_000.0));
 }

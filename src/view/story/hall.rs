@@ -35,7 +35,7 @@ pub(super) const CELLS_OF_GROUP: i64 = 8;
 /// The same between those who write and those who read: there is room for what is in them.
 pub(super) const CELLS_OF_TOPIC: i64 = 7;
 /// A record that was lost is seen falling for so long.
-const FALLING: SimDuration = SimDuration::from_secs(15);
+pub(in crate::view) const FALLING: SimDuration = SimDuration::from_secs(15);
 
 /// See the module.
 #[derive(Clone, Debug, Default, PartialEq)]

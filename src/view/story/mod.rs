@@ -13,6 +13,7 @@ mod topic;
 mod waiting;
 mod words;
 
+pub(super) use hall::FALLING;
 pub use hall::{Hall, HallClient, HallFlight, HallLane, HallMark, HallRow, HallShape, HallSpot, HallTape, Subject};
 pub use telling::Storyteller;
 

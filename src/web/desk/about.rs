@@ -66,7 +66,8 @@ impl Desk {
     /// Begins again with a script, or the first scenario, and a seed, or a fresh one.
     pub(crate) fn begin(&self, script: Option<String>, seed: Option<u64>) {
         // The worker keeps whatever is more than a scenario that is offered.
-        let scenario = Scenario::titled(&self.title()).filter(|_| !self.has_commands());
+        let scenario =
+            Scenario::titled(&self.title()).filter(|_| !self.has_commands() && self.branches().all.len() < 2);
         let before = scenario.map_or(Before::Kept, |scenario| Before::Fresh(scenario, self.seed()));
         self.about.leaving.replace(Some(before));
         self.lines.clear();

@@ -50,10 +50,7 @@ impl Desk {
             Answer::Settings(settings) => drop(self.answers.settings.replace(Some(Rc::new(settings)))),
             Answer::Catalogue(catalogue) => drop(self.answers.catalogue.replace(Some(Rc::new(catalogue)))),
             Answer::Setting(owner, name, value) => drop(self.answers.setting.replace(Some((owner, name, value)))),
-            Answer::Verdict(verdict) => {
-                self.decide(&verdict);
-                self.answers.verdict.replace(Some(Rc::new(verdict)));
-            }
+            Answer::Verdict(verdict) => drop(self.answers.verdict.replace(Some(Rc::new(verdict)))),
             Answer::Why(why) => drop(self.answers.why.replace(why.map(Rc::new))),
             Answer::Record(record) => drop(self.answers.record.replace(Some(Rc::new(record)))),
             Answer::Records(records) => drop(self.answers.records.replace(Some(Rc::new(records)))),

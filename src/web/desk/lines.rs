@@ -4,7 +4,7 @@ use super::{Desk, Event};
 use crate::base::{SimTime, SortedMap};
 use crate::link::{Refusal, ToWorker};
 use crate::script::{Line, Statement};
-use crate::view::{Player, Question, Verdict, changes};
+use crate::view::{Player, changes};
 use js_sys::Function;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -42,19 +42,9 @@ pub(super) struct Lines {
     typed: RefCell<Vec<Rc<Typed>>>,
     last_id: Cell<u32>,
     promises: RefCell<SortedMap<u32, (Function, Function)>>,
-    /// A line that would change the past, until the person has said whether it shall.
-    asking: RefCell<Option<String>>,
-    /// Lines given in the past of which the worker has not said yet whether they would change it.
-    doubtful: RefCell<Vec<String>>,
 }
 
 impl Lines {
-    /// Another session begins.
-    pub(super) fn begin(&self) {
-        self.asking.take();
-        self.doubtful.take();
-    }
-
     /// The terminal is empty again.
     pub(super) fn clear(&self) {
         self.typed.borrow_mut().clear();
@@ -120,11 +110,6 @@ impl Desk {
         self.started(&typed);
     }
 
-    /// Whether the worker has yet to say whether a line would change the past.
-    pub(super) fn is_in_doubt(&self) -> bool {
-        !self.lines.doubtful.borrow().is_empty()
-    }
-
     /// A tool that goes on running has printed `text` behind its first so many bytes.
     pub(super) fn prints(&self, id: u32, from: usize, text: &str) {
         let mut all = self.lines.typed.borrow_mut();
@@ -149,7 +134,7 @@ impl Desk {
         self.say(&Event::Changed);
     }
 
-    /// Runs a line of the script language. One that would change the past waits until the person has been asked.
+    /// Runs a line of the script language. In the past, one that changes something starts a branch.
     pub(crate) fn command(&self, line: &str) {
         if self.looks_around(line) {
             // It has its answer from a copy.
@@ -162,26 +147,9 @@ impl Desk {
                 // A lesson's past is there to be tried again.
                 self.run(line, true);
             }
-        } else if self.in_past() {
-            self.lines.doubtful.borrow_mut().push(line.to_owned());
-            self.question(Question::Line(line.to_owned()));
         } else {
-            self.run(line, false);
+            self.run(line, true);
         }
-    }
-
-    /// The line that would change the past and waits for an answer.
-    pub(crate) fn asking(&self) -> Option<String> {
-        self.lines.asking.borrow().clone()
-    }
-
-    /// Whether the past shall be changed.
-    pub(crate) fn answer(&self, yes: bool) {
-        match self.lines.asking.take() {
-            Some(line) if yes => drop(self.run(&line, true)),
-            _ => self.prompt.forget(),
-        }
-        self.say(&Event::Changed);
     }
 
     /// Runs a line of the script language; in the past only if it shall be done `anew`. Gives its number.
@@ -256,20 +224,6 @@ impl Desk {
 
     pub(super) fn in_past(&self) -> bool {
         self.with(|player| player.tip().is_some()).unwrap_or(false)
-    }
-
-    /// The worker has said whether a line changes anything: then the person is asked, else it is run.
-    pub(super) fn decide(&self, verdict: &Verdict) {
-        let waiting = self.lines.doubtful.borrow().iter().position(|line| *line == verdict.text);
-        let Some(line) = waiting.map(|at| self.lines.doubtful.borrow_mut().remove(at)) else { return };
-        if !verdict.changes || !self.in_past() {
-            self.run(&line, false);
-            return;
-        }
-        if self.playing() {
-            self.play(false);
-        }
-        self.lines.asking.replace(Some(line));
     }
 }
 

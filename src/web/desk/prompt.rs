@@ -108,10 +108,7 @@ impl Desk {
             return;
         }
         let works = |typed: &Rc<Typed>| typed.answer.is_none() && !typed.runs();
-        let is_busy = self.prompt.passing.get().is_some()
-            || self.typed().last().is_some_and(works)
-            || self.asking().is_some()
-            || self.is_in_doubt();
+        let is_busy = self.prompt.passing.get().is_some() || self.typed().last().is_some_and(works);
         let next = if is_busy { None } else { self.prompt.waiting.borrow_mut().pop_front() };
         next.into_iter().for_each(|line| self.type_in(&line));
     }

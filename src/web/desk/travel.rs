@@ -47,8 +47,14 @@ impl Travel {
 
     /// The worker has been asked something.
     pub(super) fn asked(&self, message: &ToWorker) {
-        if matches!(message, ToWorker::Advance { .. } | ToWorker::Find { .. } | ToWorker::Step | ToWorker::Seek { .. })
-        {
+        if matches!(
+            message,
+            ToWorker::Advance { .. }
+                | ToWorker::Find { .. }
+                | ToWorker::Step
+                | ToWorker::Seek { .. }
+                | ToWorker::WhatIf(_)
+        ) {
             self.outstanding.set(self.outstanding.get() + 1);
         }
     }
@@ -180,13 +186,22 @@ impl Desk {
     }
 
     pub(super) fn sought(&self, goal: Goal, sought: Option<Sought>) {
+        let switched = sought.as_ref().is_some_and(|sought| sought.branch.is_some());
+        if switched {
+            self.answers.renumber();
+        }
         if let (Some(player), Some(sought)) = (self.player.borrow_mut().as_mut(), sought) {
             player.jump(sought);
-            if goal == Goal::Redo {
+            if goal == Goal::Redo && !switched {
                 player.redone();
             }
         }
-        if !matches!(goal, Goal::Unseen(_)) {
+        if goal == Goal::WhatIf {
+            self.branching.computes.set(false);
+            if switched {
+                self.say(&Event::Branched);
+            }
+        } else if !matches!(goal, Goal::Unseen(_)) {
             self.travel.seeking.set(self.travel.wanted.take());
             match self.travel.seeking.get() {
                 Some(goal) => self.ask(&ToWorker::Seek { goal }),

@@ -1,5 +1,5 @@
 //! The picture of replicas, or of a group, for a phone: rows as wide as the screen, with what stands beside them elsewhere in
-//! their heads.
+//! their heads. Half a page has the same rows, with the names beside the records.
 
 use super::super::terms::{px, shape, text};
 use crate::view::{Cell, Hall, HallClient, HallRow, HallShape, HallTape, Token, Tone};
@@ -7,6 +7,7 @@ use yew::prelude::*;
 
 /// The picture's width, and a row's parts.
 const WIDTH: f64 = 390.0;
+const HALF_PAGE: f64 = 520.0;
 const ROW: f64 = 78.0;
 const GAP: f64 = 6.0;
 const CLIENT: f64 = 36.0;
@@ -15,7 +16,16 @@ const CELL: f64 = 32.6;
 const TAPE: (f64, f64) = (27.0, 46.0);
 
 /// The picture.
-pub(super) fn picture(hall: &Hall) -> Html {
+pub(in crate::web) fn picture(hall: &Hall) -> Html {
+    drawn(hall, WIDTH)
+}
+
+/// The picture for one side of a comparison.
+pub(in crate::web) fn half_page(hall: &Hall) -> Html {
+    drawn(hall, HALF_PAGE)
+}
+
+fn drawn(hall: &Hall, width: f64) -> Html {
     let is_group = hall.shape == HallShape::Group;
     let clients = hall.clients.len() as f64 * (CLIENT + GAP);
     let rows = hall.rows.len() as f64 * (ROW + GAP);
@@ -23,9 +33,9 @@ pub(super) fn picture(hall: &Hall) -> Html {
     let height = clients + rows + 4.0;
     let place = |from: f64, n: usize, high: f64| from + n as f64 * (high + GAP) + 2.0;
     html! {
-        <svg class="topic-picture narrow" viewBox={format!("0 0 {WIDTH} {height:.0}")} role="img" aria-label={hall.said()}>
-            { for hall.clients.iter().enumerate().map(|(n, it)| client(hall, it, place(first_client, n, CLIENT))) }
-            { for hall.rows.iter().enumerate().map(|(n, it)| row(it, place(first_row, n, ROW), hall.cells)) }
+        <svg class="topic-picture narrow" viewBox={format!("0 0 {width} {height:.0}")} role="img" aria-label={hall.said()}>
+            { for hall.clients.iter().enumerate().map(|(n, it)| client(hall, it, place(first_client, n, CLIENT), width)) }
+            { for hall.rows.iter().enumerate().map(|(n, it)| row(it, place(first_row, n, ROW), hall.cells, width)) }
         </svg>
     }
 }
@@ -38,7 +48,7 @@ fn tone(tone: Tone) -> &'static str {
     }
 }
 
-fn client(hall: &Hall, it: &HallClient, y: f64) -> Html {
+fn client(hall: &Hall, it: &HallClient, y: f64, width: f64) -> Html {
     let own = it.rows.iter().filter_map(|row| hall.rows.get(*row)).map(|row| row.name.as_str());
     let does = match hall.shape {
         HallShape::Group if it.wait.is_none() && !it.rows.is_empty() => {
@@ -48,25 +58,30 @@ fn client(hall: &Hall, it: &HallClient, y: f64) -> Html {
     };
     html! {
         <g>
-            <rect class="client" x="6" y={px(y)} width={px(WIDTH - 12.0)} height={px(CLIENT)} rx="7" />
+            <rect class="client" x="6" y={px(y)} width={px(width - 12.0)} height={px(CLIENT)} rx="7" />
             { text(18.0, y + 23.0, "name", &it.name) }
             { text(140.0, y + 23.0, tone(it.tone), does) }
         </g>
     }
 }
 
-fn row(it: &HallRow, y: f64, cells: i64) -> Html {
+fn row(it: &HallRow, y: f64, cells: i64, width: f64) -> Html {
+    let [name, role, why] = if width > WIDTH {
+        [(18.0, 36.0), (18.0, 58.0), (142.0, 18.0)]
+    } else {
+        [(18.0, 18.0), (96.0, 18.0), (160.0, 18.0)]
+    };
     let is_down = it.tone == Tone::Bad;
     let (note, how) = it.note.as_ref().map_or(("", Tone::Quiet), |(note, how)| (note.as_str(), *how));
     let silent = it.wait.is_some();
     let state = if silent { "silent" } else { note };
     html! {
         <g class={is_down.then_some("down")}>
-            <rect class="log" x="6" y={px(y)} width={px(WIDTH - 12.0)} height={px(ROW)} rx="7" />
-            { text(18.0, y + 18.0, "name", &it.name) }
-            { text(96.0, y + 18.0, tone(it.tone), it.role) }
-            { text(160.0, y + 18.0, if silent { "does bad" } else { tone(how) }, state) }
-            if let Some(shown) = &it.tape { { tape(shown, y + TAPE.0, cells) } }
+            <rect class="log" x="6" y={px(y)} width={px(width - 12.0)} height={px(ROW)} rx="7" />
+            { text(name.0, y + name.1, "name", &it.name) }
+            { text(role.0, y + role.1, tone(it.tone), it.role) }
+            { text(why.0, y + why.1, if silent { "does bad" } else { tone(how) }, state) }
+            if let Some(shown) = &it.tape { <g transform={format!("translate({})", width - WIDTH)}>{ tape(shown, y + TAPE.0, cells) }</g> }
         </g>
     }
 }
@@ -104,6 +119,7 @@ fn record(it: &Cell, x: f64, y: f64, is_lost: bool) -> Html {
         <g class={is_lost.then_some("lost")}>
             <rect class="record" x={px(x)} y={px(y)} width={px(CELL)} height={px(TAPE.1)} />
             <path class={format!("token k{}", token.0)} d={shape(token.shape(), x + CELL / 2.0, y + 16.0, 7.0)} />
+            if is_lost { <path class="struck" d={format!("M{:.1} {:.1}l{:.1} -20", x + 3.0, y + 26.0, CELL - 6.0)} /> }
             { text(x + CELL / 2.0, y + 38.0, "offset", it.offset % 10_000) }
         </g>
     }

@@ -10,7 +10,7 @@ use super::super::terminal;
 use super::super::terms::{marked, named};
 use super::{Learn, Learner, stage};
 use crate::lesson::{Step, Sure, Told, ToldChoice, ToldTask, ToldTool, letter, modules};
-use crate::view::{Cause, Dialog, Player, View, Words, names};
+use crate::view::{Cause, Dialog, Player, Sides, View, Words, names};
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;
@@ -208,7 +208,7 @@ fn why(ctx: &Context<App>, told: &Told, learner: &Learner) -> Html {
             if let (true, Some(n)) = (misread, true_one) {
                 <p class="aside">{ "What happened was " }<kbd>{ letter(n) }</kbd>{ " " }<b>{ plain_prose(&told.choices[n].answer) }</b>{ ". Play it again to see it." }</p>
             }
-            if let Some(bet) = bet.filter(|bet| !bet.holds) { { belief(bet) } }
+            if let Some((n, bet)) = learner.bet.zip(bet).filter(|(_, bet)| !bet.holds) { { belief(ctx, n, bet) } }
             <h2>{ "Why?" }</h2>
             <ol class="causes">{ for told.causes.iter().map(|it| cause(ctx, it)) }</ol>
             { tools(told, f64::MAX) }
@@ -258,12 +258,14 @@ fn tools(told: &Told, now: f64) -> Html {
 }
 
 /// What somebody believed who bet on another ending, and what there is to say to it.
-fn belief(bet: &ToldChoice) -> Html {
+fn belief(ctx: &Context<App>, option: usize, bet: &ToldChoice) -> Html {
+    let compare = ctx.link().callback(move |_| Msg::Open(Dialog::Compare(Sides::Bet(option))));
     html! {
         <section class="belief">
             <h2>{ "“" }{ plain_prose(&bet.reason) }{ "”" }</h2>
             { for bet.reply.iter().map(|text| html! { <p>{ prose(text) }</p> }) }
             if let Some(elsewhere) = &bet.elsewhere { <p>{ prose(elsewhere) }</p> }
+            if bet.holds_elsewhere { <button class="btn line" onclick={compare}>{ icon("split", 16) }{ "See where you would have been right" }</button> }
         </section>
     }
 }

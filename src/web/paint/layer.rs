@@ -32,7 +32,12 @@ impl Layer {
 
     /// Whether what was drawn still holds on a stage of this size, where a unit has so many pixels.
     pub(crate) fn fits(&self, layout: &Layout, unit: f64) -> bool {
-        self.fresh && (self.canvas.width(), self.canvas.height()) == pixels(layout, unit)
+        self.fresh && self.has_height() && (self.canvas.width(), self.canvas.height()) == pixels(layout, unit)
+    }
+
+    /// The page writes the whole style again when the stage's width changes, and that takes the height away.
+    fn has_height(&self) -> bool {
+        self.canvas.style().get_property_value("height").is_ok_and(|height| !height.is_empty())
     }
 
     /// Draws the picture again.
@@ -72,7 +77,7 @@ impl Layer {
             self.ctx.set_line_join("round");
         }
         let height = layout.height * layout.unit;
-        if self.height != height {
+        if self.height != height || !self.has_height() {
             self.height = height;
             // Refused only for a style sheet that is read-only.
             let _ = self.canvas.style().set_property("height", &format!("{height:.2}px"));

@@ -10,7 +10,7 @@ use std::rc::Rc;
 use wasm_bindgen::JsCast;
 
 /// How long a slice computes before the worker listens again.
-const SLICE_MS: f64 = 8.0;
+pub(super) const SLICE_MS: f64 = 8.0;
 /// How many frames a slice holds at most: the page must take them in too.
 const SLICE_FRAMES: usize = 1_000;
 
@@ -77,6 +77,7 @@ impl Worker {
     }
 
     fn sought(&self, goal: Goal, sought: Option<Sought>) {
+        self.tell_branches();
         self.tell(&ToPage::Sought { goal, sought: sought.map(Box::new) });
         if let Some(run) = self.run.borrow().as_ref() {
             self.tell(&ToPage::Undoable(run.undoable()));

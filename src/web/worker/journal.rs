@@ -41,7 +41,8 @@ impl Worker {
         self.journal.last.set(number);
         let takes_time = match act {
             Act::Line(line) => span(line).is_some(),
-            Act::Undo | Act::Redo => true,
+            Act::Undo | Act::Redo | Act::Branch(_) | Act::WhatIf(_) => true,
+            Act::EditBranch(_) => false,
         };
         let task = self.task.borrow().filter(|_| takes_time);
         self.journal.under_way.set(self.unfinished().or(task.map(|task| (number, task))));
@@ -59,8 +60,22 @@ impl Worker {
 impl Entry {
     fn repeat(&self, run: &mut Run) {
         match &self.act {
-            Act::Undo => run.go(Goal::Undo),
+            Act::Undo => {
+                // What undo takes back depends on where the session stands.
+                self.go_there(run);
+                run.go(Goal::Undo);
+            }
             Act::Redo => run.go(Goal::Redo),
+            Act::Branch(id) => {
+                self.go_there(run);
+                run.go(Goal::Branch(*id));
+            }
+            Act::WhatIf(what) => {
+                self.go_there(run);
+                run.branches.what_if(what);
+                run.go(Goal::WhatIf);
+            }
+            Act::EditBranch(edit) => run.branches.edit(edit),
             Act::Line(line) => {
                 self.go_there(run);
                 match span(line) {

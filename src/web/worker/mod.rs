@@ -3,6 +3,7 @@
 //! It computes in slices of a few milliseconds, so that a message of the page never waits long, saves by itself every
 //! few seconds, and runs outside a worker (under Node) only what is exported.
 
+mod branches;
 mod computing;
 mod journal;
 mod lock;
@@ -44,6 +45,8 @@ struct Worker {
     aside: RefCell<Option<Session>>,
     saver: RefCell<Option<Rc<Saver>>>,
     journal: Journal,
+    /// Two histories side by side.
+    pairing: branches::Pairing,
     /// A lesson that somebody makes.
     maker: making::Maker,
     /// What was asked before the session stood; none once it does.
@@ -65,6 +68,7 @@ pub(super) fn start() {
         aside: RefCell::new(None),
         saver: RefCell::new(None),
         journal: Journal::default(),
+        pairing: branches::Pairing::default(),
         maker: making::Maker::default(),
         early: RefCell::new(Some(Vec::new())),
         stopped: Cell::new(false),
@@ -151,6 +155,9 @@ impl Worker {
             ToWorker::Step => self.begin(Task::Step),
             ToWorker::Seek { goal } => self.seek(goal),
             ToWorker::Command { id, line, anew } => self.command(id, &line, anew),
+            ToWorker::WhatIf(what) => self.what_if(&what),
+            ToWorker::EditBranch(edit) => self.edit_branch(&edit),
+            ToWorker::Pair(wish) => self.pair(wish),
             ToWorker::Save { id } => wasm_bindgen_futures::spawn_local(self.save(Some(id))),
             ToWorker::Dissect { id } => {
                 let dissection = self.run.borrow().as_ref().and_then(|run| run.dissect(id));

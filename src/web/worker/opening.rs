@@ -78,6 +78,7 @@ impl Worker {
             Ok(Begun { told, watched, at_bet }) => {
                 let mut run = Run::of(watched);
                 self.aside.replace(Some(at_bet));
+                self.pairing.lesson.replace(Some((lesson, seed)));
                 let goal = Goal::Time(if still { told.moments.bet } else { told.moments.begin });
                 run.go(goal);
                 self.tell(&ToPage::Lesson(Box::new(Told { id: id.to_owned(), ..told })));
@@ -96,6 +97,7 @@ impl Worker {
         self.stopped.set(false);
         let undoable = run.undoable();
         self.run.replace(Some(run));
+        self.tell_branches();
         self.tell(&ToPage::Opened(Box::new(opened)));
         self.tell(&ToPage::Undoable(undoable));
         if self.run.borrow().as_ref().is_some_and(|run| run.tip().is_some()) {

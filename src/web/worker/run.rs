@@ -5,17 +5,17 @@ use crate::link::{Opened, Refusal};
 use crate::script::{self, Origin, Output, Reply, Said};
 use crate::session::Session;
 use crate::view::{
-    self, Chapter, Chronicle, Dissection, Frame, Goal, Judging, Position, Printed, Query, Question, Records, Replay,
-    Replayed, Scenario, Sought, Undoable, Watch, beginning,
+    self, Branches, BranchesLoader, Chapter, Dissection, Frame, Goal, Judging, Position, Printed, Query, Question,
+    Records, Scenario, Sought, Undoable, Watch, beginning,
 };
 
 /// A session and who watches it.
 pub(super) struct Run {
-    watch: Watch,
-    chronicle: Chronicle,
-    undone: Vec<Chapter>,
+    pub(super) branches: Branches,
     heard: usize,
     waiting: SortedMap<Origin, u32>,
+    /// The same for the branches that are not open: there the same origin is another command.
+    waiting_elsewhere: SortedMap<u32, SortedMap<Origin, u32>>,
     /// How many bytes of what each of them prints the page knows.
     told: SortedMap<Origin, [usize; 2]>,
 }
@@ -35,21 +35,32 @@ impl Run {
     }
 
     /// A session that is watched, with its history.
-    pub(super) fn of((watch, history): (Watch, Chapter)) -> Self {
-        let heard = watch.session().outputs().len();
-        let mut chronicle = Chronicle::default();
-        chronicle.hear(history);
-        Self { watch, chronicle, undone: Vec::new(), heard, waiting: SortedMap::new(), told: SortedMap::new() }
+    pub(super) fn of(watched: (Watch, Chapter)) -> Self {
+        Self::with(Branches::new(watched))
+    }
+
+    fn with(branches: Branches) -> Self {
+        let heard = branches.open().watch.session().outputs().len();
+        Self { branches, heard, waiting: SortedMap::new(), waiting_elsewhere: SortedMap::new(), told: SortedMap::new() }
+    }
+
+    /// The branch that is open.
+    fn watch(&self) -> &Watch {
+        &self.branches.open().watch
+    }
+
+    fn watch_mut(&mut self) -> &mut Watch {
+        &mut self.branches.open_mut().watch
     }
 
     /// What the page needs to begin.
     pub(super) fn opened(&self, stands: bool) -> Opened {
-        let session = self.watch.session();
+        let session = self.watch().session();
         Opened {
             title: session.title().map(str::to_owned),
-            scene: self.watch.scene().clone(),
-            recent: self.watch.recent(),
-            history: self.chronicle.whole(),
+            scene: self.watch().scene().clone(),
+            recent: self.watch().recent(),
+            history: self.branches.open().chronicle.whole(),
             position: self.position(),
             hop: self.typical_hop(),
             seed: session.seed(),
@@ -59,50 +70,50 @@ impl Run {
 
     /// Where in history it is.
     pub(super) fn position(&self) -> Position {
-        self.watch.position()
+        self.watch().position()
     }
 
     /// Where history ends, if that is later.
     pub(super) fn tip(&self) -> Option<Position> {
-        self.watch.tip()
+        self.watch().tip()
     }
 
     /// Begins to judge the history up to here.
     pub(super) fn judging(&self) -> Judging {
-        self.watch.judging()
+        self.watch().judging()
     }
 
     /// What can be undone and done again.
     pub(super) fn undoable(&self) -> Undoable {
-        self.watch.undoable()
+        self.branches.undoable()
     }
 
     fn typical_hop(&self) -> SimDuration {
-        self.watch.session().world().spec().network.typical_hop()
+        self.watch().session().world().spec().network.typical_hop()
     }
 
     /// The session at the end of its history.
     pub(super) fn whole(&self) -> &Session {
-        self.watch.whole()
+        self.watch().whole()
     }
 
     /// The whole session as a save, the trace hash of its end, and the moment where it stands.
     pub(super) fn to_save(&self) -> (u64, u64, Vec<u8>) {
-        let (whole, at) = (self.watch.whole(), self.position().at);
-        (whole.world().trace_hash(), at.0, whole.to_save_at(Some(at)))
+        let (whole, at) = (self.watch().whole(), self.position().at);
+        (whole.world().trace_hash(), at.0, self.branches.to_save())
     }
 
     /// Whether somebody would miss it: it is more than a scenario that is offered.
     pub(super) fn is_own(&self) -> bool {
-        let whole = self.watch.whole();
+        let whole = self.watch().whole();
         let offered = Scenario::of(whole.source()).filter(|scenario| whole.title() == Some(scenario.title()));
-        offered.is_none() || !whole.log().is_empty()
+        offered.is_none() || !whole.log().is_empty() || self.branches.all().len() > 1
     }
 
     /// When its story begins, if it is one that is offered.
     pub(super) fn beginning(&self) -> Option<SimTime> {
-        Scenario::of(self.watch.whole().source())?.group?;
-        beginning(self.chronicle.marks())
+        Scenario::of(self.watch().whole().source())?.group?;
+        beginning(self.branches.open().chronicle.marks())
     }
 
     /// Goes to another moment at once.
@@ -114,22 +125,22 @@ impl Run {
 
     /// How its history differs from the one that was saved, as a sentence, if an earlier version saved it.
     pub(super) fn difference(&self) -> Option<String> {
-        self.watch.session().difference().map(ToString::to_string)
+        self.branches.all().iter().find_map(|track| track.watch.whole().difference()).map(ToString::to_string)
     }
 
     /// The session's title.
     pub(super) fn title(&self) -> String {
-        self.watch.session().title().unwrap_or("session").to_owned()
+        self.watch().session().title().unwrap_or("session").to_owned()
     }
 
     /// Gives it a title.
     pub(super) fn rename(&mut self, title: &str) {
-        self.watch.rename(title);
+        self.watch_mut().rename(title);
     }
 
     /// A message, taken apart.
     pub(super) fn dissect(&self, id: EventId) -> Option<Dissection> {
-        match self.watch.answer(&Question::Message(id)) {
+        match self.watch().answer(&Question::Message(id)) {
             view::Answer::Message(dissection) => dissection.map(|dissection| *dissection),
             _ => None,
         }
@@ -137,7 +148,7 @@ impl Run {
 
     /// Records of a partition's leader.
     pub(super) fn browse(&self, query: &Query) -> Records {
-        match self.watch.answer(&Question::Records(query.clone())) {
+        match self.watch().answer(&Question::Records(query.clone())) {
             view::Answer::Records(records) => records,
             _ => Records::default(),
         }
@@ -145,24 +156,24 @@ impl Run {
 
     /// The answer to a question.
     pub(super) fn answer(&self, question: &Question) -> view::Answer {
-        self.watch.answer(question)
+        self.watch().answer(question)
     }
 
     /// The moment from which on it is computed ahead of the picture.
     pub(super) fn begin_stretch(&mut self) {
-        self.watch.begin_stretch();
+        self.watch_mut().begin_stretch();
     }
 
     /// Goes on towards `to`. `false` when it has arrived.
     pub(super) fn advance(&mut self, to: SimTime, frames: &mut Vec<Frame>) -> bool {
-        let (frame, arrived) = self.watch.go_on(to);
+        let (frame, arrived) = self.watch_mut().go_on(to);
         self.told(frame, frames);
         !arrived
     }
 
     /// Takes one step of the world.
     pub(super) fn step(&mut self, frames: &mut Vec<Frame>) {
-        let frame = self.watch.step();
+        let frame = self.watch_mut().step();
         self.told(frame, frames);
     }
 
@@ -171,35 +182,31 @@ impl Run {
     fn told(&mut self, frame: Option<Frame>, frames: &mut Vec<Frame>) {
         if let Some(mut frame) = frame {
             frame.said = self.printed();
-            self.chronicle.hear(frame.chapter.clone());
+            self.branches.open_mut().chronicle.hear(frame.chapter.clone());
             frames.push(frame);
         }
     }
 
     /// Begins to go to another moment; `false` when there is none such.
     pub(super) fn seek(&mut self, goal: Goal) -> bool {
-        self.watch.seek(goal);
-        self.watch.is_seeking()
+        self.branches.seek(goal)
     }
 
     /// Goes on for at most `turns` turns; the other moment when it is reached.
     pub(super) fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<Sought> {
-        let sought = self.watch.seek_on(turns)?;
-        match goal {
-            Goal::Undo => self.undone.push(self.chronicle.cut(self.position().events)),
-            Goal::Redo => self.undone.pop().into_iter().for_each(|chapter| self.chronicle.hear(chapter)),
-            Goal::Unseen(_) if sought.tip.is_none() => drop(self.chronicle.cut(self.position().events)),
-            Goal::Unseen(_) | Goal::Time(_) | Goal::Steps(_) => {}
-        }
+        let before = self.branches.open().branch.id;
+        let sought = self.branches.seek_on(goal, turns)?;
+        self.waiting_elsewhere.insert(before, std::mem::take(&mut self.waiting));
+        self.waiting = self.waiting_elsewhere.remove(&self.branches.open().branch.id).unwrap_or_default();
         // What tools print on the way has been printed before.
-        self.heard = self.watch.session().outputs().len();
-        let printing = self.watch.session().printing();
+        self.heard = self.watch().session().outputs().len();
+        let printing = self.watch().session().printing();
         self.told = printing.map(|(origin, output)| (origin, [output.stdout.len(), output.stderr.len()])).collect();
         Some(sought)
     }
 
     /// Does what somebody types; `id` is the page's number of it. In the past only if it shall be done `anew`; then how
-    /// many events of the history are left is given.
+    /// many events the new branch shares with its parent is given.
     pub(super) fn command(
         &mut self,
         id: u32,
@@ -207,17 +214,17 @@ impl Run {
         anew: bool,
         frames: &mut Vec<Frame>,
     ) -> Result<(Answer, Option<u64>), Refusal> {
+        let before = self.branches.open().branch.id;
         let (reply, frame, forgot) = self
-            .watch
+            .branches
             .command(line, anew)
             .map_err(|error| Refusal { message: error.message, column: Some(error.column) })?;
-        if let Some(events) = forgot {
-            self.chronicle.cut(events);
-            self.undone.clear();
+        if forgot.is_some() {
+            self.waiting_elsewhere.insert(before, self.waiting.clone());
         }
         self.told(frame, frames);
         let answer = match reply {
-            Reply::Done => Answer::Said(view::done(line, self.watch.session()).unwrap_or_default()),
+            Reply::Done => Answer::Said(view::done(line, self.watch().session()).unwrap_or_default()),
             Reply::Said(said) => Answer::Said(said_text(&said)?),
             Reply::Waits(origin) => {
                 self.waiting.insert(origin, id);
@@ -230,14 +237,15 @@ impl Run {
     /// What tools that somebody typed have printed since the last call, with the commands' numbers. A stretch that is computed
     /// again is told again: whether anybody has seen the first is not known here.
     fn printed(&mut self) -> Vec<(u32, Printed)> {
-        let outputs = self.watch.session().outputs();
+        let session = self.branches.open().watch.session();
+        let outputs = session.outputs();
         let answer = |output: &Output| {
             let said = said_text(&output.said).map_err(|refusal| refusal.message);
             Some((*self.waiting.get(&output.origin)?, Printed::All(said)))
         };
         let mut fresh: Vec<(u32, Printed)> = outputs.iter().skip(self.heard).filter_map(answer).collect();
         self.heard = outputs.len();
-        for (origin, output) in self.watch.session().printing() {
+        for (origin, output) in session.printing() {
             let Some(id) = self.waiting.get(&origin) else { continue };
             let told = self.told.entry(origin).or_default();
             let text =
@@ -252,7 +260,7 @@ impl Run {
 
     /// Why the script cannot go on, if it cannot.
     pub(super) fn stopped(&self) -> Option<String> {
-        self.watch.session().stopped().map(|error| format!("{}: {}", error.line, error.message))
+        self.watch().session().stopped().map(|error| format!("{}: {}", error.line, error.message))
     }
 }
 
@@ -270,7 +278,7 @@ pub(super) fn said_text(said: &Said) -> Result<String, Refusal> {
 }
 
 /// A saved session on its way back.
-pub(super) struct Loading(Replay);
+pub(super) struct Loading(BranchesLoader);
 
 /// How far loading has come.
 pub(super) enum Loaded {
@@ -283,14 +291,14 @@ pub(super) enum Loaded {
 impl Loading {
     /// Begins to replay a save.
     pub(super) fn new(save: &[u8]) -> Result<Self, String> {
-        Replay::new(save).map(Self).map_err(|error| error.to_string())
+        BranchesLoader::new(save).map(Self).map_err(|error| error.to_string())
     }
 
     /// Replays for at most `turns` turns.
     pub(super) fn go_on(&mut self, turns: u64) -> Result<Loaded, String> {
         Ok(match self.0.go_on(turns).map_err(|error| error.to_string())? {
-            Replayed::Part(permille) => Loaded::Part(permille),
-            Replayed::Whole(watched) => Loaded::Whole(Box::new(Run::of(*watched))),
+            None => Loaded::Part(self.0.permille()),
+            Some(branches) => Loaded::Whole(Box::new(Run::with(branches))),
         })
     }
 }

@@ -37,6 +37,7 @@ impl Worker {
             None => Err(Refusal { message: "the session is not there yet".into(), column: None }),
         };
         if let Ok((_, Some(events))) = answer {
+            self.tell_branches();
             self.tell(&ToPage::Forgot { events });
         }
         self.answer(frames, false);

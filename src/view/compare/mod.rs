@@ -1,0 +1,249 @@
+//! Two histories side by side, with one playhead.
+//!
+//! The worker has a [`Pair`]: copies of both, so that comparing changes neither. The page has a [`PairPlayer`]. A
+//! [`Comparison`] is what can be said of the two as a whole.
+
+mod contrasts;
+mod lane;
+mod outcome;
+mod player;
+
+pub use contrasts::Contrast;
+pub use lane::PairLane;
+pub use player::{PairPlayer, PairSpeed};
+
+use super::branches::aftermath;
+use super::story::FALLING;
+use super::{Branches, Chapter, Frame, MarkKind, Position, Scene, Selection, Sought, Subject, Tone, Track};
+use crate::base::{SimDuration, SimTime};
+use crate::session::{Fork, Typed};
+use serde::{Deserialize, Serialize};
+
+/// So much is shown before two branches part, in microseconds.
+const BEFORE: u64 = 1_000_000;
+/// A stretch that the page asks for has about so many frames: one for each that a screen shows of it.
+const FRAMES: u64 = 24;
+
+/// What is compared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Sides {
+    /// Two branches, by their numbers.
+    Branches([u32; 2]),
+    /// A lesson's run, and the one in which this option holds.
+    Bet(usize),
+}
+
+/// What the page asks of a pair.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PairWish {
+    /// Compare these.
+    Open(Sides),
+    /// Compute both up to a moment.
+    Advance(SimTime),
+    /// Take both to a moment.
+    Seek(SimTime),
+    /// Nobody looks any more.
+    Close,
+}
+
+/// What a pair tells the page.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum PairNews {
+    /// The comparison, and of each side its scene, position and whole history; how long a typical hop takes.
+    Opened(Box<Comparison>, Vec<(Scene, Position, Chapter)>, SimDuration),
+    /// Both have come to a moment. Of each side: where it jumped first, its frames since, and its position.
+    Moved(SimTime, Vec<(Option<Sought>, Vec<Frame>, Position)>),
+    /// Why they cannot be compared, in a sentence.
+    Refused(String),
+}
+
+/// What can be said of two histories. Names stand between backticks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Comparison {
+    /// What the change did.
+    pub sentence: String,
+    /// What else there is to say.
+    pub detail: String,
+    /// Left and right.
+    pub sides: [Side; 2],
+    /// The differences, in order of time.
+    pub contrasts: Vec<Contrast>,
+    /// Where the differences show best.
+    pub subject: Option<Subject>,
+    /// The first moment that is shown.
+    pub from: SimTime,
+    /// Where the two part.
+    pub fork: SimTime,
+    /// The moment at which it opens.
+    pub start: SimTime,
+    /// The last moment that is shown.
+    pub end: SimTime,
+}
+
+/// One of two histories.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Side {
+    /// Its name.
+    pub name: String,
+    /// What is particular to it: a setting's name, or a command.
+    pub change: String,
+    /// The setting's value.
+    pub value: String,
+    /// How it ends, in a few words: bad for the worse side, plain for the better, else quiet.
+    pub result: Option<(String, Tone)>,
+    /// Where it ends.
+    pub end: SimTime,
+}
+
+/// See the module.
+#[derive(Debug)]
+pub struct Pair {
+    tracks: [Track; 2],
+    comparison: Comparison,
+    /// How the sentence names each side, while it is still to be made.
+    openings: Option<[String; 2]>,
+}
+
+impl Pair {
+    /// Two branches. The shorter one runs on without commands, so that both are judged at the same moment.
+    pub fn of_branches(branches: &Branches, [left, right]: [u32; 2]) -> Option<Self> {
+        let mut tracks = [branches.get(left)?.clone(), branches.get(right)?.clone()];
+        tracks.iter_mut().for_each(|track| drop(track.go(track.end())));
+        let own = own_commands(&tracks);
+        let first = own.iter().flatten().min_by_key(|typed| typed.at);
+        let fork = first.map_or(tracks[0].end().min(tracks[1].end()), |typed| typed.at);
+        let end = tracks[0].end().max(tracks[1].end()).max(first.map_or(fork, |it| fork + aftermath(&it.line)));
+        let mut sides = [0, 1].map(|n| Side {
+            name: tracks[n].branch.name.clone(),
+            change: only_in(&own[n], &own[1 - n]),
+            end,
+            ..Side::default()
+        });
+        let mut openings = [0, 1].map(|n| format!("In “{}”", sides[n].name));
+        let change = sole_change(&tracks, &own);
+        if let Some(setting) = change.and_then(|fork| fork.setting.as_ref()) {
+            for (n, value) in setting.values.iter().enumerate() {
+                (sides[n].change, sides[n].value) = (setting.name.clone(), value.clone());
+                // A long name stands right below the sentence.
+                openings[n] = if setting.name.len() > 12 {
+                    format!("With {value}")
+                } else {
+                    format!("With `{}={value}`", setting.name)
+                };
+            }
+            if setting.values.iter().any(|value| value.len() > 12) {
+                openings = ["With the old value", "With the new one"].map(Into::into);
+            }
+        } else if let Some(fork) = change {
+            let words = if fork.line.len() > 30 { "the command".into() } else { format!("`{}`", fork.line) };
+            openings = [format!("Without {words}"), "With it".into()];
+        }
+        let from = SimTime(fork.0.saturating_sub(BEFORE));
+        let comparison = Comparison { sides, from, fork, end, ..Comparison::default() };
+        Some(Self { tracks, comparison, openings: Some(openings) })
+    }
+
+    /// Two runs that stand at their ends, of which all is said but their differences.
+    pub fn of_runs(tracks: [Track; 2], comparison: Comparison) -> Self {
+        Self { tracks, comparison, openings: None }
+    }
+
+    /// Does a little of what is to be computed first; the comparison once it is there.
+    pub fn prepare(&mut self) -> Option<PairNews> {
+        let it = &mut self.comparison;
+        for (track, side) in self.tracks.iter_mut().zip(&it.sides) {
+            if track.end() < side.end && !track.leap(side.end) {
+                return None;
+            }
+        }
+        it.contrasts = contrasts::between(&self.tracks, it.fork);
+        if let Some(openings) = self.openings.take() {
+            outcome::tell(&self.tracks, &openings, it);
+            let shown = it.contrasts.iter().rev().filter(|row| row.about.as_ref().and_then(subject).is_some());
+            // A loss is seen best where a log is cut back.
+            let loses = self.tracks.iter().any(|track| track.watch.session().world().lost() > 0);
+            let gravest = shown.max_by_key(|row| (loses && row.kind == MarkKind::Cut, row.kind));
+            let first = self.tracks[0].watch.scene().partitions.keys().find(|tp| !tp.topic.starts_with("__"));
+            it.start = gravest.map_or(it.end, |row| row.at);
+            it.subject =
+                gravest.and_then(|row| subject(row.about.as_ref()?)).or(first.cloned().map(Subject::Partition));
+        }
+        let sides = it.sides.each_ref().map(|side| side.result.clone().map(|(words, _)| words).unwrap_or_default());
+        if sides[0] != sides[1] {
+            it.contrasts.push(Contrast {
+                at: it.end,
+                both: "In the end".into(),
+                sides,
+                kind: MarkKind::Command,
+                about: None,
+            });
+        }
+        let side = |it: &Track| (it.watch.scene().clone(), it.watch.position(), it.chronicle.whole());
+        let hop = self.tracks[0].watch.session().world().spec().network.typical_hop();
+        Some(PairNews::Opened(Box::new(it.clone()), self.tracks.iter().map(side).collect(), hop))
+    }
+
+    /// Takes both to a moment: at once if they `jump`, else frame by frame.
+    pub fn go(&mut self, to: SimTime, jump: bool) -> PairNews {
+        let one = |(track, side): (&mut Track, &Side)| {
+            let to = to.min(side.end);
+            let sought = jump.then(|| track.go(before_loss(track, to)));
+            let stride = SimDuration(to.0.saturating_sub(track.watch.position().at.0) / FRAMES);
+            let mut frames = Vec::new();
+            loop {
+                let (frame, arrived) = track.watch.within(to, stride);
+                frames.extend(frame);
+                if arrived {
+                    return (sought, frames, track.watch.position());
+                }
+            }
+        };
+        PairNews::Moved(to, self.tracks.iter_mut().zip(&self.comparison.sides).map(one).collect())
+    }
+}
+
+/// Where to jump on the way to `to`. Lost records are drawn only by an observer that saw them being cut off.
+fn before_loss(track: &Track, to: SimTime) -> SimTime {
+    let mut cuts = track.chronicle.marks().iter().filter(|mark| mark.kind == MarkKind::Cut && !mark.is_internal());
+    let cut = cuts.find(|mark| mark.at <= to && to < mark.at + FALLING);
+    cut.filter(|_| track.watch.whole().world().lost() > 0).map_or(to, |mark| SimTime(mark.at.0.saturating_sub(1)))
+}
+
+fn subject(about: &Selection) -> Option<Subject> {
+    match about {
+        Selection::Group(id) => Some(Subject::Group(id.clone())),
+        _ => about.partition().cloned().map(Subject::Partition),
+    }
+}
+
+/// The commands of each side behind those that both share.
+fn own_commands(tracks: &[Track; 2]) -> [Vec<Typed>; 2] {
+    let logs = tracks.each_ref().map(|track| track.watch.whole().log());
+    let shared = logs[0].iter().zip(logs[1].iter()).take_while(|(left, right)| left == right).count();
+    logs.map(|log| log.iter().skip(shared).cloned().collect())
+}
+
+/// The commands that were done on one side and not given on the other.
+fn missing<'a>(own: &'a [Typed], other: &[Typed]) -> Vec<&'a Typed> {
+    let is_missing = |it: &&Typed| other.iter().all(|other| (other.at, &other.line) != (it.at, &it.line));
+    own.iter()
+        .filter(|it| it.refused.is_none() && super::Verdict::of_line(&it.line).changes)
+        .filter(is_missing)
+        .collect()
+}
+
+/// The same in a few words.
+fn only_in(own: &[Typed], other: &[Typed]) -> String {
+    match missing(own, other)[..] {
+        [] => String::new(),
+        [one] => one.line.clone(),
+        [first, ref rest @ ..] => format!("{} and {} more", first.line, rest.len()),
+    }
+}
+
+/// The fork of the right side, if its command is all that differs. Only then does a sentence put the outcome down to it.
+fn sole_change<'a>(tracks: &'a [Track; 2], [left, right]: &[Vec<Typed>; 2]) -> Option<&'a Fork> {
+    let fork = tracks[1].branch.fork.as_ref()?;
+    let is_sole = missing(left, right).is_empty() && matches!(missing(right, left)[..], [one] if one.line == fork.line);
+    (is_sole && !outcome::outside_differs(tracks)).then_some(fork)
+}

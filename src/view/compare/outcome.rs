@@ -1,0 +1,141 @@
+//! What a change did, in a sentence: the gravest figure that differs at the end, and then the next one.
+
+use super::Comparison;
+use super::lane::outages;
+use crate::base::{SimTime, SortedMap};
+use crate::session::External;
+use crate::view::narrate::count;
+use crate::view::{MarkKind, Tone, Track};
+
+/// A figure by which two histories are compared, the gravest first.
+#[derive(Clone, Copy, PartialEq)]
+enum Measure {
+    Lost,
+    Skipped,
+    Repeated,
+    BrokenLaws,
+    GivenUp,
+    /// The longest, in tenths of a second.
+    Outage,
+    Committed,
+    Lag,
+    Rebalances,
+    Elections,
+}
+
+use Measure::{BrokenLaws, Committed, Elections, GivenUp, Lag, Lost, Outage, Rebalances, Repeated, Skipped};
+
+const ALL: [Measure; 10] =
+    [Lost, Skipped, Repeated, BrokenLaws, GivenUp, Outage, Committed, Lag, Rebalances, Elections];
+
+impl Measure {
+    /// Its value in a history that stands at its end.
+    fn of(self, track: &Track, fork: SimTime) -> u64 {
+        let (world, scene, chronicle) = (track.watch.session().world(), track.watch.scene(), &track.chronicle);
+        let marks = |kinds: &[MarkKind]| {
+            chronicle.marks().iter().filter(|it| it.at >= fork && kinds.contains(&it.kind) && !it.is_internal()).count()
+                as u64
+        };
+        match self {
+            Lost => world.lost(),
+            Skipped => scene.groups.keys().map(|group| world.unprocessed(group)).sum(),
+            Repeated => scene.groups.keys().map(|group| world.duplicates(group)).sum(),
+            BrokenLaws => scene.laws.iter().filter(|law| !law.holds).count() as u64,
+            GivenUp => scene.producers.values().map(|producer| producer.failed).sum(),
+            Outage => {
+                let all = scene.partitions.keys().flat_map(|tp| outages(chronicle, scene, tp, track.end()));
+                all.filter(|(_, to)| *to > fork)
+                    .map(|(from, to)| (to.since(from).0 + 50_000) / 100_000)
+                    .max()
+                    .unwrap_or(0)
+            }
+            Committed => {
+                let mut highest: SortedMap<_, i64> = SortedMap::new();
+                for ((tp, _), replica) in scene.replicas.iter().filter(|((tp, _), _)| !tp.topic.starts_with("__")) {
+                    let high = highest.entry(tp).or_default();
+                    *high = scene.leader_replica(tp).map_or(replica.hw.max(*high), |(_, leader)| leader.hw);
+                }
+                highest.values().sum::<i64>().max(0) as u64
+            }
+            Lag => scene.groups.values().map(|group| scene.group_lag(group).max(0) as u64).sum(),
+            Rebalances => marks(&[MarkKind::Assigned]),
+            Elections => marks(&[MarkKind::Election, MarkKind::UncleanElection]),
+        }
+    }
+
+    /// Whether two values differ by more than chance: any change shifts the network's jitter a little.
+    fn differs(self, [left, right]: [u64; 2]) -> bool {
+        let (gap, most) = (left.abs_diff(right), left.max(right));
+        match self {
+            Outage => gap >= 10,
+            Committed => gap * 20 > most,
+            Lag => gap >= 20 && gap * 2 > most,
+            _ => gap > 0,
+        }
+    }
+
+    /// A value in words: as the first clause, as the second, and as a label.
+    fn words(self, n: u64, noun: &str) -> [String; 3] {
+        let some = |what: &str| if n == 0 { format!("no {what}s") } else { count(n as i64, what) };
+        let bare = if n == 0 { "none".to_owned() } else { n.to_string() };
+        let told = |first: &str, second: &str, what: &str, label: &str| {
+            [format!("{first} {}", some(what)), format!("{second} {bare}"), format!("{}{label}", count(n as i64, what))]
+        };
+        match self {
+            Lost => told("Kafka loses", "it loses", noun, " lost"),
+            Skipped => told("consumers skip", "they skip", noun, " skipped"),
+            Repeated => told("consumers repeat", "they repeat", noun, " repeated"),
+            BrokenLaws => told("Kafka breaks", "it breaks", "law", " broken"),
+            GivenUp => told("producers give up", "they give up", noun, " given up"),
+            Committed => told("Kafka commits", "it commits", noun, " committed"),
+            Lag => told("consumers lag by", "by", noun, " behind"),
+            Rebalances => told("consumers go through", "through", "rebalance", ""),
+            Elections => told("Kafka elects", "it elects", "new leader", ""),
+            Outage if n == 0 => ["writes never stop", "they never stop", "writes never stop"].map(Into::into),
+            Outage => ["writes", "they", "writes"].map(|who| format!("{who} stop for {}.{}\u{a0}s", n / 10, n % 10)),
+        }
+    }
+}
+
+/// Whether real clients sent more to one side. A what-if does not repeat that: it fits only the answers that they got.
+pub(super) fn outside_differs(tracks: &[Track; 2]) -> bool {
+    let sent = |it: &Track| it.watch.whole().outside().filter(|it| matches!(it.what, External::Send { .. })).count();
+    sent(&tracks[0]) != sent(&tracks[1])
+}
+
+/// Fills in the sentence, the detail and each side's result. `openings` name the sides.
+pub(super) fn tell(tracks: &[Track; 2], openings: &[String; 2], it: &mut Comparison) {
+    let topics = tracks.iter().flat_map(|track| track.watch.scene().topics.keys());
+    let noun =
+        if topics.filter(|name| !name.starts_with("__")).all(|name| &**name == "orders") { "order" } else { "record" };
+    let all = ALL.map(|measure| (measure, tracks.each_ref().map(|track| measure.of(track, it.fork))));
+    let lost = all[0].1;
+    // A loss breaks laws and shortens a log: that is the same news again.
+    let is_news = |(measure, values): &(Measure, [u64; 2])| {
+        measure.differs(*values) && (!matches!(measure, BrokenLaws | Committed) || lost[0] == lost[1])
+    };
+    let mut different = all.into_iter().filter(is_news);
+    let sentence = |(measure, [left, right]): (Measure, [u64; 2])| {
+        let (left, right) = (measure.words(left, noun), measure.words(right, noun));
+        format!("{}, {}. {}, {}.", openings[0], left[0], openings[1], right[1])
+    };
+    // That the change saves nothing matters more than what else it does.
+    let first = if lost[0] == lost[1] && lost[0] > 0 { None } else { different.next() };
+    it.sentence = first.map_or_else(|| format!("Either way, {}.", Lost.words(lost[0], noun)[0]), sentence);
+    it.detail = match different.next() {
+        _ if outside_differs(tracks) => "What real clients sent after the fork is in only one of the two.".into(),
+        Some(second) => sentence(second),
+        None => format!("Both run until {:.1} s.", it.end.0 as f64 / 1e6),
+    };
+    let (measure, values) = first.unwrap_or(all[0]);
+    for (side, value) in it.sides.iter_mut().zip(values) {
+        let tone = match measure {
+            Committed | Rebalances | Elections => Tone::Quiet,
+            Outage | Lag if value == values[0].min(values[1]) => Tone::Plain,
+            _ if value == 0 => Tone::Plain,
+            _ => Tone::Bad,
+        };
+        let [.., label] = measure.words(value, noun);
+        side.result = Some((label, tone));
+    }
+}

@@ -1,0 +1,65 @@
+// Branches: a what-if and its comparison, a tree that outlives the page, and the cluster in which a wrong bet holds.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, withPage } from "./harness.mjs";
+import { opened, pausedAfter, state, until } from "./terrarium.mjs";
+
+const wide = { viewport: { width: 1440, height: 900 } };
+const press = (page, name) => page.getByRole("button", { name }).click();
+
+test("a what-if is compared, shared and undone", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await press(page, "What if …?");
+    await page.getByLabel("New value").fill("2");
+    await press(page, "Run and compare");
+    const sentence = { name: /^With 1, Kafka loses \d+ orders\. With 2, it loses none\.$/ };
+    await page.getByRole("heading", sentence).waitFor();
+    const row = page.getByRole("button", { name: /Writes go on/ });
+    await row.click();
+    await becomes(() => page.getByRole("timer").textContent(), await row.locator("b").textContent());
+
+    await press(page, "Share");
+    const other = await page.context().newPage();
+    await other.goto(await page.getByLabel("Link to this comparison").inputValue());
+    await other.getByRole("heading", sentence).waitFor();
+    await other.close();
+
+    await press(page, "Back to one");
+    await press(page, "Undo the last command");
+    await until(page, (s) => s.branch === "main" && s.branches.length === 1);
+  }, { ...wide, path: "?scenario=unclean-election" }));
+
+test("branches and their names are there after a reload", () =>
+  withPage(async (page) => {
+    const main = await pausedAfter(page, 2);
+    await page.evaluate((at) => window.terrarium.seek(at), main.time - 1);
+    await page.evaluate(() => window.terrarium.command("crash broker 2", true));
+    await press(page, "Branches");
+    await page.getByLabel("Name of what if").fill("crash");
+    await page.keyboard.press("Enter");
+    await until(page, (s) => s.branch === "crash");
+    const { branches } = await state(page);
+    await page.reload();
+    assert.deepEqual((await opened(page)).branches, branches);
+    await press(page, "Close");
+    await press(page, /^Branch main/);
+    await until(page, (s) => s.branch === "main");
+    await page.evaluate(() => window.terrarium.seek(1e6));
+    assert.equal((await state(page)).traceHash, main.traceHash);
+  }, wide));
+
+test("a wrong bet leads to the cluster in which it holds", () =>
+  withPage(async (page) => {
+    await page.getByRole("radio", { name: /Less than two seconds/ }).click();
+    await press(page, "Crash broker 1");
+    await press(page, "Skip to the end");
+    await page.getByRole("radio", { name: /About nine seconds/ }).click();
+    await press(page, "Show me why");
+    await press(page, "See where you would have been right");
+    await page.getByRole("heading", { name: "In this cluster you would have been right." }).waitFor();
+    await page.getByRole("region", { name: "your bet" }).getByText("stop broker 1").waitFor();
+    await page.keyboard.press("Escape");
+    await page.getByRole("heading", { name: "Why?" }).waitFor();
+  }, { ...wide, path: "?lesson=6.1&step=bet" }));
