@@ -8,10 +8,11 @@ use crate::base::ConnId;
 use crate::cluster::Resource;
 use crate::network::{Pending, unauthorized_message};
 use crate::wire::acl::AclOperation;
+use crate::wire::messages::describe_user_scram_credentials_response::DescribeUserScramCredentialsResult;
 use crate::wire::messages::{
     AddOffsetsToTxnResponse, AddPartitionsToTxnResponse, ConsumerGroupHeartbeatRequest, DescribeAclsRequest,
-    DescribeAclsResponse, DescribeLogDirsResponse, InitProducerIdRequest, ListConfigResourcesResponse,
-    OffsetDeleteResponse,
+    DescribeAclsResponse, DescribeClientQuotasResponse, DescribeLogDirsResponse, DescribeUserScramCredentialsResponse,
+    InitProducerIdRequest, ListConfigResourcesResponse, OffsetDeleteResponse,
 };
 use crate::wire::{ErrorCode, RequestKind, ResponseKind};
 
@@ -90,6 +91,16 @@ impl Broker {
             }),
             RequestKind::ListConfigResources(_) => lacks(DescribeConfigs, Resource::Cluster)
                 .map(|error| ListConfigResourcesResponse::default().with_error_code(error.0).into()),
+            RequestKind::DescribeClientQuotas(_) => lacks(DescribeConfigs, Resource::Cluster).map(|error| {
+                let answer = DescribeClientQuotasResponse::default().with_error_code(error.0);
+                answer.with_error_message(None).with_entries(None).into()
+            }),
+            RequestKind::DescribeUserScramCredentials(body) => lacks(Describe, Resource::Cluster).map(|error| {
+                let result = DescribeUserScramCredentialsResult::default().with_error_code(error.0);
+                let results = vec![result.with_error_message(None); body.users.as_ref().map_or(0, Vec::len)];
+                let answer = DescribeUserScramCredentialsResponse::default().with_error_code(error.0);
+                answer.with_error_message(None).with_results(results).into()
+            }),
             _ => None,
         }
     }
@@ -118,7 +129,8 @@ impl Broker {
         let answer = if !self.metadata.has_authorizer() {
             refused(ErrorCode::SECURITY_DISABLED, "No Authorizer is configured on the broker")
         } else if let Err(error) = self.authorize(pending.conn, AclOperation::Describe, Resource::Cluster) {
-            refused(error, &unauthorized_message(pending.conn, self.listener(), "PLAINTEXT", "DESCRIBE"))
+            let name = if self.server.user(pending.conn).is_some() { "SASL_PLAINTEXT" } else { "PLAINTEXT" };
+            refused(error, &unauthorized_message(pending.conn, self.listener(), name, "DESCRIBE"))
         } else {
             self.metadata.describe_acls(body)
         };

@@ -4,7 +4,7 @@
 //! A log is copied piece by piece, as fast as the disk and `replica.alter.log.dirs.io.max.bytes.per.second` let it. When
 //! the copy has caught up the controller hears of its directory, and with its answer the copy takes the log's place.
 
-use super::replication_quota::Flow;
+use super::rate::Flow;
 use super::{Broker, BrokerProcess, Served, Serving};
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
 use crate::cluster::Resource;
@@ -197,7 +197,7 @@ impl Broker {
             match serving.disk.copy_on(tp, at_most) {
                 Some(size) => {
                     (work.read, work.written) = (work.read + size, work.written + size);
-                    self.log_dirs.copied.record(size, &limit, now);
+                    self.log_dirs.copied.record(size, limit.windows, now);
                 }
                 // It has caught up, and so it stays; the controller hears where it will be.
                 None if self.log_dirs.in_flight => waits = waits.max(PIECE),

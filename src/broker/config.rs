@@ -5,13 +5,15 @@
 
 use super::cleaner::CleanerConfig;
 use super::group::GroupConfig;
-use super::replication_quota::{RateLimit, ThrottledReplicas};
+use super::rate::{RateLimit, Windows};
+use super::replication_quota::ThrottledReplicas;
 use super::transaction::TransactionConfig;
 use crate::base::SimDuration;
 use crate::cluster::config_defs::{self, broker_config};
 use crate::cluster::{ConfigMap, Controller, ResourceType, check_authorizer_config};
 use crate::storage::{CompactionConfig, LogConfig};
 use crate::wire::Compression;
+use crate::wire::sasl::Jaas;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -62,6 +64,8 @@ pub struct BrokerConfig {
     pub follower_throttle: RateLimit,
     /// `replica.alter.log.dirs.io.max.bytes.per.second`: how fast replicas move between log directories.
     pub log_dirs_throttle: RateLimit,
+    /// `quota.window.num` and `quota.window.size.seconds`: over which time client quotas are measured.
+    pub quota_windows: Windows,
     /// `fetch.max.bytes`: the most that a fetch is answered.
     pub fetch_max_bytes: i32,
     /// `socket.request.max.bytes`: the longest request that is read from a client outside.
@@ -119,9 +123,19 @@ impl<'a> ConfigLayers<'a> {
 
     /// The value of a config that Kafka has; none when it has no default either.
     fn text(&self, name: &str) -> Option<&str> {
-        let set = self.layers.iter().find_map(|layer| layer.and_then(|configs| configs.get(name)));
         let key = || broker_config(name).unwrap_or_else(|| panic!("Kafka has no broker config {name}"));
-        set.map(|value| value.trim()).or_else(|| key().default)
+        self.given(name).or_else(|| key().default)
+    }
+
+    /// The value that somebody has set for a config.
+    pub(super) fn given(&self, name: &str) -> Option<&str> {
+        self.layers.iter().find_map(|layer| layer.and_then(|configs| configs.get(name))).map(|value| value.trim())
+    }
+
+    /// The windows whose two configs begin with `prefix`.
+    pub fn windows(&self, prefix: &str) -> Windows {
+        let count = self.number(&format!("{prefix}.window.num"));
+        Windows { count, size: self.seconds(&format!("{prefix}.window.size.seconds")) }
     }
 
     /// A config that is a number and has a default.
@@ -195,9 +209,9 @@ impl BrokerConfig {
             follower_throttle: throttle(layers, "follower.replication.throttled.rate"),
             log_dirs_throttle: RateLimit {
                 bytes_per_second: layers.maybe_number("replica.alter.log.dirs.io.max.bytes.per.second"),
-                windows: layers.number("alter.log.dirs.replication.quota.window.num"),
-                window: layers.seconds("alter.log.dirs.replication.quota.window.size.seconds"),
+                windows: layers.windows("alter.log.dirs.replication.quota"),
             },
+            quota_windows: layers.windows("quota"),
             fetch_max_bytes: layers.number("fetch.max.bytes"),
             socket_request_max_bytes: layers.number("socket.request.max.bytes"),
             connections_max_idle: SimDuration(u64::try_from(idle).map_or(u64::MAX, |ms| ms.saturating_mul(1_000))),
@@ -219,11 +233,7 @@ impl BrokerConfig {
 }
 
 fn throttle(layers: &ConfigLayers<'_>, name: &str) -> RateLimit {
-    RateLimit {
-        bytes_per_second: layers.maybe_number(name),
-        windows: layers.number("replication.quota.window.num"),
-        window: layers.seconds("replication.quota.window.size.seconds"),
-    }
+    RateLimit { bytes_per_second: layers.maybe_number(name), windows: layers.windows("replication.quota") }
 }
 
 /// A topic's configs that are built, as they take effect on this broker.
@@ -334,6 +344,9 @@ pub fn check_broker_config(name: &str, value: &str) -> Result<(), String> {
     }
     key.check(value)?;
     check_authorizer_config(name, value)?;
+    if name.ends_with(".sasl.jaas.config") {
+        Jaas::parse(value)?;
+    }
     match value.trim().parse().ok().filter(|id| name == OFFSETS_CODEC && codec(*id).is_none()) {
         Some(id) => Err(format!("Unknown compression type id: {id}")),
         None => Ok(()),

@@ -18,6 +18,7 @@ use crate::wire::messages::fetch_response::{
     AbortedTransaction, EpochEndOffset, FetchableTopicResponse, LeaderIdAndEpoch, NodeEndpoint, PartitionData,
 };
 use crate::wire::messages::{FetchRequest, FetchResponse};
+use crate::wire::quota::CONSUMER_BYTE_RATE;
 use crate::wire::{BrokerId, ErrorCode, Request, ResponseKind, TopicName};
 use bytes::Bytes;
 use std::sync::Arc;
@@ -196,7 +197,7 @@ impl Broker {
                 }
             }
         }
-        let fetch = Fetch {
+        let mut fetch = Fetch {
             session,
             wanted,
             by_session: is_plain && matches!(session, SessionUse::Incremental(_)),
@@ -206,6 +207,7 @@ impl Broker {
             min_bytes: body.min_bytes.max(0) as usize,
             max_bytes: body.max_bytes.clamp(0, self.config.fetch_max_bytes) as usize,
         };
+        self.fit_to_quota(&mut fetch);
         let is_satisfied = match fetch.fetcher {
             Fetcher::Follower { id, .. } if is_quiet => {
                 self.sessions.fetched_again(session, id, serving.ctx.now());
@@ -214,7 +216,7 @@ impl Broker {
             _ => self.take_in_fetch(&fetch, serving),
         };
         if body.max_wait_ms <= 0 || fetch.wanted.is_empty() || is_satisfied {
-            let answer = self.read(&fetch, serving);
+            let answer = self.answer(&fetch, serving);
             self.complete_touched(serving);
             return Served::Now(answer);
         }
@@ -362,7 +364,7 @@ impl Broker {
     fn end_wait(&mut self, id: u64, serving: &mut Serving<'_, '_>) {
         let parked = self.purgatory.remove(id).expect("it is parked");
         let body = match parked.request {
-            Waiting::Fetch(fetch) => self.read(&fetch, serving),
+            Waiting::Fetch(fetch) => self.answer(&fetch, serving),
             Waiting::Produce(mut produce) => {
                 self.settle(&mut produce, serving);
                 self.give_up(&parked.pending, *produce)
@@ -539,6 +541,33 @@ impl Broker {
             }
         }
         read >= fetch.min_bytes
+    }
+
+    /// A consumer neither gets nor waits for more than its quota can ever let through.
+    fn fit_to_quota(&self, fetch: &mut Fetch) {
+        if let Fetcher::Consumer { .. } = fetch.fetcher
+            && let Some(most) = self.most_to_fetch(fetch.conn)
+        {
+            fetch.max_bytes = fetch.max_bytes.min(most);
+            fetch.min_bytes = fetch.min_bytes.min(fetch.max_bytes);
+        }
+    }
+
+    /// What a fetch reads; or nothing but a throttle time, if that would take a consumer over its quota.
+    fn answer(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {
+        let quota = match fetch.fetcher {
+            Fetcher::Consumer { .. } => self.quota(CONSUMER_BYTE_RATE, fetch.conn),
+            Fetcher::Follower { .. } => None,
+        };
+        let Some(quota) = quota else { return self.read(fetch, serving) };
+        // Reading notes in the session what the client is told. A throttled client is told none of it.
+        let untold = self.sessions.clone();
+        let answer = self.read(fetch, serving);
+        // Kafka counts the body and the length prefix.
+        let Some(wait) = self.throttle(&quota, answer.size(fetch.version) + 4, serving.ctx) else { return answer };
+        self.sessions = untold;
+        let session = self.sessions.throttled(fetch.session, fetch.by_session);
+        FetchResponse::default().with_session_id(session.id()).with_throttle_time_ms(wait.as_millis() as i32).into()
     }
 
     fn read(&mut self, fetch: &Fetch, serving: &mut Serving<'_, '_>) -> ResponseKind {

@@ -281,6 +281,18 @@ impl FetchSessions {
         })
     }
 
+    /// A fetch gets an empty answer for its quota; what is left of its session. A full fetch opens none then.
+    pub(super) fn throttled(&mut self, session: SessionUse, by_session: bool) -> SessionUse {
+        if let SessionUse::Opened(id) = session {
+            self.remove(id);
+            return SessionUse::None;
+        }
+        if by_session {
+            self.begin_answer(session);
+        }
+        session
+    }
+
     /// All that there is to tell of a session's partitions was told.
     pub(super) fn told_all(&mut self, session: SessionUse) {
         if let Some(session) = self.get_mut(session).filter(|session| session.rest == Rest::Calm) {

@@ -18,6 +18,7 @@ mod alter_replica_log_dirs;
 mod api_versions;
 mod auto_topic_creation;
 mod cleaner;
+mod client_quota;
 mod config;
 mod coordinators;
 mod delete_records;
@@ -40,6 +41,7 @@ mod isr;
 mod lifecycle;
 mod list_offsets;
 mod log_dir_failure;
+mod login;
 mod metadata;
 mod offset_fetch;
 mod offset_for_leader_epoch;
@@ -48,6 +50,7 @@ mod peers;
 mod produce;
 mod publish;
 mod purgatory;
+mod rate;
 mod replication_quota;
 mod retention;
 mod switched_off;
@@ -116,6 +119,8 @@ pub struct Broker {
     partitions: Partitions,
     fetchers: Fetchers,
     flows: ReplicationFlows,
+    client_flows: client_quota::ClientFlows,
+    logins: login::Logins,
     alter_partitions: AlterPartitions,
     forwarding: Forwarding,
     auto_topics: AutoTopicCreation,
@@ -206,6 +211,7 @@ impl Broker {
             id: setup.id,
             rack: setup.rack,
             cluster_id: StrBytes::from_string(setup.cluster_id.to_string()),
+            logins: login::Logins::new(&ConfigLayers::file(&setup.file), ctx),
             file: setup.file,
             topic_configs: OrdMap::new(),
             is_combined: setup.is_combined,
@@ -218,6 +224,7 @@ impl Broker {
             partitions: Partitions::default(),
             fetchers: Fetchers::default(),
             flows: ReplicationFlows::default(),
+            client_flows: client_quota::ClientFlows::default(),
             alter_partitions: AlterPartitions::new(setup.id, config.request_timeout),
             forwarding: Forwarding::new(setup.id, config.request_timeout),
             auto_topics: AutoTopicCreation::new(setup.id, config.request_timeout),
@@ -367,6 +374,9 @@ impl Broker {
                 self.copy_logs(serving);
                 self.poll_coordinators(serving);
                 self.expire(serving);
+                while let Some(conn) = self.server.release(serving.ctx) {
+                    self.drain(conn, serving);
+                }
             }
             Input::Accepted(conn, _) => self.server.accept(conn),
             Input::Received(conn, message) if self.server.owns(conn) => {
@@ -375,7 +385,7 @@ impl Broker {
             }
             Input::Disconnected(conn) if self.server.owns(conn) => {
                 self.server.disconnected(conn);
-                self.purgatory.forget(conn);
+                self.forget(conn);
             }
             Input::Connected(conn) | Input::Disconnected(conn) | Input::Received(conn, _) => {
                 may_stop = self.own_connection(conn, input, serving);
@@ -511,6 +521,7 @@ impl Broker {
         let channels = self.polled_for(leader).map_or_else(|| self.channels_deadline(leader), |polled| polled.deadline);
         debug_assert_eq!(channels, self.channels_deadline(leader), "a channel has changed unseen");
         let mut deadline = earlier(self.purgatory.next_deadline(), channels);
+        deadline = earlier(deadline, self.server.next_deadline());
         deadline = earlier(deadline, self.coordinators_deadline());
         deadline = earlier(deadline, self.markers.peers.next_deadline());
         deadline = earlier(deadline, self.verifications.next_deadline());
@@ -532,12 +543,23 @@ impl Broker {
     /// Serves what has queued on a connection, until it is muted or empty.
     fn drain(&mut self, conn: ConnId, serving: &mut Serving<'_, '_>) {
         loop {
+            let is_logging_in = self.is_logging_in(conn);
+            if is_logging_in && self.serve_bare_token(conn, serving.ctx) {
+                continue;
+            }
             match self.server.next(conn, serving.ctx) {
+                Ok(Some(request)) if is_logging_in => self.serve_login(conn, &request, serving),
                 Ok(Some(request)) => self.serve(conn, &request, serving),
                 Ok(None) => return,
-                Err(HungUp) => return self.purgatory.forget(conn),
+                Err(HungUp) => return self.forget(conn),
             }
         }
+    }
+
+    /// Drops what was kept for a connection that is gone.
+    fn forget(&mut self, conn: ConnId) {
+        self.purgatory.forget(conn);
+        self.logins.forget(conn);
     }
 
     fn serve(&mut self, conn: ConnId, request: &Arc<Request>, serving: &mut Serving<'_, '_>) {
@@ -590,11 +612,15 @@ impl Broker {
             RequestKind::DescribeTopicPartitions(body) => self.describe_topic_partitions(&pending, body),
             RequestKind::ListConfigResources(body) => self.list_config_resources(&pending, body),
             RequestKind::DescribeAcls(body) => self.describe_acls(&pending, body),
+            RequestKind::DescribeClientQuotas(body) => Served::Now(self.metadata.describe_client_quotas(body).into()),
+            RequestKind::DescribeUserScramCredentials(body) => {
+                Served::Now(self.metadata.describe_scram_credentials(body).into())
+            }
             RequestKind::AlterConfigs(_) | RequestKind::IncrementalAlterConfigs(_) => {
                 self.alter_configs(pending.clone(), request, serving)
             }
             body if is_forwarded(body) => self.forward(pending.clone(), request, serving),
-            body => Served::Now(switched_off::refused(body)),
+            body => Served::Now(switched_off::refused(body, self.server.user(conn))),
         };
         self.finish(&pending, served, serving);
     }
@@ -602,8 +628,13 @@ impl Broker {
     /// Does with a request's connection what serving it came to.
     fn finish(&mut self, pending: &Pending, served: Served, serving: &mut Serving<'_, '_>) {
         match served {
-            Served::Now(body) => self.server.respond(pending, body, serving.ctx),
-            Served::Silent => self.server.unmute(pending.conn),
+            Served::Now(body) => self.respond(pending, body, serving.ctx),
+            Served::Silent => {
+                if let Some(wait) = self.throttle_produce(pending, serving.ctx) {
+                    self.server.throttle(pending.conn, serving.ctx.after(wait));
+                }
+                self.server.unmute(pending.conn);
+            }
             Served::Parked => {}
             Served::Hangup(reason) => {
                 self.server.hang_up(pending.conn, reason, serving.ctx);
@@ -612,9 +643,20 @@ impl Broker {
         }
     }
 
+    /// Answers a request. If the answer tells the client to wait, its connection stays muted as long.
+    fn respond(&mut self, pending: &Pending, mut body: ResponseKind, ctx: &mut Ctx<'_>) {
+        if let Some(wait) = self.throttle_produce(pending, ctx) {
+            body.set_throttle_time(wait);
+        }
+        if let Some(wait) = body.throttle_time() {
+            self.server.throttle(pending.conn, ctx.after(wait));
+        }
+        self.server.respond(pending, body, ctx);
+    }
+
     /// Answers a request that waited, and goes on with what queued behind it.
     fn complete(&mut self, pending: &Pending, body: ResponseKind, serving: &mut Serving<'_, '_>) {
-        self.server.respond(pending, body, serving.ctx);
+        self.respond(pending, body, serving.ctx);
         self.drain(pending.conn, serving);
     }
 

@@ -6,9 +6,9 @@
 //! A replica in sync is never held back: it has to keep up.
 
 use super::fetch::Fetcher;
+use super::rate::Flow;
 use super::{Broker, Partition};
-use crate::base::{SimDuration, SimTime, TopicPartition};
-use std::collections::VecDeque;
+use crate::base::{SimTime, TopicPartition};
 use std::sync::Arc;
 
 /// The replicas of a topic that a throttle holds for, as `leader.replication.throttled.replicas` and its like name them.
@@ -45,56 +45,6 @@ impl ThrottledReplicas {
     }
 }
 
-/// A limit, and the windows over which a rate is measured (`replication.quota.window.num` and `.size.seconds`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RateLimit {
-    /// Bytes a second; none is endless.
-    pub bytes_per_second: Option<u64>,
-    /// How many windows count.
-    pub windows: u32,
-    /// How long one is.
-    pub window: SimDuration,
-}
-
-/// How many bytes went through in the last windows (`SimpleRate`).
-#[derive(Clone, Debug, Default)]
-pub(super) struct Flow {
-    samples: VecDeque<Sample>,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Sample {
-    start: SimTime,
-    last: SimTime,
-    bytes: u64,
-}
-
-impl Flow {
-    /// Notes bytes that went through.
-    pub(super) fn record(&mut self, bytes: usize, limit: &RateLimit, now: SimTime) {
-        match self.samples.back_mut().filter(|sample| now.since(sample.start) < limit.window) {
-            Some(sample) => {
-                sample.bytes += bytes as u64;
-                sample.last = now;
-            }
-            None => self.samples.push_back(Sample { start: now, last: now, bytes: bytes as u64 }),
-        }
-        while self.samples.len() > limit.windows as usize + 1 {
-            self.samples.pop_front();
-        }
-    }
-
-    /// Whether more went through than may.
-    pub(super) fn exceeds(&self, limit: &RateLimit, now: SimTime) -> bool {
-        let Some(most) = limit.bytes_per_second else { return false };
-        let counted = SimDuration(limit.window.0 * u64::from(limit.windows));
-        let recent = self.samples.iter().filter(|sample| now.since(sample.last) < counted);
-        let (start, bytes) = recent.fold((now, 0), |(start, bytes), s| (start.min(s.start), bytes + s.bytes));
-        let elapsed = now.since(start).max(limit.window);
-        u128::from(bytes) * 1_000_000 > u128::from(most) * u128::from(elapsed.0)
-    }
-}
-
 /// What a broker has sent to and fetched of throttled replicas.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReplicationFlows {
@@ -125,7 +75,7 @@ impl Broker {
         let limit = self.config.leader_throttle;
         let counts = limit.bytes_per_second.is_some() && bytes > 0;
         if counts && self.partitions.get(tp).is_some_and(|p| p.config.throttled_leaders.contain(tp.partition)) {
-            self.flows.sent.record(bytes, &limit, now);
+            self.flows.sent.record(bytes, limit.windows, now);
         }
     }
 
@@ -143,7 +93,7 @@ impl Broker {
     pub(super) fn fetched_from_leader(&mut self, tp: &TopicPartition, bytes: usize, now: SimTime) {
         let limit = self.config.follower_throttle;
         if limit.bytes_per_second.is_some() && bytes > 0 && self.fetches_slowly(tp) {
-            self.flows.fetched.record(bytes, &limit, now);
+            self.flows.fetched.record(bytes, limit.windows, now);
         }
     }
 }
@@ -151,9 +101,6 @@ impl Broker {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    const LIMIT: RateLimit =
-        RateLimit { bytes_per_second: Some(1_000), windows: 11, window: SimDuration::from_secs(1) };
 
     #[test]
     fn replicas_are_those_of_the_broker() {
@@ -163,20 +110,5 @@ mod tests {
         assert_eq!(read("0:1,0:2"), ThrottledReplicas::None);
         let own = read("0:1, 1:3,12:3");
         assert!(own.contain(1) && own.contain(12) && !own.contain(0));
-    }
-
-    #[test]
-    fn a_rate_is_kept_over_the_windows() {
-        let at = |ms: u64| SimTime(ms * 1_000);
-        let mut flow = Flow::default();
-        assert!(!flow.exceeds(&LIMIT, at(0)));
-        flow.record(5_000, &LIMIT, at(0));
-        assert!(flow.exceeds(&LIMIT, at(0)) && flow.exceeds(&LIMIT, at(4_999)));
-        assert!(!flow.exceeds(&LIMIT, at(5_000)), "5000 bytes in 5 s are what is allowed");
-        let endless = RateLimit { bytes_per_second: None, ..LIMIT };
-        assert!(!flow.exceeds(&endless, at(0)));
-        // What lies further back than all windows does not count.
-        flow.record(900_000, &LIMIT, at(6_000));
-        assert!(flow.exceeds(&LIMIT, at(16_999)) && !flow.exceeds(&LIMIT, at(17_000)));
     }
 }

@@ -1,7 +1,8 @@
 //! What Kafka can have switched off, and this cluster has: its broker answers as Kafka's does then, so that a client
-//! knows at once where it stands. Listeners are PLAINTEXT, and consumer groups can be switched off by
-//! `group.coordinator.rebalance.protocols` or `group.version`.
+//! knows at once where it stands. There are no delegation tokens and no second login, and
+//! consumer groups can be switched off by `group.coordinator.rebalance.protocols` or `group.version`.
 
+use crate::wire::acl::Caller;
 use crate::wire::messages::consumer_group_describe_response::DescribedGroup;
 use crate::wire::messages::{
     ConsumerGroupDescribeResponse, ConsumerGroupHeartbeatResponse, CreateDelegationTokenResponse,
@@ -19,8 +20,8 @@ pub(super) const TOPIC_OPERATIONS: i32 = GROUP_OPERATIONS | 1 << 4 | 1 << 5 | 1 
 /// And with the cluster: CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE.
 pub(super) const CLUSTER_OPERATIONS: i32 = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
 
-/// The answer to a request of something that is switched off.
-pub(super) fn refused(request: &RequestKind) -> ResponseKind {
+/// The answer to a request of something that is switched off. `user` is who has logged in.
+pub(super) fn refused(request: &RequestKind, user: Option<&Caller>) -> ResponseKind {
     let unsupported = ErrorCode::UNSUPPORTED_VERSION.0;
     match request {
         RequestKind::ConsumerGroupHeartbeat(_) => {
@@ -43,30 +44,34 @@ pub(super) fn refused(request: &RequestKind) -> ResponseKind {
                 .with_error_message(Some(StrBytes::from_static_str(message)))
                 .into()
         }
-        token => delegation_token_refused(token),
+        token => delegation_token_refused(token, user),
     }
 }
 
-/// Tokens are for those who have shown who they are, which nobody can on a PLAINTEXT listener.
-fn delegation_token_refused(request: &RequestKind) -> ResponseKind {
-    let not_allowed = ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED.0;
+/// Tokens are for those who have shown who they are, which nobody can on a PLAINTEXT listener. Who has
+/// logged in hears that they are disabled.
+fn delegation_token_refused(request: &RequestKind, user: Option<&Caller>) -> ResponseKind {
+    let (ErrorCode(error), no_time) = match user {
+        Some(_) => (ErrorCode::DELEGATION_TOKEN_AUTH_DISABLED, 0),
+        None => (ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, -1),
+    };
     match request {
         RequestKind::CreateDelegationToken(_) => CreateDelegationTokenResponse::default()
-            .with_error_code(not_allowed)
+            .with_error_code(error)
             .with_principal_type(StrBytes::from_static_str("User"))
-            .with_principal_name(StrBytes::from_static_str("ANONYMOUS"))
-            .with_issue_timestamp_ms(-1)
-            .with_expiry_timestamp_ms(-1)
-            .with_max_timestamp_ms(-1)
+            .with_principal_name(super::str_bytes(user.map_or("ANONYMOUS", Caller::name)))
+            .with_issue_timestamp_ms(no_time)
+            .with_expiry_timestamp_ms(no_time)
+            .with_max_timestamp_ms(no_time)
             .into(),
         RequestKind::RenewDelegationToken(_) => {
-            RenewDelegationTokenResponse::default().with_error_code(not_allowed).with_expiry_timestamp_ms(-1).into()
+            RenewDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(no_time).into()
         }
         RequestKind::ExpireDelegationToken(_) => {
-            ExpireDelegationTokenResponse::default().with_error_code(not_allowed).with_expiry_timestamp_ms(-1).into()
+            ExpireDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(no_time).into()
         }
         RequestKind::DescribeDelegationToken(_) => {
-            DescribeDelegationTokenResponse::default().with_error_code(not_allowed).into()
+            DescribeDelegationTokenResponse::default().with_error_code(error).into()
         }
         other => unreachable!("the listener serves no such API: {other:?}"),
     }

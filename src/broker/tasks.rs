@@ -64,6 +64,7 @@ impl Broker {
         if self.tasks.shrink_isrs <= now {
             self.tasks.shrink_isrs = now + isr_interval(&self.config);
             self.shrink_isrs(serving);
+            self.client_flows.expire(now);
         }
         if self.tasks.high_watermarks <= now {
             self.tasks.high_watermarks = again(now, self.config.high_watermark_checkpoint_interval);

@@ -2,6 +2,8 @@
 
 use super::network::NetworkConfig;
 use crate::base::{Endpoint, SimDuration, nearest};
+use crate::network::Login;
+use crate::wire::sasl::{Jaas, Mechanism};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -40,6 +42,12 @@ pub struct CommonClientConfigs {
     pub rebootstrap_trigger: SimDuration,
     /// `bootstrap.servers`; empty: what the world gives every client.
     pub bootstrap: Vec<Endpoint>,
+    /// `security.protocol` is SASL_PLAINTEXT: the client logs in.
+    pub uses_sasl: bool,
+    /// `sasl.mechanism`, when it was set.
+    pub sasl_mechanism: Option<String>,
+    /// `sasl.jaas.config`: its user and password.
+    pub sasl_jaas_config: Option<String>,
 }
 
 impl Default for CommonClientConfigs {
@@ -55,26 +63,28 @@ impl Default for CommonClientConfigs {
             rebootstrap: true,
             rebootstrap_trigger: SimDuration::from_secs(300),
             bootstrap: Vec::new(),
+            uses_sasl: false,
+            sasl_mechanism: None,
+            sasl_jaas_config: None,
         }
     }
 }
 
 /// Configs that change nothing here, with the one value that says so: Kafka's default.
-const DEFAULTS: [(&str, &str); 10] = [
+const DEFAULTS: [(&str, &str); 9] = [
     ("client.dns.lookup", "use_all_dns_ips"),
     ("connections.max.idle.ms", "540000"),
     ("enable.metrics.push", "true"),
     ("metrics.num.samples", "2"),
     ("metrics.recording.level", "INFO"),
     ("metrics.sample.window.ms", "30000"),
-    ("security.protocol", "PLAINTEXT"),
     ("send.buffer.bytes", "131072"),
     ("socket.connection.setup.timeout.max.ms", "30000"),
     ("socket.connection.setup.timeout.ms", "10000"),
 ];
 
 /// The other configs that Kafka has for all clients; those of SASL and TLS are known by their first word.
-const COMMON: [&str; 14] = [
+const COMMON: [&str; 15] = [
     "bootstrap.servers",
     "client.id",
     "config.providers",
@@ -88,6 +98,7 @@ const COMMON: [&str; 14] = [
     "request.timeout.ms",
     "retry.backoff.max.ms",
     "retry.backoff.ms",
+    "security.protocol",
     "security.providers",
 ];
 
@@ -160,9 +171,31 @@ impl CommonClientConfigs {
             "metadata.recovery.strategy" => self.rebootstrap = is_rebootstrap(name, value)?,
             "metadata.recovery.rebootstrap.trigger.ms" => self.rebootstrap_trigger = millis(name, value)?,
             "bootstrap.servers" => self.bootstrap = endpoints(name, value)?,
+            "security.protocol" => self.uses_sasl = is_sasl(name, value)?,
+            "sasl.mechanism" => self.sasl_mechanism = Some(value.trim().into()),
+            "sasl.jaas.config" => self.sasl_jaas_config = Some(value.into()),
             _ => return Ok(false),
         }
         Ok(true)
+    }
+
+    /// Who the client logs in as, if it does.
+    ///
+    /// # Errors
+    /// What is missing or wrong in its configs for SASL.
+    pub(super) fn login(&self) -> Result<Option<Box<Login>>, ConfigError> {
+        if !self.uses_sasl {
+            return Ok(None);
+        }
+        let name = self.sasl_mechanism.as_deref().unwrap_or("GSSAPI");
+        let mechanism = Mechanism::named(name).ok_or_else(|| {
+            ConfigError(format!("{}; take PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512", not_built("sasl.mechanism", name)))
+        })?;
+        let missing = "Could not find a 'KafkaClient' entry in the JAAS configuration. System property \
+                       'java.security.auth.login.config' is not set";
+        let jaas = self.sasl_jaas_config.as_deref().map_or(Err(missing.into()), Jaas::parse).map_err(ConfigError)?;
+        let option = |key| jaas.get(key).ok_or_else(|| ConfigError(format!("sasl.jaas.config has no {key}")));
+        Ok(Some(Box::new(Login::new(mechanism, option("username")?, option("password")?))))
     }
 
     /// Sets `bootstrap.servers`.
@@ -189,6 +222,7 @@ impl CommonClientConfigs {
             reconnect_backoff_max: self.reconnect_backoff_max(),
             metadata_max_age: self.metadata_max_age,
             rebootstrap_trigger: self.rebootstrap.then_some(self.rebootstrap_trigger),
+            login: self.login().unwrap_or_default(),
             ..NetworkConfig::new(self.client_id.as_deref().unwrap_or(name), bootstrap)
         }
     }
@@ -262,6 +296,19 @@ pub(super) fn is_rebootstrap(name: &str, value: &str) -> Result<bool, ConfigErro
         "rebootstrap" => Ok(true),
         "none" => Ok(false),
         _ => Err(invalid(name, value, "String must be one of (case insensitive): REBOOTSTRAP, NONE")),
+    }
+}
+
+/// `security.protocol`.
+fn is_sasl(name: &str, value: &str) -> Result<bool, ConfigError> {
+    match value.trim().to_ascii_uppercase().as_str() {
+        "PLAINTEXT" => Ok(false),
+        "SASL_PLAINTEXT" => Ok(true),
+        "SSL" | "SASL_SSL" => Err(not_built(name, value)),
+        _ => {
+            let why = "String must be one of (case insensitive): SASL_SSL, PLAINTEXT, SSL, SASL_PLAINTEXT";
+            Err(invalid(name, value, why))
+        }
     }
 }
 

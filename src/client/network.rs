@@ -9,7 +9,7 @@ use super::exponential_backoff;
 use super::metadata::{Asked, LeaderHint, Metadata, Question, Wanted};
 use crate::base::{ConnId, Endpoint, SimDuration, SimTime, SortedMap, earlier};
 use crate::machine::{Ctx, Input};
-use crate::network::{self, Limits, NodeId};
+use crate::network::{self, Limits, Login, LoginFailure, NodeId};
 use crate::wire::messages::metadata_request::MetadataRequestTopic;
 use crate::wire::messages::{MetadataRequest, MetadataResponse};
 use crate::wire::{ApiKey, ApiRange, ErrorCode, RequestKind, Response, ResponseKind, StrBytes, TopicName};
@@ -34,6 +34,7 @@ pub(super) struct NetworkConfig {
     pub(super) allow_auto_topic_creation: bool,
     /// `metadata.recovery.rebootstrap.trigger.ms`; none is `metadata.recovery.strategy=none`.
     pub(super) rebootstrap_trigger: Option<SimDuration>,
+    pub(super) login: Option<Box<Login>>,
 }
 
 impl NetworkConfig {
@@ -51,6 +52,7 @@ impl NetworkConfig {
             metadata_max_idle: None,
             max_in_flight: 5,
             allow_auto_topic_creation: true,
+            login: None,
             rebootstrap_trigger: Some(SimDuration::from_secs(300)),
         }
     }
@@ -65,6 +67,8 @@ pub(super) enum NetEvent<T> {
     Failed(T, ErrorCode),
     /// New metadata.
     Metadata,
+    /// A broker has not let it log in.
+    LoginFailed(LoginFailure),
 }
 
 #[derive(Clone, Debug)]
@@ -102,6 +106,7 @@ impl<T: Clone> NetworkClient<T> {
             reconnect_backoff: config.reconnect_backoff,
             reconnect_backoff_max: config.reconnect_backoff_max,
             max_in_flight: config.max_in_flight,
+            login: config.login.clone(),
             ..network::NetworkConfig::new(config.client_id.to_string())
         };
         Self {
@@ -184,6 +189,11 @@ impl<T: Clone> NetworkClient<T> {
         self.net.is_waiting(node)
     }
 
+    /// Whether a broker has told it to wait.
+    pub(super) fn is_throttled(&self) -> bool {
+        self.net.is_throttled()
+    }
+
     /// Asks for metadata that is missed: answers without any news do not make the next one later
     /// (`Metadata.requestUpdate(true)`).
     pub(super) fn request_missed(&mut self) {
@@ -204,6 +214,7 @@ impl<T: Clone> NetworkClient<T> {
     pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
         let told = self.net.handle(input, ctx);
         let mut events = self.sort(told, ctx);
+        events.extend(self.net.take_login_failure().map(NetEvent::LoginFailed));
         if self.is_missing_too_long(ctx.now()) {
             let told = self.net.cancel(ctx);
             events.extend(self.sort(told, ctx));

@@ -2,7 +2,7 @@
 
 use super::create_topics::{all_fenced, broker_ids, invalid_assignment, nobody_active};
 use super::result::{ApiError, v0};
-use super::{Controller, ControllerRandom, Outcome, TopicInfo, place_replicas};
+use super::{Controller, ControllerRandom, MutationQuota, Outcome, TopicInfo, place_replicas};
 use crate::wire::messages::create_partitions_request::CreatePartitionsTopic;
 use crate::wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use crate::wire::messages::delete_topics_request::DeleteTopicState;
@@ -22,6 +22,7 @@ impl Controller {
     pub fn create_partitions(
         &self,
         request: &CreatePartitionsRequest,
+        quota: &mut MutationQuota,
         random: &mut impl ControllerRandom,
     ) -> Outcome<CreatePartitionsResponse> {
         let mut records = Vec::new();
@@ -38,7 +39,7 @@ impl Controller {
             results.push(refused(topic, ApiError::new(ErrorCode::INVALID_REQUEST, "Duplicate topic name.")));
         }
         for topic in request.topics.iter().filter(|topic| !is_twice(topic)) {
-            results.push(match self.add_partitions(topic, records.len(), random) {
+            results.push(match self.add_partitions(topic, records.len(), quota, random) {
                 Ok(mut added) => {
                     records.append(&mut added);
                     CreatePartitionsTopicResult::default().with_name(topic.name.clone()).with_error_message(None)
@@ -54,6 +55,7 @@ impl Controller {
         &self,
         topic: &CreatePartitionsTopic,
         records_before: usize,
+        quota: &mut MutationQuota,
         random: &mut impl ControllerRandom,
     ) -> Result<Vec<VersionedRecord>, ApiError> {
         let info = self.topics.by_name(&topic.name).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?;
@@ -75,6 +77,7 @@ impl Controller {
             return Err(ErrorCode::UNKNOWN_SERVER_ERROR.into());
         }
         let placed = self.place_added(topic, info, have, random)?;
+        quota.take(placed.len())?;
         let version = self.features.metadata_version();
         let record =
             |(index, partition): (i32, super::PartitionRegistration)| partition.to_record(info.id, index, version);
@@ -131,6 +134,7 @@ impl Controller {
     pub fn delete_topics(
         &self,
         request: &DeleteTopicsRequest,
+        quota: &mut MutationQuota,
         version: i16,
     ) -> Result<Outcome<DeleteTopicsResponse>, ApiError> {
         if !self.settings.delete_topic_enable {
@@ -151,6 +155,7 @@ impl Controller {
             let answer = DeletableTopicResult::default().with_name(topic.name.clone()).with_topic_id(topic.topic_id);
             let twice = asked[at + 1..].iter().any(same);
             let found = check_named_once(topic, twice).and_then(|()| self.find_to_delete(topic, &asked));
+            let found = found.and_then(|found| quota.take(found.partitions.len()).map(|()| found));
             responses.push(match found {
                 Ok(found) => {
                     records.push(v0(RemoveTopicRecord { topic_id: found.id }));

@@ -3,7 +3,10 @@
 use super::authorizer::Authorizer;
 use super::features::FeatureControl;
 use super::result::{ApiError, v0};
-use super::{AclControl, ClusterControl, ConfigControl, Outcome, PlacementRandom, ReplicationControl, ResourceType};
+use super::scram_credentials::ScramCredentials;
+use super::{
+    AclControl, ClientQuotas, ClusterControl, ConfigControl, Outcome, PlacementRandom, ReplicationControl, ResourceType,
+};
 use crate::base::SortedMap;
 use crate::wire::metadata_records::{MetadataRecord, ProducerIdsRecord};
 use std::sync::Arc;
@@ -66,6 +69,8 @@ pub struct Controller {
     pub(super) configs: ConfigControl,
     pub(super) topics: ReplicationControl,
     pub(super) acls: AclControl,
+    pub(super) quotas: ClientQuotas,
+    pub(super) credentials: ScramCredentials,
     /// What decides by the ACLs, if the node's file names it.
     pub(super) authorizer: Option<Arc<Authorizer>>,
     next_producer_id: i64,
@@ -78,6 +83,8 @@ impl Controller {
             authorizer: Authorizer::new(&settings.static_configs).map(Arc::new),
             settings,
             acls: AclControl::default(),
+            quotas: ClientQuotas::default(),
+            credentials: ScramCredentials::default(),
             features: FeatureControl::default(),
             brokers: ClusterControl::default(),
             configs: ConfigControl::default(),
@@ -111,6 +118,11 @@ impl Controller {
         &self.acls
     }
 
+    /// The client quotas.
+    pub fn quotas(&self) -> &ClientQuotas {
+        &self.quotas
+    }
+
     /// Takes in the record at `offset` of the metadata log.
     ///
     /// # Panics
@@ -136,9 +148,11 @@ impl Controller {
             MetadataRecord::AccessControlEntry(record) => self.acls.replay(record),
             MetadataRecord::RemoveAccessControlEntry(record) => self.acls.replay_remove(record),
             MetadataRecord::RegisterController(record) => self.brokers.replay_register_controller(record),
-            // Quotas change nothing here; the rest marks time and transactions.
-            MetadataRecord::ClientQuota(_)
-            | MetadataRecord::NoOp(_)
+            MetadataRecord::ClientQuota(record) => self.quotas.replay(record),
+            MetadataRecord::UserScramCredential(record) => self.credentials.replay(record),
+            MetadataRecord::RemoveUserScramCredential(record) => self.credentials.replay_remove(record),
+            // These mark time and transactions.
+            MetadataRecord::NoOp(_)
             | MetadataRecord::BeginTransaction(_)
             | MetadataRecord::EndTransaction(_)
             | MetadataRecord::AbortTransaction(_) => {}

@@ -6,7 +6,7 @@
 
 use super::names::check_new_topic_name;
 use super::result::{ApiError, text, v0};
-use super::{Controller, ControllerRandom, Outcome, PartitionRegistration, place_replicas};
+use super::{Controller, ControllerRandom, MutationQuota, Outcome, PartitionRegistration, place_replicas};
 use crate::base::{Sort, SortedMap};
 use crate::wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
 use crate::wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
@@ -26,6 +26,7 @@ impl Controller {
     pub fn create_topics(
         &self,
         request: &CreateTopicsRequest,
+        quota: &mut MutationQuota,
         random: &mut impl ControllerRandom,
     ) -> Outcome<CreateTopicsResponse> {
         let mut records = Vec::new();
@@ -39,7 +40,7 @@ impl Controller {
                 let message = "Excessively large number of partitions per request.";
                 Err(ApiError::new(ErrorCode::POLICY_VIOLATION, message))
             } else {
-                self.create_topic(topic, random)
+                self.create_topic(topic, quota, random)
             };
             results.push(match created {
                 Ok((mut of_topic, result)) => {
@@ -73,6 +74,7 @@ impl Controller {
     fn create_topic(
         &self,
         topic: &CreatableTopic,
+        quota: &mut MutationQuota,
         random: &mut impl ControllerRandom,
     ) -> Result<(Vec<VersionedRecord>, CreatableTopicResult), ApiError> {
         check_new_topic_name(&topic.name, &self.topics)?;
@@ -81,6 +83,7 @@ impl Controller {
         let config_records = self.new_topic_config_records(&topic.name, &configs)?;
         let partitions =
             if topic.assignments.is_empty() { self.place_topic(topic, random)? } else { self.assign_topic(topic)? };
+        quota.take(partitions.len())?;
         let id = random.topic_id();
         let mut records = vec![v0(TopicRecord { name: topic.name.0.clone(), topic_id: id })];
         records.extend(config_records);

@@ -316,7 +316,7 @@ fn printed(kind: ConfigType, value: &Arc<str>) -> Arc<str> {
         ConfigType::Int | ConfigType::Long | ConfigType::Short => {
             trimmed.parse::<i64>().map_or(value.clone(), |number| number.to_string().into())
         }
-        ConfigType::Double => trimmed.parse().map_or(value.clone(), |number| double(number).into()),
+        ConfigType::Double => trimmed.parse().map_or(value.clone(), |number| double_text(number).into()),
         ConfigType::List => list_parts(value).collect::<Vec<_>>().join(",").into(),
         ConfigType::Password => value.clone(),
         ConfigType::Class | ConfigType::String => trimmed.into(),
@@ -324,7 +324,7 @@ fn printed(kind: ConfigType, value: &Arc<str>) -> Arc<str> {
 }
 
 /// `Double.toString`.
-fn double(number: f64) -> String {
+pub fn double_text(number: f64) -> String {
     if number == 0.0 || (1e-3..1e7).contains(&number.abs()) {
         return format!("{number:?}");
     }

@@ -1,7 +1,8 @@
 //! The metadata as records: a snapshot of the metadata log (KIP-630, `MetadataImage.write`).
 //!
 //! A snapshot is what the log would hold if everything that no longer matters had never been written: the features, the
-//! registrations, topics and partitions, configs, and the next producer id. It begins and ends with a control batch.
+//! registrations, topics and partitions, configs, quotas, the next producer id, ACLs and credentials.
+//! It begins and ends with a control batch.
 
 use super::features::KRAFT_FEATURE;
 use super::result::{text, v0};
@@ -40,11 +41,13 @@ impl Controller {
             };
             all.extend(configs.iter().map(record).map(v0));
         }
+        all.extend(self.quotas.to_records());
         let next_producer_id = self.next_producer_id();
         if next_producer_id > 0 {
             all.push(v0(ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id }));
         }
         all.extend(self.acls().to_records());
+        all.extend(self.credentials.to_records());
         all
     }
 

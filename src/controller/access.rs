@@ -29,8 +29,10 @@ fn needed(request: &RequestKind) -> Option<(AclOperation, &'static str)> {
         | R::UnregisterBroker(_)
         | R::CreateAcls(_)
         | R::DeleteAcls(_)
+        | R::AlterUserScramCredentials(_)
         | R::AddRaftVoter(_)
         | R::RemoveRaftVoter(_) => Some((AclOperation::Alter, "ALTER")),
+        R::AlterClientQuotas(_) => Some((AclOperation::AlterConfigs, "ALTER_CONFIGS")),
         R::ListPartitionReassignments(_) | R::DescribeQuorum(_) => Some((AclOperation::Describe, "DESCRIBE")),
         R::ApiVersions(_)
         | R::CreateTopics(_)

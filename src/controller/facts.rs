@@ -1,7 +1,7 @@
 //! What the records of the metadata log mean, as facts for the trace.
 
 use crate::base::TopicPartition;
-use crate::cluster::config_defs::is_built_for;
+use crate::cluster::config_defs::{is_built_for, is_built_quota};
 use crate::cluster::{Controller, LeaderRecoveryState, ResourceType};
 use crate::machine::Fact;
 use crate::wire::MetadataRecord;
@@ -31,6 +31,9 @@ pub(super) fn metadata_facts(record: &MetadataRecord, metadata: &mut Controller,
         MetadataRecord::Config(r) if r.value.is_some() => {
             let is_built = ResourceType::from_value(r.resource_type).is_some_and(|kind| is_built_for(kind, &r.name));
             (!is_built).then(|| Fact::ConfigNotBuilt { name: r.name.as_str().into() })
+        }
+        MetadataRecord::ClientQuota(r) if !r.remove && !is_built_quota(&r.key) => {
+            Some(Fact::ConfigNotBuilt { name: r.key.as_str().into() })
         }
         MetadataRecord::RemoveTopic(_) => removed.map(|topic| Fact::TopicDeleted { topic }),
         MetadataRecord::Partition(r) => partition(r.topic_id, r.partition_id, metadata),

@@ -17,12 +17,13 @@ mod registration;
 mod requests;
 mod tasks;
 
-use crate::base::{ConnId, Countdown, Endpoint, SimDuration, SimTime, earlier};
-use crate::cluster::{Controller, ControllerSettings};
+use crate::base::{ConnId, Countdown, Endpoint, OrdMap, SimDuration, SimTime, earlier};
+use crate::cluster::{Controller, ControllerSettings, MutationQuota};
 use crate::machine::{Ctx, Fact, Input, Mutant};
 use crate::network::{SocketServer, controller_channel::ActiveController};
 use crate::quorum::{LogBatch, RaftEvent, RaftManager, Role};
 use crate::wire::CONTROLLER_APIS;
+use crate::wire::quota::QuotaEntity;
 use active::Active;
 use facts::metadata_facts;
 use registration::ControllerRegistration;
@@ -42,6 +43,8 @@ pub struct ControllerConfig {
     pub unclean_leader_election_interval: SimDuration,
     /// `min.insync.replicas` with which the cluster is formatted.
     pub min_insync_replicas: i32,
+    /// `controller.quota.window.num` times `controller.quota.window.size.seconds`.
+    pub mutation_burst: SimDuration,
 }
 
 impl ControllerConfig {
@@ -61,6 +64,7 @@ impl Default for ControllerConfig {
             auto_leader_rebalance: true,
             unclean_leader_election_interval: SimDuration::from_secs(300),
             min_insync_replicas: 1,
+            mutation_burst: SimDuration::from_secs(11),
         }
     }
 }
@@ -87,6 +91,8 @@ pub struct QuorumController {
     /// What it has while it is the active controller.
     active: Option<Active>,
     registration: ControllerRegistration,
+    /// What clients have left of their `controller_mutation_rate`.
+    mutations: OrdMap<QuotaEntity, MutationQuota>,
 }
 
 impl Node<'_, '_> {
@@ -111,6 +117,7 @@ impl QuorumController {
             next_offset: 0,
             active: None,
             registration,
+            mutations: OrdMap::new(),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::{Node, QuorumController};
 use crate::base::ConnId;
-use crate::cluster::{ApiError, KRAFT_FEATURE, Outcome, features_refused};
+use crate::cluster::{ApiError, KRAFT_FEATURE, MutationQuota, Outcome, features_refused};
 use crate::network::{Pending, envelope};
 use crate::quorum::{RaftManager, Replica, Turn};
 use crate::wire::acl::Caller;
@@ -12,6 +12,7 @@ use crate::wire::messages::{
     ControllerRegistrationResponse, EnvelopeResponse, UnregisterBrokerResponse, UpdateFeaturesRequest,
 };
 use crate::wire::metadata_records::{ControllerEndpoint, ControllerFeature, RegisterControllerRecord};
+use crate::wire::quota::CONTROLLER_MUTATION_RATE;
 use crate::wire::{
     ApiKey, CONTROLLER_APIS, ErrorCode, Request, RequestKind, ResponseKind, StrBytes, VersionedRecord, error_response,
 };
@@ -59,7 +60,7 @@ impl QuorumController {
                 self.server.respond(&pending, refused, node.ctx);
             }
             body if RaftManager::serves(body) => node.raft.request(pending, request, node.ctx, node.events),
-            body => match self.operate_as(caller, body, request.version, node) {
+            body => match self.operate_within_quota(caller, request, node) {
                 Ok(outcome) => self.finish(pending, outcome, node),
                 Err(error) => {
                     let refused = error_response(body, request.version, error.error, error.message.as_deref());
@@ -69,18 +70,51 @@ impl QuorumController {
         }
     }
 
-    /// Carries out what of an operation a caller may do.
-    fn operate_as(&mut self, caller: &Caller, body: &RequestKind, version: i16, node: &mut Node<'_, '_>) -> Done {
-        let Some(allowed) = self.without_unauthorized(caller, body, version) else {
-            return self.operate(body, version, node);
+    /// Carries out an operation as far as the client's `controller_mutation_rate` allows.
+    fn operate_within_quota(&mut self, caller: &Caller, request: &Request, node: &mut Node<'_, '_>) -> Done {
+        let quota = first_version_to_refuse(request.api).and_then(|first| {
+            let quota = self.committed.quotas().of(CONTROLLER_MUTATION_RATE, caller, &request.client_id)?;
+            Some((quota, request.version >= first))
+        });
+        let Some((quota, refuses)) = quota else {
+            return self.operate_as(caller, request, &mut MutationQuota::default(), node);
         };
-        let mut outcome = self.operate(&allowed.rest, version, node)?;
+        let before = self.mutations.get(&quota.shared_by).copied().unwrap_or_default();
+        let mut left = before.refilled(quota.limit, self.config.mutation_burst, refuses, node.ctx.now());
+        let mut outcome = self.operate_as(caller, request, &mut left, node)?;
+        if let Some(wait) = left.wait() {
+            outcome.response.set_throttle_time(wait);
+            node.ctx.fact(quota.exceeded(wait, before.wait().is_some()));
+        }
+        self.mutations.insert(quota.shared_by, left);
+        Ok(outcome)
+    }
+
+    /// Carries out what of an operation a caller may do.
+    fn operate_as(
+        &mut self,
+        caller: &Caller,
+        request: &Request,
+        quota: &mut MutationQuota,
+        node: &mut Node<'_, '_>,
+    ) -> Done {
+        let (body, version) = (&request.body, request.version);
+        let Some(allowed) = self.without_unauthorized(caller, body, version) else {
+            return self.operate(body, version, quota, node);
+        };
+        let mut outcome = self.operate(&allowed.rest, version, quota, node)?;
         self.with_refused(caller, &mut outcome.response, allowed);
         Ok(outcome)
     }
 
     /// Carries out an operation on the state with what is not committed yet.
-    fn operate(&mut self, body: &RequestKind, version: i16, node: &mut Node<'_, '_>) -> Done {
+    fn operate(
+        &mut self,
+        body: &RequestKind,
+        version: i16,
+        quota: &mut MutationQuota,
+        node: &mut Node<'_, '_>,
+    ) -> Done {
         let now = node.ctx.now();
         self.look_at_log(node);
         let active = self.active.as_mut().ok_or(ErrorCode::NOT_CONTROLLER)?;
@@ -101,11 +135,13 @@ impl QuorumController {
                 Ok(Outcome { records, response: ResponseKind::AllocateProducerIds(answer) })
             }
             RequestKind::CreateTopics(body) => {
-                Ok(map(state.create_topics(body, node.ctx.rng()), ResponseKind::CreateTopics))
+                Ok(map(state.create_topics(body, quota, node.ctx.rng()), ResponseKind::CreateTopics))
             }
-            RequestKind::DeleteTopics(body) => Ok(map(state.delete_topics(body, version)?, ResponseKind::DeleteTopics)),
+            RequestKind::DeleteTopics(body) => {
+                Ok(map(state.delete_topics(body, quota, version)?, ResponseKind::DeleteTopics))
+            }
             RequestKind::CreatePartitions(body) => {
-                Ok(map(state.create_partitions(body, node.ctx.rng()), ResponseKind::CreatePartitions))
+                Ok(map(state.create_partitions(body, quota, node.ctx.rng()), ResponseKind::CreatePartitions))
             }
             RequestKind::ElectLeaders(body) => Ok(map(state.elect_leaders(body)?, ResponseKind::ElectLeaders)),
             RequestKind::AlterConfigs(body) => Ok(map(state.alter_configs(body), ResponseKind::AlterConfigs)),
@@ -122,6 +158,8 @@ impl QuorumController {
             RequestKind::UpdateFeatures(body) => Ok(self.update_features(body, node)),
             RequestKind::CreateAcls(body) => Ok(map(state.create_acls(body, node.ctx.rng()), ResponseKind::CreateAcls)),
             RequestKind::DeleteAcls(body) => Ok(map(state.delete_acls(body), ResponseKind::DeleteAcls)),
+            RequestKind::AlterClientQuotas(body) => Ok(map(state.alter_client_quotas(body), Into::into)),
+            RequestKind::AlterUserScramCredentials(body) => Ok(map(state.alter_scram_credentials(body), Into::into)),
             RequestKind::UnregisterBroker(body) => {
                 let outcome = state.unregister_broker(body.broker_id.0)?;
                 let answer = UnregisterBrokerResponse::default().with_error_message(None);
@@ -169,6 +207,16 @@ impl QuorumController {
             .with_is_fenced(reply.is_fenced)
             .with_should_shut_down(reply.should_shut_down);
         Ok(map(outcome, |_| ResponseKind::BrokerHeartbeat(answer)))
+    }
+}
+
+/// For the APIs that create or delete partitions, the first version that knows THROTTLING_QUOTA_EXCEEDED.
+fn first_version_to_refuse(api: ApiKey) -> Option<i16> {
+    match api {
+        ApiKey::CreateTopics => Some(6),
+        ApiKey::DeleteTopics => Some(5),
+        ApiKey::CreatePartitions => Some(3),
+        _ => None,
     }
 }
 
@@ -242,6 +290,8 @@ fn with_error(mut answer: ResponseKind, api: ApiKey, error: i16) -> ResponseKind
         ResponseKind::AlterPartitionReassignments(body) => body.error_code = error,
         ResponseKind::CreateAcls(body) => body.results.iter_mut().for_each(|r| r.error_code = error),
         ResponseKind::DeleteAcls(body) => body.filter_results.iter_mut().for_each(|r| r.error_code = error),
+        ResponseKind::AlterClientQuotas(body) => body.entries.iter_mut().for_each(|r| r.error_code = error),
+        ResponseKind::AlterUserScramCredentials(body) => body.results.iter_mut().for_each(|r| r.error_code = error),
         other => unreachable!("no operation of {api:?} waits for records: {other:?}"),
     }
     answer

@@ -7,6 +7,7 @@ use crate::check::newest_committed;
 use crate::client::{Consumer, Producer};
 use crate::sim::World;
 use crate::storage::Log;
+use crate::wire::quota::CLIENT_ID;
 
 /// How often it is looked whether all is well.
 const LOOK_EVERY: SimDuration = SimDuration::from_millis(500);
@@ -25,6 +26,7 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     wait_until(explorer, MAX_LOOKS, |world| in_service(world).is_empty());
     // A tool that found nobody to ask may change the cluster yet.
     explorer.runner.finish();
+    remove_quotas(explorer);
     close_producers(explorer);
     become_whole(explorer);
     let world = explorer.world();
@@ -59,6 +61,8 @@ fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) 
         explorer.pass(LOOK_EVERY);
         explorer.runner.world_mut().take_trace();
         if look % 100 == 99 {
+            // The broker that was asked may not have known of a quota yet.
+            remove_quotas(explorer);
             elect_where_nobody_may_lead(explorer);
             abort_hanging_transactions(explorer, &mut open, look);
             restart_copiers_without_a_coordinator(explorer);
@@ -98,6 +102,19 @@ fn repair_disks(explorer: &mut Explorer<'_>) {
         if dirs.iter().any(|dir| dir.offline) {
             explorer.act(&format!("restart {node}"));
         }
+    }
+}
+
+fn remove_quotas(explorer: &mut Explorer<'_>) {
+    let Some(quotas) = explorer.world().cluster_metadata().map(|metadata| metadata.quotas().clone()) else { return };
+    for (entity, set) in quotas.iter() {
+        let flags = entity.parts().iter().map(|(kind, name)| {
+            let kind = if **kind == *CLIENT_ID { "client" } else { kind };
+            name.as_ref().map_or_else(|| format!("--{kind}-defaults"), |name| format!("--{kind} {name}"))
+        });
+        let keys = set.keys().map(|key| key.as_str()).collect::<Vec<_>>().join(",");
+        let whom = flags.collect::<Vec<_>>().join(" ");
+        explorer.act(&format!("kafka-configs.sh --alter {whom} --delete-config {keys}"));
     }
 }
 

@@ -46,9 +46,10 @@ enum Kind {
     Transaction,
     Voters,
     Reassign,
+    Quota,
 }
 
-const KINDS: [Kind; 19] = [
+const KINDS: [Kind; 20] = [
     Kind::Crash,
     Kind::PowerLoss,
     Kind::Stop,
@@ -68,6 +69,7 @@ const KINDS: [Kind; 19] = [
     Kind::Transaction,
     Kind::Voters,
     Kind::Reassign,
+    Kind::Quota,
 ];
 
 impl<'a, 'b> Walk<'a, 'b> {
@@ -126,6 +128,7 @@ impl<'a, 'b> Walk<'a, 'b> {
             Kind::Transaction => self.transaction(),
             Kind::Voters => self.voters(),
             Kind::Reassign => self.reassign(),
+            Kind::Quota => self.quota(),
         };
         if let Some(line) = line {
             self.explorer.act(&line);
@@ -280,6 +283,24 @@ impl<'a, 'b> Walk<'a, 'b> {
             _ => "--execute --additional",
         };
         Some(format!("kafka-reassign-partitions.sh {what} --reassignment-json-file plan.json"))
+    }
+
+    /// Sets a quota for one client, for each client, or for all together.
+    fn quota(&mut self) -> Option<String> {
+        let clients = self.clients();
+        let (_, name) = clients.get(self.rng.below(clients.len() as u64) as usize)?.split_once(' ')?;
+        let whom = match self.rng.below(3) {
+            0 => &format!("--client {name}"),
+            1 => "--client-defaults",
+            _ => "--user-defaults",
+        };
+        let rate = one_of(self.rng, &["300", "1000", "5000"]);
+        let quota = match self.rng.below(5) {
+            0 => "controller_mutation_rate=0.2",
+            1 | 2 => &format!("producer_byte_rate={rate}"),
+            _ => &format!("consumer_byte_rate={rate}"),
+        };
+        Some(format!("kafka-configs.sh --alter {whom} --add-config {quota}"))
     }
 
     /// What an administrator does.

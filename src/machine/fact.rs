@@ -1,6 +1,6 @@
 //! What machines tell the trace.
 
-use crate::base::{ConnId, TopicPartition};
+use crate::base::{ConnId, SimDuration, TopicPartition};
 use crate::wire::ErrorCode;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -741,5 +741,25 @@ pub enum Fact {
         full: bool,
         /// The replicas in it.
         partitions: Vec<TopicPartition>,
+    },
+    /// A client is over its quota and has to wait.
+    Throttled {
+        /// Its `client.id`.
+        client_id: Arc<str>,
+        /// The quota, such as `producer_byte_rate=1024`.
+        quota: Arc<str>,
+        /// Whom the quota is set for, as `kafka-configs.sh` says it.
+        set_for: Arc<str>,
+        /// How long it has to wait.
+        wait: SimDuration,
+        /// This quota made it wait a short while ago, too.
+        again: bool,
+    },
+    /// A client has logged in at a broker with SASL.
+    LoggedIn {
+        /// The user's name.
+        user: Arc<str>,
+        /// The mechanism.
+        mechanism: Arc<str>,
     },
 }

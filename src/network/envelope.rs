@@ -129,6 +129,8 @@ pub fn error_of(body: &ResponseKind) -> ErrorCode {
         ResponseKind::ElectLeaders(body) => body.error_code,
         ResponseKind::CreateAcls(body) => body.results.first().map_or(0, |result| result.error_code),
         ResponseKind::DeleteAcls(body) => body.filter_results.first().map_or(0, |result| result.error_code),
+        ResponseKind::AlterClientQuotas(body) => body.entries.first().map_or(0, |entry| entry.error_code),
+        ResponseKind::AlterUserScramCredentials(body) => body.results.first().map_or(0, |result| result.error_code),
         ResponseKind::CreateTopics(body) => body.topics.first().map_or(0, |topic| topic.error_code),
         ResponseKind::DeleteTopics(body) => body.responses.first().map_or(0, |topic| topic.error_code),
         ResponseKind::CreatePartitions(body) => body.results.first().map_or(0, |topic| topic.error_code),

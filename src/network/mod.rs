@@ -6,22 +6,29 @@
 //! to a node. Every new connection first asks for ApiVersions; requests then go at the highest version that both ends
 //! speak. Correlation ids count up per client, over all its connections. Responses come in the order of the requests of
 //! a connection. A connection that cannot be opened, or breaks, is tried again after a backoff that doubles.
+//!
+//! A client with a [`Login`] logs in on every new connection. A node that answers with a throttle time gets no request until
+//! that has passed (KIP-219).
 
 pub mod controller_channel;
 pub mod envelope;
 mod fetch_session;
+mod login;
 mod socket_server;
 
 pub use controller_channel::ControllerChannel;
 pub use fetch_session::{FetchSession, NextFetch};
+pub use login::{Login, LoginFailure};
 pub use socket_server::{Enveloped, HungUp, Pending, SocketServer, is_forwarded, unauthorized_message};
 
 use crate::base::{ConnId, Endpoint, KeptOnce, SimDuration, SimTime, SortedMap, earlier, exponential_backoff};
 use crate::machine::{Ctx, Input};
 use crate::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
+use crate::wire::sasl::scram::ClientFirst;
 use crate::wire::{
     ApiKey, ApiRange, ErrorCode, Message, Request, RequestKind, Response, ResponseKind, StrBytes, negotiate, range_in,
 };
+use login::Next;
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -50,6 +57,8 @@ pub struct NetworkConfig {
     pub reconnect_backoff_max: SimDuration,
     /// `max.in.flight.requests.per.connection`.
     pub max_in_flight: usize,
+    /// Who it logs in as, with `security.protocol=SASL_PLAINTEXT`.
+    pub login: Option<Box<Login>>,
 }
 
 impl NetworkConfig {
@@ -61,6 +70,7 @@ impl NetworkConfig {
             reconnect_backoff: SimDuration::from_millis(50),
             reconnect_backoff_max: SimDuration::from_secs(1),
             max_in_flight: 5,
+            login: None,
         }
     }
 }
@@ -94,6 +104,9 @@ pub struct NetworkClient<T> {
     next_correlation_id: i32,
     /// The newest that nodes have said of the cluster's features: their epoch, and `transaction.version` (0 without).
     transaction_version: Option<(i64, i16)>,
+    login_failure: Option<Box<LoginFailure>>,
+    /// The nodes that have told it to wait, and until when.
+    throttled: SortedMap<NodeId, SimTime>,
 }
 
 #[derive(Clone, Debug)]
@@ -107,6 +120,7 @@ struct Node<T> {
 enum Link {
     Down { not_before: SimTime },
     Connecting { conn: ConnId, deadline: SimTime },
+    LoggingIn { conn: ConnId, first: Option<Box<ClientFirst>> },
     Negotiating { conn: ConnId },
     Ready { conn: ConnId, apis: Arc<Vec<ApiRange>> },
 }
@@ -115,7 +129,7 @@ enum Link {
 struct InFlight<T> {
     correlation_id: i32,
     deadline: SimTime,
-    /// What the owner tied to it; none for the ApiVersions request of a new connection.
+    /// What the owner tied to it; none for the requests that set a new connection up.
     tied: Option<T>,
 }
 
@@ -130,7 +144,10 @@ impl Link {
     fn conn(&self) -> Option<ConnId> {
         match self {
             Self::Down { .. } => None,
-            Self::Connecting { conn, .. } | Self::Negotiating { conn } | Self::Ready { conn, .. } => Some(*conn),
+            Self::Connecting { conn, .. }
+            | Self::LoggingIn { conn, .. }
+            | Self::Negotiating { conn }
+            | Self::Ready { conn, .. } => Some(*conn),
         }
     }
 }
@@ -144,6 +161,8 @@ impl<T: Clone> NetworkClient<T> {
             conns: SortedMap::new(),
             next_correlation_id: 0,
             transaction_version: None,
+            login_failure: None,
+            throttled: SortedMap::new(),
         }
     }
 
@@ -162,7 +181,7 @@ impl<T: Clone> NetworkClient<T> {
         let max_in_flight = self.config.max_in_flight;
         let known = self.nodes.entry(node).or_default();
         match known.link {
-            Link::Ready { .. } => known.in_flight.len() < max_in_flight,
+            Link::Ready { .. } => known.in_flight.len() < max_in_flight && !self.throttled.contains_key(&node),
             Link::Down { not_before } if not_before <= ctx.now() => {
                 let timeout = exponential_backoff(known.failures + 1, SETUP_TIMEOUT, SETUP_TIMEOUT_MAX, ctx.rng());
                 let conn = ctx.connect(endpoint.clone());
@@ -238,12 +257,13 @@ impl<T: Clone> NetworkClient<T> {
     /// Takes an input that concerns one of its connections; what the owner must know comes back.
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
         let mut events = Vec::new();
+        self.throttled.retain(|_, until| *until > ctx.now());
         match input {
             Input::Started | Input::Accepted(..) => {}
             Input::Woken => self.time_out(ctx, &mut events),
             Input::Connected(conn) => self.connected(conn, ctx),
             Input::Disconnected(conn) => self.disconnected(conn, ErrorCode::NETWORK_EXCEPTION, ctx, &mut events),
-            Input::Received(conn, message) => self.received(conn, message, &mut events),
+            Input::Received(conn, message) => self.received(conn, message, ctx, &mut events),
         }
         events
     }
@@ -254,7 +274,17 @@ impl<T: Clone> NetworkClient<T> {
             Link::Connecting { deadline, .. } => Some(deadline),
             _ => node.in_flight.front().map(|request| request.deadline),
         });
-        deadlines.fold(None, earlier)
+        deadlines.fold(self.throttled.values().min().copied(), earlier)
+    }
+
+    /// Whether a node has told it to wait.
+    pub fn is_throttled(&self) -> bool {
+        !self.throttled.is_empty()
+    }
+
+    /// Why a login has failed since the last call, if one has.
+    pub fn take_login_failure(&mut self) -> Option<LoginFailure> {
+        self.login_failure.take().map(|failure| *failure)
     }
 
     /// When a node that is down may be tried again.
@@ -286,12 +316,13 @@ impl<T: Clone> NetworkClient<T> {
         self.transaction_version
     }
 
-    /// Whether a node has as many requests in flight as it may.
+    /// Whether a node takes no more requests for now: it has as many in flight as it may, or it throttles this client.
     pub fn is_full(&self, node: NodeId) -> bool {
-        self.in_flight(node).is_some_and(|in_flight| in_flight >= self.config.max_in_flight)
+        self.in_flight(node)
+            .is_some_and(|in_flight| in_flight >= self.config.max_in_flight || self.throttled.contains_key(&node))
     }
 
-    /// Whether a node is being connected to or has as many requests in flight as it may: only an answer helps.
+    /// Whether a node is being connected to or [is full](Self::is_full): an input will come that changes it.
     pub fn is_waiting(&self, node: NodeId) -> bool {
         match self.nodes.get(&node).map(|node| &node.link) {
             None | Some(Link::Down { .. }) => false,
@@ -335,15 +366,27 @@ impl<T: Clone> NetworkClient<T> {
             ctx.close(conn);
         }
         self.nodes = SortedMap::new();
+        self.throttled.clear();
     }
 
     fn connected(&mut self, conn: ConnId, ctx: &mut Ctx<'_>) {
         let Some(&id) = self.conns.get(&conn) else { return };
-        self.nodes.get_mut(&id).expect("it was being connected to").link = Link::Negotiating { conn };
+        self.nodes.get_mut(&id).expect("it was being connected to").link = match self.config.login {
+            Some(_) => Link::LoggingIn { conn, first: None },
+            None => Link::Negotiating { conn },
+        };
+        self.ask_for_versions(id, conn, ctx);
+    }
+
+    fn ask_for_versions(&mut self, id: NodeId, conn: ConnId, ctx: &mut Ctx<'_>) {
         let request = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("apache-kafka-java"))
             .with_client_software_version(StrBytes::from_static_str("4.1.1"));
-        let (api, body) = (ApiKey::ApiVersions, RequestKind::ApiVersions(request));
+        self.set_up(id, conn, ApiKey::ApiVersions, request.into(), ctx);
+    }
+
+    /// Sends one of the requests that set a new connection up.
+    fn set_up(&mut self, id: NodeId, conn: ConnId, api: ApiKey, body: RequestKind, ctx: &mut Ctx<'_>) {
         let waits = Some((None, ctx.after(self.config.request_timeout)));
         self.put(id, conn, api, api.valid_versions().max, waits, body, ctx);
     }
@@ -361,11 +404,32 @@ impl<T: Clone> NetworkClient<T> {
         events.push(NetEvent::Disconnected(id));
     }
 
-    fn received(&mut self, conn: ConnId, message: Message, events: &mut Vec<NetEvent<T>>) {
+    fn received(&mut self, conn: ConnId, message: Message, ctx: &mut Ctx<'_>, events: &mut Vec<NetEvent<T>>) {
         let (Some(&id), Message::Response(response)) = (self.conns.get(&conn), message) else { return };
         let node = self.nodes.get_mut(&id).expect("it has a connection");
         let request = node.in_flight.pop_front().expect("a response answers a request in flight");
         assert_eq!(request.correlation_id, response.correlation_id, "responses come in the order of requests");
+        if let (Link::LoggingIn { first, .. }, Some(login)) = (&mut node.link, &mut self.config.login) {
+            return match login.next(&response.body, first, ctx.rng()) {
+                Next::Send(api, body) => self.set_up(id, conn, api, *body, ctx),
+                // Kafka's client asks again: the first answer was for its authenticator alone.
+                Next::Done => {
+                    node.link = Link::Negotiating { conn };
+                    self.ask_for_versions(id, conn, ctx);
+                }
+                Next::Failed(failure) => {
+                    ctx.close(conn);
+                    self.disconnected(conn, failure.error, ctx, events);
+                    self.login_failure = Some(Box::new(failure));
+                }
+            };
+        }
+        if let Some(wait) = response.body.throttle_time() {
+            // The broker does not read what is in flight meanwhile, so this time does not count towards its timeout.
+            node.in_flight.iter_mut().for_each(|request| request.deadline += wait);
+            let until = self.throttled.entry(id).or_default();
+            *until = ctx.after(wait).max(*until);
+        }
         match (request.tied, &response.body) {
             (Some(tied), _) => events.push(NetEvent::Response(id, tied, response)),
             (None, ResponseKind::ApiVersions(body)) => {

@@ -1,14 +1,15 @@
 //! The server's end of connections (`SocketServer`).
 //!
 //! Requests of one connection are served strictly one after the other: while one is served, the connection is muted and
-//! later requests queue behind it.
+//! later requests queue behind it. A throttled connection stays muted for a while after its answer.
 
-use crate::base::{ConnId, Endpoint, OrdMap};
+use crate::base::{ConnId, Endpoint, OrdMap, SimTime, SortedMap};
 use crate::machine::{Ctx, Fact};
 use crate::wire::acl::Caller;
 use crate::wire::{
-    ApiKey, ApiRange, FrameError, Message, Request, RequestKind, Response, ResponseKind, api_versions_refusal,
+    ApiKey, ApiRange, FrameError, Message, Request, RequestKind, Response, ResponseKind, StrBytes, api_versions_refusal,
 };
+use bytes::Bytes;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -55,13 +56,26 @@ pub struct SocketServer {
     listener: Endpoint,
     apis: &'static [ApiRange],
     connections: OrdMap<ConnId, Connection>,
+    /// The connections that are muted until a moment.
+    held: SortedMap<ConnId, (SimTime, Then)>,
 }
 
 #[derive(Clone, Debug)]
 struct Connection {
-    /// A request is being served; the rest waits.
-    muted: bool,
+    /// The request that is being served; the rest waits.
+    serving: Option<Arc<Request>>,
     backlog: VecDeque<Message>,
+    /// Who has logged in.
+    user: Option<Arc<Caller>>,
+    /// The client closed it while it was throttled. What it sent before is still read, until an answer finds it gone.
+    is_closed: bool,
+}
+
+/// What becomes of a connection that was held.
+#[derive(Clone, Debug)]
+enum Then {
+    ReadOn,
+    HangUp { answer: Option<Arc<Response>>, reason: String },
 }
 
 /// The connection was ended, for what came over it was no request.
@@ -71,7 +85,7 @@ pub struct HungUp;
 impl SocketServer {
     /// A listener that serves these APIs.
     pub fn new(listener: Endpoint, apis: &'static [ApiRange]) -> Self {
-        Self { listener, apis, connections: OrdMap::new() }
+        Self { listener, apis, connections: OrdMap::new(), held: SortedMap::new() }
     }
 
     /// Where it listens.
@@ -94,24 +108,69 @@ impl SocketServer {
         self.connections.contains_key(&conn)
     }
 
-    /// Who is at the other end of a connection. The listeners are PLAINTEXT: nobody is asked to prove who they are.
-    pub fn caller(&self, _: ConnId) -> Caller {
-        Caller::ANONYMOUS
+    /// Who is at the other end of a connection.
+    pub fn caller(&self, conn: ConnId) -> Caller {
+        self.user(conn).cloned().unwrap_or(Caller::ANONYMOUS)
+    }
+
+    /// Who has logged in on a connection.
+    pub fn user(&self, conn: ConnId) -> Option<&Caller> {
+        self.connections.get(&conn)?.user.as_deref()
+    }
+
+    /// A user has logged in on a connection.
+    pub fn log_in(&mut self, conn: ConnId, user: &str) {
+        if let Some(connection) = self.connections.get_mut(&conn) {
+            let principal = StrBytes::from_string(format!("User:{user}"));
+            connection.user = Some(Arc::new(Caller { principal, ..Caller::ANONYMOUS }));
+        }
+    }
+
+    /// The request that is being served on a connection.
+    pub fn request(&self, conn: ConnId) -> Option<&Request> {
+        self.connections.get(&conn)?.serving.as_deref()
+    }
+
+    fn unmuted(&self, conn: ConnId) -> Option<&Connection> {
+        self.connections.get(&conn).filter(|connection| connection.serving.is_none() && !self.held.contains_key(&conn))
     }
 
     /// Whether a connection stands and all that came over it is served, so that its socket would be read on.
     pub fn would_read(&self, conn: ConnId) -> bool {
-        self.connections.get(&conn).is_some_and(|connection| !connection.muted && connection.backlog.is_empty())
+        self.unmuted(conn).is_some_and(|connection| connection.backlog.is_empty())
+    }
+
+    /// The next message of a connection, unless it is muted.
+    pub fn peek(&self, conn: ConnId) -> Option<&Message> {
+        self.unmuted(conn)?.backlog.front()
+    }
+
+    /// Takes that message as it is, if it is a frame from outside.
+    pub fn next_frame(&mut self, conn: ConnId) -> Option<Bytes> {
+        let Message::Frame(frame) = self.peek(conn)?.clone() else { return None };
+        self.connections.get_mut(&conn)?.backlog.pop_front();
+        Some(frame)
     }
 
     /// Somebody connected.
     pub fn accept(&mut self, conn: ConnId) {
-        self.connections.insert(conn, Connection { muted: false, backlog: VecDeque::with_capacity(1) });
+        let backlog = VecDeque::with_capacity(1);
+        self.connections.insert(conn, Connection { serving: None, backlog, user: None, is_closed: false });
     }
 
-    /// A connection is gone.
+    /// The other end has closed a connection.
     pub fn disconnected(&mut self, conn: ConnId) {
+        match (self.connections.get_mut(&conn), self.held.get(&conn)) {
+            (Some(connection), Some((_, Then::ReadOn))) if !connection.backlog.is_empty() => {
+                connection.is_closed = true
+            }
+            _ => self.remove(conn),
+        }
+    }
+
+    fn remove(&mut self, conn: ConnId) {
         self.connections.remove(&conn);
+        self.held.remove(&conn);
     }
 
     /// Queues a message that arrived.
@@ -128,13 +187,11 @@ impl SocketServer {
     /// The connection was ended.
     pub fn next(&mut self, conn: ConnId, ctx: &mut Ctx<'_>) -> Result<Option<Arc<Request>>, HungUp> {
         loop {
-            let Some(connection) = self.connections.get(&conn) else { return Ok(None) };
-            if connection.muted || connection.backlog.is_empty() {
+            if self.peek(conn).is_none() {
                 return Ok(None);
             }
             let connection = self.connections.get_mut(&conn).expect("it was just there");
             let message = connection.backlog.pop_front().expect("it is not empty");
-            connection.muted = true;
             let decoded = match message {
                 Message::Request(request) => Ok(request),
                 Message::Frame(frame) => Request::decode_for(&frame, self.apis).map(Arc::new),
@@ -143,8 +200,8 @@ impl SocketServer {
                     return Err(HungUp);
                 }
             };
-            match decoded.and_then(|request| self.check(request)) {
-                Ok(request) => return Ok(Some(request)),
+            match decoded.and_then(|request| Self::check(self.apis, request)) {
+                Ok(request) => return Ok(Some(connection.serving.insert(request).clone())),
                 Err(FrameError::ApiVersionsVersion(correlation_id)) => {
                     let answer = api_versions_refusal(correlation_id, self.apis);
                     ctx.send(conn, Message::Response(Arc::new(answer)));
@@ -159,8 +216,8 @@ impl SocketServer {
     }
 
     /// Whether a request is served here at its version; a frame's was checked when it was decoded.
-    fn check(&self, request: Arc<Request>) -> Result<Arc<Request>, FrameError> {
-        let range = crate::wire::range_in(self.apis, request.api).ok_or(FrameError::UnknownApi(request.api as i16))?;
+    fn check(apis: &[ApiRange], request: Arc<Request>) -> Result<Arc<Request>, FrameError> {
+        let range = crate::wire::range_in(apis, request.api).ok_or(FrameError::UnknownApi(request.api as i16))?;
         match (range.min..=range.max).contains(&request.version) {
             true => Ok(request),
             false if request.api == ApiKey::ApiVersions => Err(FrameError::ApiVersionsVersion(request.correlation_id)),
@@ -176,13 +233,42 @@ impl SocketServer {
             Some(envelope) => super::envelope::wrap(envelope, response),
         };
         ctx.send(pending.conn, Message::Response(Arc::new(response)));
-        self.unmute(pending.conn);
+        match self.connections.get_mut(&pending.conn) {
+            Some(connection) if !connection.is_closed => connection.serving = None,
+            _ => self.remove(pending.conn),
+        }
+    }
+
+    /// Reads nothing from a connection until a moment.
+    pub fn throttle(&mut self, conn: ConnId, until: SimTime) {
+        self.held.insert(conn, (until, Then::ReadOn));
+    }
+
+    /// Reads nothing more from a connection. At a moment it gets its last answer, if any, and is ended.
+    pub fn hang_up_at(&mut self, conn: ConnId, at: SimTime, answer: Option<Response>, reason: String) {
+        self.held.insert(conn, (at, Then::HangUp { answer: answer.map(Arc::new), reason }));
+    }
+
+    /// When the next connection is to be [released](Self::release).
+    pub fn next_deadline(&self) -> Option<SimTime> {
+        self.held.values().map(|(until, _)| *until).min()
+    }
+
+    /// Lets go of a connection that was held until now, if there is one.
+    pub fn release(&mut self, ctx: &mut Ctx<'_>) -> Option<ConnId> {
+        let conn = *self.held.iter().find(|(_, (until, _))| *until <= ctx.now())?.0;
+        if let (_, Then::HangUp { answer, reason }) = self.held.remove(&conn)? {
+            answer.into_iter().for_each(|answer| ctx.send(conn, Message::Response(answer)));
+            self.hang_up(conn, reason, ctx);
+        }
+        Some(conn)
     }
 
     /// Lets the next request of a connection be served, where one gets no answer.
     pub fn unmute(&mut self, conn: ConnId) {
-        if let Some(connection) = self.connections.get_mut(&conn) {
-            connection.muted = false;
+        match self.connections.get_mut(&conn) {
+            Some(connection) if !(connection.is_closed && connection.backlog.is_empty()) => connection.serving = None,
+            _ => self.remove(conn),
         }
     }
 
@@ -190,18 +276,19 @@ impl SocketServer {
     pub fn hang_up(&mut self, conn: ConnId, reason: String, ctx: &mut Ctx<'_>) {
         ctx.fact(Fact::FrameRefused { conn, reason });
         ctx.close(conn);
-        self.connections.remove(&conn);
+        self.remove(conn);
     }
 }
 
 /// What Kafka says of a request that lacks a permission on the cluster: the request, as its class prints it, with the
 /// connection on its listener. Clients are told so, and look at none of it.
 pub fn unauthorized_message(conn: ConnId, listener: &Endpoint, name: &str, operation: &str) -> String {
+    let protocol = if name == "CONTROLLER" { "PLAINTEXT" } else { name };
     let client = Caller::ANONYMOUS.host;
     let id = format!("{listener}-{}:{}-0-{}", &*client, 32_768 + conn.0 % 28_232, conn.0);
     format!(
         "Request Request(processor=0, connectionId={id}, session=org.apache.kafka.network.Session@{:x}, \
-         listenerName=ListenerName({name}), securityProtocol=PLAINTEXT, buffer=null, envelope=None) needs {operation} \
+         listenerName=ListenerName({name}), securityProtocol={protocol}, buffer=null, envelope=None) needs {operation} \
          permission.",
         conn.0
     )
@@ -224,6 +311,8 @@ pub fn is_forwarded(body: &RequestKind) -> bool {
             | RequestKind::UpdateFeatures(_)
             | RequestKind::CreateAcls(_)
             | RequestKind::DeleteAcls(_)
+            | RequestKind::AlterClientQuotas(_)
+            | RequestKind::AlterUserScramCredentials(_)
             | RequestKind::AddRaftVoter(_)
             | RequestKind::RemoveRaftVoter(_)
     )

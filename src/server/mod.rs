@@ -499,6 +499,7 @@ fn controller_config(layers: &ConfigLayers<'_>) -> ControllerConfig {
         auto_leader_rebalance: layers.truth("auto.leader.rebalance.enable"),
         unclean_leader_election_interval: layers.millis("unclean.leader.election.interval.ms"),
         min_insync_replicas: layers.number("min.insync.replicas"),
+        mutation_burst: layers.windows("controller.quota").all(),
     }
 }
 

@@ -10,9 +10,8 @@ use super::net::Side;
 use super::world::World;
 use crate::base::{ConnId, HostId, SortedMap, SortedSet};
 use crate::machine::Input;
-use crate::wire::{Message, Response};
+use crate::wire::Message;
 use bytes::Bytes;
-use std::sync::Arc;
 
 /// What came back on each connection from outside, and which of them stand.
 #[derive(Clone, Debug, Default)]
@@ -27,7 +26,7 @@ pub(super) struct Outside {
 struct End {
     /// Closed from within; what came back before can still be taken.
     closed: bool,
-    came_back: Vec<Arc<Response>>,
+    came_back: Vec<Message>,
 }
 
 impl Outside {
@@ -41,8 +40,8 @@ impl Outside {
                 self.ends.entry(conn).or_default().closed = true;
                 conn
             }
-            Input::Received(conn, Message::Response(response)) => {
-                self.ends.entry(conn).or_default().came_back.push(response);
+            Input::Received(conn, message) => {
+                self.ends.entry(conn).or_default().came_back.push(message);
                 conn
             }
             _ => return,
@@ -50,7 +49,7 @@ impl Outside {
         self.news.insert(conn);
     }
 
-    fn take(&mut self, conn: ConnId) -> Vec<Arc<Response>> {
+    fn take(&mut self, conn: ConnId) -> Vec<Message> {
         let Some(end) = self.ends.get_mut(&conn) else { return Vec::new() };
         let came_back = std::mem::take(&mut end.came_back);
         if end.closed {
@@ -119,7 +118,7 @@ impl World {
     /// Takes the frames (with their length prefix) that came back on a connection from outside.
     pub fn external_take(&mut self, conn: ConnId) -> Vec<Bytes> {
         let came_back = self.outside_mut().map(|outside| outside.take(conn)).unwrap_or_default();
-        came_back.iter().map(|response| response.frame()).collect()
+        came_back.iter().map(Message::frame).collect()
     }
 
     /// Forgets whatever came back and was not taken: for a run in which nobody outside waits for it.

@@ -11,7 +11,10 @@ use std::fmt;
 const PATIENCE: (SimDuration, SimDuration) = (SimDuration::from_secs(10), SimDuration::from_secs(60));
 
 /// The exceptions of `poll` that have a class of their own, by how their messages begin.
-const THROWN: [(&str, &str); 5] = [
+const THROWN: [(&str, &str); 8] = [
+    ("Authentication failed", "org.apache.kafka.common.errors.SaslAuthenticationException"),
+    ("Client SASL mechanism", "org.apache.kafka.common.errors.UnsupportedSaslMechanismException"),
+    ("Unexpected handshake request", "org.apache.kafka.common.errors.IllegalSaslStateException"),
     ("Invalid topics: ", "org.apache.kafka.common.errors.InvalidTopicException"),
     ("Not authorized to access topics: ", "org.apache.kafka.common.errors.TopicAuthorizationException"),
     ("Not authorized to access group: ", "org.apache.kafka.common.errors.GroupAuthorizationException"),

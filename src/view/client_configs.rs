@@ -52,6 +52,9 @@ const COMMON: &[Known] = &[
     ("request.timeout.ms", "Int", "How long it waits for the answer to a request."),
     ("retry.backoff.max.ms", "Long", "The longest wait before a request is tried again."),
     ("retry.backoff.ms", "Long", "The first wait before a request is tried again; it doubles."),
+    ("sasl.jaas.config", "Password", "The login module, with the user's name and password."),
+    ("sasl.mechanism", "String", "How it logs in: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512."),
+    ("security.protocol", "String", "SASL_PLAINTEXT if it logs in, else PLAINTEXT."),
 ];
 
 /// A producer's own.
@@ -261,6 +264,9 @@ fn common(config: &CommonClientConfigs) -> Vec<(&'static str, String)> {
         ("metadata.recovery.rebootstrap.trigger.ms", ms(config.rebootstrap_trigger)),
     ];
     all.extend(config.client_id.clone().map(|id| ("client.id", id)));
+    all.extend(config.uses_sasl.then(|| ("security.protocol", "SASL_PLAINTEXT".into())));
+    all.extend(config.sasl_mechanism.clone().map(|name| ("sasl.mechanism", name)));
+    all.extend(config.sasl_jaas_config.clone().map(|text| ("sasl.jaas.config", text)));
     if !config.bootstrap.is_empty() {
         let servers: Vec<String> = config.bootstrap.iter().map(ToString::to_string).collect();
         all.push(("bootstrap.servers", servers.join(",")));

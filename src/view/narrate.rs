@@ -102,6 +102,23 @@ fn asks(scene: &Scene, who: &str, packet: &Packet) -> Option<String> {
     })
 }
 
+/// Who comes in, and who has to wait.
+fn access_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
+    Some(match fact {
+        Fact::Throttled { client_id, quota, set_for, wait, again } => {
+            let client = if client_id.is_empty() { "a client without an id" } else { client_id };
+            let wait = match wait.as_millis() {
+                ms @ ..1_000 => format!("{ms} ms"),
+                ms => format!("{}.{} s", ms / 1_000, ms % 1_000 / 100),
+            };
+            let text = format!("{who} throttles {client} for {wait}: it is over the quota {quota} of {set_for}.");
+            (if *again { Routine } else { Notable }, text)
+        }
+        Fact::LoggedIn { user, mechanism } => (Routine, format!("{who} lets user {user} log in with {mechanism}.")),
+        _ => return None,
+    })
+}
+
 fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
     Some(match fact {
         Fact::TopicCreated { topic, .. } => (Notable, format!("{who} creates topic {topic}.")),
@@ -167,6 +184,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         | Fact::MemberFenced { .. }
         | Fact::CommitAcknowledged { .. }
         | Fact::CommitFailed { .. } => return member_text(fact, who),
+        Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
         Fact::FrameRefused { reason, .. } => (Alarm, format!("{who} closes a connection: {reason}.")),
         Fact::Refused { partition, error } => (Alarm, format!("{who} refuses a request for {partition}: {error}.")),
         Fact::ProducerIdSet { producer_id: -1, .. } => {

@@ -105,6 +105,11 @@ impl Caller {
     /// Whoever connects to a PLAINTEXT listener. Every host of a world is on one machine.
     pub const ANONYMOUS: Self =
         Self { principal: StrBytes::from_static_str("User:ANONYMOUS"), host: StrBytes::from_static_str("127.0.0.1") };
+
+    /// The principal without its type: `alice`.
+    pub fn name(&self) -> &str {
+        self.principal.split_once(':').map_or(&self.principal, |(_, name)| name)
+    }
 }
 
 /// An ACL (`AclBinding`).

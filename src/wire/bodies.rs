@@ -4,6 +4,7 @@
 use super::codec::{Reader, Structure, Writer};
 use super::message::FrameError;
 use super::schema::Direction;
+use crate::base::SimDuration;
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::messages::{self, ApiKey};
 use kafka_protocol::protocol::{Decodable, Encodable};
@@ -26,7 +27,7 @@ macro_rules! bodies {
             }
 
             /// How many bytes it is at a version.
-            pub(super) fn size(&self, version: i16) -> usize {
+            pub fn size(&self, version: i16) -> usize {
                 let size = Writer::message(self.message(), version, self.fields(), None);
                 debug_assert_eq!(size, self.written_by_the_crate(version).len(), "{self:?} at version {version}");
                 size
@@ -40,7 +41,8 @@ macro_rules! bodies {
                 let rest = input.rest();
                 let mut body = Self::empty(api)?;
                 input.message(body.message(), version, body.fields_mut())?;
-                let alike = |by_the_crate| by_the_crate == body;
+                // A quota can be NaN, which does not equal itself.
+                let alike = |theirs: Self| theirs == body || format!("{theirs:?}") == format!("{body:?}");
                 debug_assert!(Self::read_by_the_crate(api, rest, version).is_none_or(alike), "{body:?} at {version}");
                 Ok(body)
             }
@@ -181,6 +183,10 @@ bodies! {
         SaslAuthenticate(SaslAuthenticateRequest),
         AlterPartitionReassignments(AlterPartitionReassignmentsRequest),
         AlterReplicaLogDirs(AlterReplicaLogDirsRequest),
+        DescribeClientQuotas(DescribeClientQuotasRequest),
+        AlterClientQuotas(AlterClientQuotasRequest),
+        DescribeUserScramCredentials(DescribeUserScramCredentialsRequest),
+        AlterUserScramCredentials(AlterUserScramCredentialsRequest),
     }
 }
 
@@ -256,5 +262,37 @@ bodies! {
         SaslAuthenticate(SaslAuthenticateResponse),
         AlterPartitionReassignments(AlterPartitionReassignmentsResponse),
         AlterReplicaLogDirs(AlterReplicaLogDirsResponse),
+        DescribeClientQuotas(DescribeClientQuotasResponse),
+        AlterClientQuotas(AlterClientQuotasResponse),
+        DescribeUserScramCredentials(DescribeUserScramCredentialsResponse),
+        AlterUserScramCredentials(AlterUserScramCredentialsResponse),
     }
 }
+
+macro_rules! throttled {
+    ($($api:ident),*) => {
+        impl ResponseKind {
+            /// How long a quota makes the client wait after this response (`throttle_time_ms`).
+            pub fn throttle_time(&self) -> Option<SimDuration> {
+                let ms = match self {
+                    $(Self::$api(body) => body.throttle_time_ms,)*
+                    _ => 0,
+                };
+                (ms > 0).then(|| SimDuration::from_millis(ms as u64))
+            }
+
+            /// Tells the client to wait.
+            ///
+            /// # Panics
+            /// For an API that no quota covers.
+            pub fn set_throttle_time(&mut self, wait: SimDuration) {
+                match self {
+                    $(Self::$api(body) => body.throttle_time_ms = wait.as_millis() as i32,)*
+                    other => panic!("no quota covers {other:?}"),
+                }
+            }
+        }
+    };
+}
+
+throttled! { Produce, Fetch, CreateTopics, CreatePartitions, DeleteTopics }

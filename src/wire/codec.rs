@@ -416,6 +416,21 @@ macro_rules! numbers {
 
 numbers! { i8, 1; i16, 2; u16, 2; i32, 4; i64, 8; }
 
+impl Item for f64 {
+    fn write(&self, _definition: &Definition, out: &mut Writer<'_>) {
+        out.put(&self.to_be_bytes());
+    }
+
+    fn read(&mut self, _definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
+        *self = Self::from_bits(input.int(8)? as u64);
+        Ok(())
+    }
+
+    fn is_default(&self, _definition: &Definition) -> bool {
+        *self == 0.0
+    }
+}
+
 impl Item for bool {
     fn write(&self, _definition: &Definition, out: &mut Writer<'_>) {
         out.int(i64::from(*self), 1);

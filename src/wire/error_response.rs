@@ -2,17 +2,20 @@
 
 use super::bodies::{RequestKind, ResponseKind};
 use super::error::ErrorCode;
+use crate::base::SortedSet;
+use kafka_protocol::messages::alter_user_scram_credentials_response::AlterUserScramCredentialsResult;
 use kafka_protocol::messages::create_acls_response::AclCreationResult;
 use kafka_protocol::messages::delete_acls_response::DeleteAclsFilterResult;
 use kafka_protocol::messages::{
-    AddRaftVoterResponse, AllocateProducerIdsResponse, AlterConfigsResponse, AlterPartitionReassignmentsResponse,
-    AlterPartitionResponse, AssignReplicasToDirsResponse, BrokerHeartbeatResponse, BrokerRegistrationResponse,
-    ControllerRegistrationResponse, CreateAclsResponse, CreatePartitionsResponse, CreateTopicsResponse,
-    DeleteAclsResponse, DeleteTopicsResponse, DescribeQuorumResponse, ElectLeadersResponse,
+    AddRaftVoterResponse, AllocateProducerIdsResponse, AlterClientQuotasRequest, AlterClientQuotasResponse,
+    AlterConfigsResponse, AlterPartitionReassignmentsResponse, AlterPartitionResponse,
+    AlterUserScramCredentialsResponse, AssignReplicasToDirsResponse, BrokerHeartbeatResponse,
+    BrokerRegistrationResponse, ControllerRegistrationResponse, CreateAclsResponse, CreatePartitionsResponse,
+    CreateTopicsResponse, DeleteAclsResponse, DeleteTopicsResponse, DescribeQuorumResponse, ElectLeadersResponse,
     IncrementalAlterConfigsResponse, ListPartitionReassignmentsResponse, RemoveRaftVoterResponse,
-    UnregisterBrokerResponse, UpdateFeaturesResponse, alter_configs_response, alter_partition_reassignments_request,
-    alter_partition_reassignments_response, create_partitions_response, create_topics_response, delete_topics_response,
-    elect_leaders_response, incremental_alter_configs_response,
+    UnregisterBrokerResponse, UpdateFeaturesResponse, alter_client_quotas_response, alter_configs_response,
+    alter_partition_reassignments_request, alter_partition_reassignments_response, create_partitions_response,
+    create_topics_response, delete_topics_response, elect_leaders_response, incremental_alter_configs_response,
 };
 use kafka_protocol::protocol::StrBytes;
 
@@ -63,6 +66,14 @@ pub fn error_response(request: &RequestKind, version: i16, error: ErrorCode, mes
         RequestKind::ListPartitionReassignments(_) => {
             let answer = ListPartitionReassignmentsResponse::default().with_error_code(code).with_error_message(text());
             ResponseKind::ListPartitionReassignments(answer)
+        }
+        RequestKind::AlterClientQuotas(body) => alter_quotas(body, error),
+        RequestKind::AlterUserScramCredentials(body) => {
+            let deleted = body.deletions.iter().map(|deletion| &deletion.name);
+            let users: SortedSet<&StrBytes> = deleted.chain(body.upsertions.iter().map(|new| &new.name)).collect();
+            let result = AlterUserScramCredentialsResult::default().with_error_code(code).with_error_message(text());
+            let results = users.into_iter().map(|user| result.clone().with_user(user.clone()));
+            AlterUserScramCredentialsResponse::default().with_results(results.collect()).into()
         }
         other => for_each_item(other, version, code, &text),
     }
@@ -139,6 +150,22 @@ fn for_each_item(request: &RequestKind, version: i16, code: i16, text: &dyn Fn()
         }
         other => panic!("no controller answers {other:?}"),
     }
+}
+
+/// Kafka gives the code's own message here, whatever the cause.
+fn alter_quotas(body: &AlterClientQuotasRequest, error: ErrorCode) -> ResponseKind {
+    let entries = body.entries.iter().map(|entry| {
+        let entity = entry.entity.iter().map(|part| {
+            alter_client_quotas_response::EntityData::default()
+                .with_entity_type(part.entity_type.clone())
+                .with_entity_name(part.entity_name.clone())
+        });
+        alter_client_quotas_response::EntryData::default()
+            .with_error_code(error.0)
+            .with_error_message(Some(StrBytes::from_static_str(error.message())))
+            .with_entity(entity.collect())
+    });
+    AlterClientQuotasResponse::default().with_entries(entries.collect()).into()
 }
 
 fn elect_leaders(

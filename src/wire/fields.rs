@@ -86,6 +86,17 @@ structures! {
     allocate_producer_ids_response {
         AllocateProducerIdsResponse { throttle_time_ms, error_code, producer_id_start, producer_id_len }
     }
+    alter_client_quotas_request {
+        EntityData { entity_type, entity_name }
+        OpData { key, value, remove }
+        EntryData { entity, ops }
+        AlterClientQuotasRequest { entries, validate_only }
+    }
+    alter_client_quotas_response {
+        EntityData { entity_type, entity_name }
+        EntryData { error_code, error_message, entity }
+        AlterClientQuotasResponse { throttle_time_ms, entries }
+    }
     alter_configs_request {
         AlterableConfig { name, value }
         AlterConfigsResource { resource_type, resource_name, configs }
@@ -125,6 +136,15 @@ structures! {
         AlterReplicaLogDirPartitionResult { partition_index, error_code }
         AlterReplicaLogDirTopicResult { topic_name, partitions }
         AlterReplicaLogDirsResponse { throttle_time_ms, results }
+    }
+    alter_user_scram_credentials_request {
+        ScramCredentialDeletion { name, mechanism }
+        ScramCredentialUpsertion { name, mechanism, iterations, salt, salted_password }
+        AlterUserScramCredentialsRequest { deletions, upsertions }
+    }
+    alter_user_scram_credentials_response {
+        AlterUserScramCredentialsResult { user, error_code, error_message }
+        AlterUserScramCredentialsResponse { throttle_time_ms, results }
     }
     api_versions_request {
         ApiVersionsRequest { client_software_name, client_software_version }
@@ -277,6 +297,16 @@ structures! {
         DescribeAclsResource { resource_type, resource_name, pattern_type, acls }
         DescribeAclsResponse { throttle_time_ms, error_code, error_message, resources }
     }
+    describe_client_quotas_request {
+        ComponentData { entity_type, match_type, _match }
+        DescribeClientQuotasRequest { components, strict }
+    }
+    describe_client_quotas_response {
+        EntityData { entity_type, entity_name }
+        ValueData { key, value }
+        EntryData { entity, values }
+        DescribeClientQuotasResponse { throttle_time_ms, error_code, error_message, entries }
+    }
     describe_cluster_request {
         DescribeClusterRequest { include_cluster_authorized_operations, endpoint_type, include_fenced_brokers }
     }
@@ -362,6 +392,15 @@ structures! {
         TopicData { topic, partitions }
         TransactionState { error_code, transactional_id, transaction_state, transaction_timeout_ms, transaction_start_time_ms, producer_id, producer_epoch, topics }
         DescribeTransactionsResponse { throttle_time_ms, transaction_states }
+    }
+    describe_user_scram_credentials_request {
+        UserName { name }
+        DescribeUserScramCredentialsRequest { users }
+    }
+    describe_user_scram_credentials_response {
+        CredentialInfo { mechanism, iterations }
+        DescribeUserScramCredentialsResult { user, error_code, error_message, credential_infos }
+        DescribeUserScramCredentialsResponse { throttle_time_ms, error_code, error_message, results }
     }
     elect_leaders_request {
         TopicPartitions { topic, partitions }

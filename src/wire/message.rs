@@ -17,7 +17,7 @@ pub enum Message {
     Request(Arc<Request>),
     /// A response between machines of the world.
     Response(Arc<Response>),
-    /// Bytes from outside the world: one frame without its length prefix, not yet looked at.
+    /// One frame without its length prefix: bytes from outside the world, not yet looked at, or a bare SASL token for there.
     Frame(Bytes),
 }
 
@@ -167,6 +167,15 @@ impl Response {
 }
 
 impl Message {
+    /// The message as it goes over a socket, length prefix included.
+    pub fn frame(&self) -> Bytes {
+        match self {
+            Self::Request(request) => request.frame(),
+            Self::Response(response) => response.frame(),
+            Self::Frame(bytes) => [&(bytes.len() as u32).to_be_bytes()[..], bytes].concat().into(),
+        }
+    }
+
     /// The message's length in bytes on the wire, length prefix included.
     pub fn size(&self) -> usize {
         match self {

@@ -27,6 +27,8 @@ pub enum MetadataRecord {
     UnfenceBroker(UnfenceBrokerRecord),
     /// [`RemoveTopicRecord`].
     RemoveTopic(RemoveTopicRecord),
+    /// [`UserScramCredentialRecord`].
+    UserScramCredential(UserScramCredentialRecord),
     /// [`FeatureLevelRecord`].
     FeatureLevel(FeatureLevelRecord),
     /// [`ClientQuotaRecord`].
@@ -41,6 +43,8 @@ pub enum MetadataRecord {
     RemoveAccessControlEntry(RemoveAccessControlEntryRecord),
     /// [`NoOpRecord`].
     NoOp(NoOpRecord),
+    /// [`RemoveUserScramCredentialRecord`].
+    RemoveUserScramCredential(RemoveUserScramCredentialRecord),
     /// [`BeginTransactionRecord`].
     BeginTransaction(BeginTransactionRecord),
     /// [`EndTransactionRecord`].
@@ -66,6 +70,7 @@ impl MetadataRecord {
             Self::FenceBroker(_) => 7,
             Self::UnfenceBroker(_) => 8,
             Self::RemoveTopic(_) => 9,
+            Self::UserScramCredential(_) => 11,
             Self::FeatureLevel(_) => 12,
             Self::ClientQuota(_) => 14,
             Self::ProducerIds(_) => 15,
@@ -73,6 +78,7 @@ impl MetadataRecord {
             Self::AccessControlEntry(_) => 18,
             Self::RemoveAccessControlEntry(_) => 19,
             Self::NoOp(_) => 20,
+            Self::RemoveUserScramCredential(_) => 22,
             Self::BeginTransaction(_) => 23,
             Self::EndTransaction(_) => 24,
             Self::AbortTransaction(_) => 25,
@@ -93,6 +99,7 @@ impl MetadataRecord {
             Self::FenceBroker(_) => 0,
             Self::UnfenceBroker(_) => 0,
             Self::RemoveTopic(_) => 0,
+            Self::UserScramCredential(_) => 0,
             Self::FeatureLevel(_) => 0,
             Self::ClientQuota(_) => 0,
             Self::ProducerIds(_) => 0,
@@ -100,6 +107,7 @@ impl MetadataRecord {
             Self::AccessControlEntry(_) => 0,
             Self::RemoveAccessControlEntry(_) => 0,
             Self::NoOp(_) => 0,
+            Self::RemoveUserScramCredential(_) => 0,
             Self::BeginTransaction(_) => 0,
             Self::EndTransaction(_) => 0,
             Self::AbortTransaction(_) => 0,
@@ -120,6 +128,7 @@ impl MetadataRecord {
             Self::FenceBroker(_) => "FenceBrokerRecord",
             Self::UnfenceBroker(_) => "UnfenceBrokerRecord",
             Self::RemoveTopic(_) => "RemoveTopicRecord",
+            Self::UserScramCredential(_) => "UserScramCredentialRecord",
             Self::FeatureLevel(_) => "FeatureLevelRecord",
             Self::ClientQuota(_) => "ClientQuotaRecord",
             Self::ProducerIds(_) => "ProducerIdsRecord",
@@ -127,6 +136,7 @@ impl MetadataRecord {
             Self::AccessControlEntry(_) => "AccessControlEntryRecord",
             Self::RemoveAccessControlEntry(_) => "RemoveAccessControlEntryRecord",
             Self::NoOp(_) => "NoOpRecord",
+            Self::RemoveUserScramCredential(_) => "RemoveUserScramCredentialRecord",
             Self::BeginTransaction(_) => "BeginTransactionRecord",
             Self::EndTransaction(_) => "EndTransactionRecord",
             Self::AbortTransaction(_) => "AbortTransactionRecord",
@@ -147,6 +157,7 @@ impl MetadataRecord {
             Self::FenceBroker(record) => record.put(out, format),
             Self::UnfenceBroker(record) => record.put(out, format),
             Self::RemoveTopic(record) => record.put(out, format),
+            Self::UserScramCredential(record) => record.put(out, format),
             Self::FeatureLevel(record) => record.put(out, format),
             Self::ClientQuota(record) => record.put(out, format),
             Self::ProducerIds(record) => record.put(out, format),
@@ -154,6 +165,7 @@ impl MetadataRecord {
             Self::AccessControlEntry(record) => record.put(out, format),
             Self::RemoveAccessControlEntry(record) => record.put(out, format),
             Self::NoOp(record) => record.put(out, format),
+            Self::RemoveUserScramCredential(record) => record.put(out, format),
             Self::BeginTransaction(record) => record.put(out, format),
             Self::EndTransaction(record) => record.put(out, format),
             Self::AbortTransaction(record) => record.put(out, format),
@@ -174,6 +186,7 @@ impl MetadataRecord {
             (7, 0) => Self::FenceBroker(Wire::get(input, format)?),
             (8, 0) => Self::UnfenceBroker(Wire::get(input, format)?),
             (9, 0) => Self::RemoveTopic(Wire::get(input, format)?),
+            (11, 0) => Self::UserScramCredential(Wire::get(input, format)?),
             (12, 0) => Self::FeatureLevel(Wire::get(input, format)?),
             (14, 0) => Self::ClientQuota(Wire::get(input, format)?),
             (15, 0) => Self::ProducerIds(Wire::get(input, format)?),
@@ -181,12 +194,13 @@ impl MetadataRecord {
             (18, 0) => Self::AccessControlEntry(Wire::get(input, format)?),
             (19, 0) => Self::RemoveAccessControlEntry(Wire::get(input, format)?),
             (20, 0) => Self::NoOp(Wire::get(input, format)?),
+            (22, 0) => Self::RemoveUserScramCredential(Wire::get(input, format)?),
             (23, 0) => Self::BeginTransaction(Wire::get(input, format)?),
             (24, 0) => Self::EndTransaction(Wire::get(input, format)?),
             (25, 0) => Self::AbortTransaction(Wire::get(input, format)?),
             (27, 0) => Self::RegisterController(Wire::get(input, format)?),
             (28, 0) => Self::ClearElr(Wire::get(input, format)?),
-            (0 | 1 | 2 | 3 | 4 | 5 | 7 | 8 | 9 | 12 | 14 | 15 | 17 | 18 | 19 | 20 | 23 | 24 | 25 | 27 | 28, _) => return Err(RecordError::Version(api_key, version)),
+            (0 | 1 | 2 | 3 | 4 | 5 | 7 | 8 | 9 | 11 | 12 | 14 | 15 | 17 | 18 | 19 | 20 | 22 | 23 | 24 | 25 | 27 | 28, _) => return Err(RecordError::Version(api_key, version)),
             _ => return Err(RecordError::ApiKey(api_key)),
         })
     }
@@ -246,6 +260,12 @@ impl From<RemoveTopicRecord> for MetadataRecord {
     }
 }
 
+impl From<UserScramCredentialRecord> for MetadataRecord {
+    fn from(record: UserScramCredentialRecord) -> Self {
+        Self::UserScramCredential(record)
+    }
+}
+
 impl From<FeatureLevelRecord> for MetadataRecord {
     fn from(record: FeatureLevelRecord) -> Self {
         Self::FeatureLevel(record)
@@ -285,6 +305,12 @@ impl From<RemoveAccessControlEntryRecord> for MetadataRecord {
 impl From<NoOpRecord> for MetadataRecord {
     fn from(record: NoOpRecord) -> Self {
         Self::NoOp(record)
+    }
+}
+
+impl From<RemoveUserScramCredentialRecord> for MetadataRecord {
+    fn from(record: RemoveUserScramCredentialRecord) -> Self {
+        Self::RemoveUserScramCredential(record)
     }
 }
 
@@ -860,6 +886,48 @@ impl Wire for RemoveTopicRecord {
     }
 }
 
+/// `UserScramCredentialRecord`: api key 11, versions 0 to 0.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct UserScramCredentialRecord {
+    /// `Name`.
+    pub name: StrBytes,
+    /// `Mechanism`.
+    pub mechanism: i8,
+    /// `Salt`.
+    pub salt: Bytes,
+    /// `StoredKey`.
+    pub stored_key: Bytes,
+    /// `ServerKey`.
+    pub server_key: Bytes,
+    /// `Iterations`.
+    pub iterations: i32,
+}
+
+impl Wire for UserScramCredentialRecord {
+    fn put(&self, out: &mut BytesMut, format: Format) {
+        self.name.put(out, format);
+        self.mechanism.put(out, format);
+        self.salt.put(out, format);
+        self.stored_key.put(out, format);
+        self.server_key.put(out, format);
+        self.iterations.put(out, format);
+        Tags::default().finish(out, format);
+    }
+
+    fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
+        let record = Self {
+            name: Wire::get(input, format)?,
+            mechanism: Wire::get(input, format)?,
+            salt: Wire::get(input, format)?,
+            stored_key: Wire::get(input, format)?,
+            server_key: Wire::get(input, format)?,
+            iterations: Wire::get(input, format)?,
+        };
+        read_tags(input, format, |_, _| Ok(()))?;
+        Ok(record)
+    }
+}
+
 /// `FeatureLevelRecord`: api key 12, versions 0 to 0.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct FeatureLevelRecord {
@@ -1132,6 +1200,32 @@ impl Wire for NoOpRecord {
 
     fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
         let record = Self {
+        };
+        read_tags(input, format, |_, _| Ok(()))?;
+        Ok(record)
+    }
+}
+
+/// `RemoveUserScramCredentialRecord`: api key 22, versions 0 to 0.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct RemoveUserScramCredentialRecord {
+    /// `Name`.
+    pub name: StrBytes,
+    /// `Mechanism`.
+    pub mechanism: i8,
+}
+
+impl Wire for RemoveUserScramCredentialRecord {
+    fn put(&self, out: &mut BytesMut, format: Format) {
+        self.name.put(out, format);
+        self.mechanism.put(out, format);
+        Tags::default().finish(out, format);
+    }
+
+    fn get(input: &mut Bytes, format: Format) -> Result<Self, RecordError> {
+        let record = Self {
+            name: Wire::get(input, format)?,
+            mechanism: Wire::get(input, format)?,
         };
         read_tags(input, format, |_, _| Ok(()))?;
         Ok(record)

@@ -30,8 +30,10 @@ mod message;
 mod metadata_log;
 #[rustfmt::skip]
 pub mod metadata_records;
+pub mod quota;
 mod record_codec;
 pub mod records;
+pub mod sasl;
 mod schema;
 mod transaction_log;
 #[rustfmt::skip]

@@ -149,6 +149,10 @@ fn nothing(api: ApiKey) -> RequestKind {
         RenewDelegationToken,
         ExpireDelegationToken,
         DescribeDelegationToken,
+        DescribeClientQuotas,
+        AlterClientQuotas,
+        DescribeUserScramCredentials,
+        AlterUserScramCredentials,
         AddRaftVoter,
         RemoveRaftVoter
     )

@@ -5,6 +5,8 @@ mod authorized;
 mod coordinated;
 mod fetching;
 mod groups;
+mod logins;
+mod quotas;
 mod switched_off;
 mod transactions;
 

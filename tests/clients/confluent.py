@@ -16,6 +16,7 @@ from common import (
     copy,
     each_once,
     groups,
+    login,
     main,
     nothing_is_lost,
     record,
@@ -317,6 +318,15 @@ def administration():
     wait(lambda: "ready" not in admin().list_topics(timeout=TIMEOUT).topics, "the topic is still there")
 
 
+def write_as(mechanism, user, password):
+    results = []
+    config = {"bootstrap.servers": BOOTSTRAP, "security.protocol": "SASL_PLAINTEXT", "error_cb": results.append}
+    ours = Producer({**config, "sasl.mechanism": mechanism, "sasl.username": user, "sasl.password": password})
+    ours.produce("guarded", b"v", on_delivery=lambda error, _: results.append(error))
+    wait(lambda: ours.poll(0) and results, "neither an answer nor an error")
+    return results[0]
+
+
 main(
     {
         "metadata": metadata,
@@ -334,5 +344,6 @@ main(
         "copy": lambda: copy(Copier, send_values, read_values),
         **consumer_groups(lambda: Reader(lambda: Member(group_protocol="consumer")), writing),
         "admin": administration,
+        "login": lambda: login(write_as),
     }
 )

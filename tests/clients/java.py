@@ -18,6 +18,7 @@ from common import (
     crash_transactions,
     each_once,
     groups,
+    login,
     main,
     nothing_is_lost,
     record,
@@ -299,6 +300,16 @@ def administration():
     wait(lambda: "ready" not in topics("--list").split(), "the topic is still there")
 
 
+def write_as(mechanism, user, password):
+    module = "plain.PlainLoginModule" if mechanism == "PLAIN" else "scram.ScramLoginModule"
+    jaas = f'org.apache.kafka.common.security.{module} required username="{user}" password="{password}";'
+    configs = ["security.protocol=SASL_PLAINTEXT", f"sasl.mechanism={mechanism}", f"sasl.jaas.config={jaas}"]
+    try:
+        produce("guarded", "--sync", *(f"--producer-property={config}" for config in configs), given=b"v")
+    except AssertionError as error:
+        return error
+
+
 main(
     {
         "metadata": metadata,
@@ -316,5 +327,6 @@ main(
         "copy": lambda: copy(crash_transactions),
         **consumer_groups(functools.partial(Member, "CONSUMER"), writing),
         "admin": administration,
+        "login": lambda: login(write_as),
     }
 )

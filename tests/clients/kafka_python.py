@@ -2,6 +2,8 @@
 
 import contextlib
 import functools
+import io
+import logging
 import threading
 import time
 
@@ -15,6 +17,7 @@ from common import (
     copy,
     each_once,
     groups,
+    login,
     main,
     nothing_is_lost,
     record,
@@ -291,6 +294,17 @@ def administration():
     admin.close()
 
 
+def write_as(mechanism, user, password):
+    sasl = {"sasl_mechanism": mechanism, "sasl_plain_username": user, "sasl_plain_password": password}
+    # It tries a wrong password until its time is over, and only its log says why.
+    log = io.StringIO()
+    logging.basicConfig(stream=log, force=True)
+    try:
+        send("guarded", [(None, b"v", [])], security_protocol="SASL_PLAINTEXT", bootstrap_timeout_ms=3000, **sasl)
+    except KafkaError as error:
+        return f"{error} {log.getvalue()}"
+
+
 main(
     {
         "metadata": metadata,
@@ -307,5 +321,6 @@ main(
         "transactions": lambda: transactions(write_transaction, read_committed),
         "copy": lambda: copy(Copier, send_values, read_committed),
         "admin": administration,
+        "login": lambda: login(write_as),
     }
 )

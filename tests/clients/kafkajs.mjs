@@ -458,6 +458,24 @@ async function reset({ ask }) {
   }
 }
 
+async function login() {
+  const writeAs = async (mechanism, username, password) => {
+    const sasl = { mechanism, username, password };
+    const producer = new Kafka({ brokers, sasl, logLevel: logLevel.NOTHING }).producer();
+    try {
+      await producer.connect();
+      return (await producer.send({ topic: "guarded", messages: [{ value: "v" }] }))[0].baseOffset;
+    } finally {
+      await producer.disconnect();
+    }
+  };
+  for (const [n, mechanism] of ["plain", "scram-sha-256", "scram-sha-512"].entries()) {
+    assert.equal(await writeAs(mechanism, "alice", "secret"), String(n));
+  }
+  await assert.rejects(writeAs("scram-sha-512", "alice", "guess"), /Authentication failed/);
+  await assert.rejects(writeAs("plain", "bob", "secret"), /Not authorized/);
+}
+
 const scenarios = {
   metadata,
   "create-topics": createTopics,
@@ -483,6 +501,7 @@ const scenarios = {
   transactions,
   copy,
   admin: administration,
+  login,
 };
 await scenarios[process.argv[2]]();
 // After connections broke under it, a consumer that has disconnected may leave one of its sockets open, for which node

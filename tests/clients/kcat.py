@@ -8,7 +8,20 @@ import subprocess
 import threading
 import time
 
-from common import BOOTSTRAP, FAULTS, GROUP, PATIENCE, Control, each_once, groups, main, nothing_is_lost, record, same
+from common import (
+    BOOTSTRAP,
+    FAULTS,
+    GROUP,
+    PATIENCE,
+    Control,
+    each_once,
+    groups,
+    login,
+    main,
+    nothing_is_lost,
+    record,
+    same,
+)
 
 TIMEOUT = 60
 
@@ -163,6 +176,14 @@ def send_values(topic, values):
     produce(topic, given=b"".join(value + b"\n" for value in values))
 
 
+def write_as(mechanism, user, password):
+    sasl = [f"-Xsasl.mechanism={mechanism}", f"-Xsasl.username={user}", f"-Xsasl.password={password}"]
+    try:
+        produce("guarded", "-Xsecurity.protocol=SASL_PLAINTEXT", *sasl, given=b"v")
+    except AssertionError as error:
+        return error
+
+
 main(
     {
         "metadata": metadata,
@@ -175,5 +196,7 @@ main(
         "idempotence": lambda: through("leader-crash", is_idempotent=True),
         **{fault: functools.partial(through, fault) for fault in FAULTS},
         **groups(Member, send_values, writing),
+        # Kafka 4 refuses the SCRAM of librdkafka before 2.6.1.
+        "login": lambda: login(write_as, ["PLAIN"]),
     }
 )

@@ -9,9 +9,9 @@ use kafka_terrarium::wire::messages::describe_topic_partitions_request::TopicReq
 use kafka_terrarium::wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_terrarium::wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use kafka_terrarium::wire::messages::{
-    ConsumerGroupDescribeRequest, DescribeAclsRequest, DescribeClusterRequest, DescribeConfigsRequest,
-    DescribeGroupsRequest, DescribeLogDirsRequest, DescribeTopicPartitionsRequest, GroupId, ListGroupsRequest,
-    ListOffsetsRequest, OffsetFetchRequest,
+    ConsumerGroupDescribeRequest, DescribeAclsRequest, DescribeClientQuotasRequest, DescribeClusterRequest,
+    DescribeConfigsRequest, DescribeGroupsRequest, DescribeLogDirsRequest, DescribeTopicPartitionsRequest, GroupId,
+    ListGroupsRequest, ListOffsetsRequest, OffsetFetchRequest,
 };
 use kafka_terrarium::wire::{ApiKey, BrokerId, RequestKind, ResponseKind, StrBytes, TopicName};
 
@@ -72,7 +72,7 @@ fn what_admin_pages_ask_is_answered() {
     let acls = acls.with_principal_filter(None).with_host_filter(None);
     let consumer_groups = ConsumerGroupDescribeRequest::default().with_group_ids(vec![group()]);
     let classic_groups = DescribeGroupsRequest::default().with_groups(vec![group()]);
-    let asked: [(ApiKey, RequestKind, &[i16]); 13] = [
+    let asked: [(ApiKey, RequestKind, &[i16]); 14] = [
         (ApiKey::DescribeCluster, RequestKind::DescribeCluster(cluster), &[]),
         (ApiKey::Metadata, all_topics(), &[]),
         (ApiKey::DescribeTopicPartitions, RequestKind::DescribeTopicPartitions(partitions), &[]),
@@ -87,6 +87,8 @@ fn what_admin_pages_ask_is_answered() {
         (ApiKey::ListOffsets, offsets(-1), &[]),
         (ApiKey::ListGroups, RequestKind::ListGroups(ListGroupsRequest::default()), &[]),
         (ApiKey::OffsetFetch, committed(), &[]),
+        // Only kafka-ui asks for quotas: `ClientQuotaFilter.all()`.
+        (ApiKey::DescribeClientQuotas, DescribeClientQuotasRequest::default().into(), &[]),
         // The pages take these for what they are: no authorizer, and a group of the other protocol.
         (ApiKey::DescribeAcls, RequestKind::DescribeAcls(acls), &[SECURITY_DISABLED]),
         (ApiKey::ConsumerGroupDescribe, RequestKind::ConsumerGroupDescribe(consumer_groups), &[GROUP_ID_NOT_FOUND]),

@@ -9,6 +9,7 @@
 mod groups;
 #[path = "../vectors/cli/lab.rs"]
 mod lab;
+mod quotas;
 mod typed;
 
 use kafka_terrarium::base::{HostId, SimDuration};

@@ -49,13 +49,19 @@ impl AdminConfig {
     /// # Errors
     /// Kafka's exception.
     pub fn validate(&self) -> Result<(), Throwable> {
+        let failed = |what: &str, cause| {
+            Throwable::new(Throwable::KAFKA, format!("Failed to create new {what}")).caused_by(cause)
+        };
+        if let Err(ConfigError(why)) = self.common.login() {
+            let cause = failed("NetworkClient", Throwable::new(Throwable::ILLEGAL_ARGUMENT, why));
+            return Err(failed("KafkaAdminClient", cause));
+        }
         if self.default_api_timeout() >= self.common.request_timeout {
             return Ok(());
         }
         let text =
             "The specified value of default.api.timeout.ms must be no smaller than the value of request.timeout.ms.";
-        let cause = Throwable::new(Throwable::CONFIG, text);
-        Err(Throwable::new(Throwable::KAFKA, "Failed to create new KafkaAdminClient").caused_by(cause))
+        Err(failed("KafkaAdminClient", Throwable::new(Throwable::CONFIG, text)))
     }
 }
 

@@ -58,6 +58,7 @@ impl AdminClient {
             reconnect_backoff_max: common.reconnect_backoff_max(),
             // One request at a time per node: later calls wait in the client, where they can still go elsewhere.
             max_in_flight: 1,
+            login: common.login().unwrap_or_default(),
             ..NetworkConfig::new(common.client_id.clone().unwrap_or_default())
         };
         let nodes = Nodes::new(&common.bootstrap, common.retry_backoff, common.metadata_max_age);
@@ -84,6 +85,11 @@ impl AdminClient {
                     self.nodes.request_update();
                     self.unassign(node);
                 }
+            }
+        }
+        if let Some(failure) = self.net.take_login_failure() {
+            for id in self.ids(|state| matches!(state.place, Place::Pending)) {
+                self.done(id, Err(Throwable::of(failure.error, Some(&failure.message))), ctx);
             }
         }
         self.pump(ctx);

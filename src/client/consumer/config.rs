@@ -222,6 +222,7 @@ impl ConsumerConfig {
     /// # Errors
     /// Kafka's message.
     pub fn validate(&self) -> Result<(), ConfigError> {
+        self.common.login()?;
         let refuse = |text: &str| Err(ConfigError(text.into()));
         match &self.group_id {
             None if self.enable_auto_commit == Some(true) => {

@@ -296,6 +296,7 @@ impl Consumer {
         for event in self.net.handle(input, ctx) {
             match event {
                 NetEvent::Metadata => self.learn(ctx),
+                NetEvent::LoginFailed(failure) => self.throw(failure.message, ctx),
                 // Without a heartbeat thread nobody reads what comes while the application works.
                 NetEvent::Response(asked @ Asked::Join { .. }, response)
                     if !self.application.is_polling() && !self.reads_beside_its_application() && !self.is_closing() =>

@@ -297,11 +297,12 @@ impl Producer {
             work.start(ctx.now());
         }
         let woken = matches!(input, Input::Woken);
-        let mut wake = !woken || self.sender_at.is_some_and(|at| at <= ctx.now());
+        let mut wake = !woken || self.net.is_throttled() || self.sender_at.is_some_and(|at| at <= ctx.now());
         for event in self.net.handle(input, ctx) {
             wake = true;
             match event {
                 NetEvent::Metadata => {}
+                NetEvent::LoginFailed(failure) => self.login_failed(&failure, ctx),
                 NetEvent::Response(tied, response) => match (tied, &response.body) {
                     (Tied::Produce(sent), ResponseKind::Produce(body)) => self.answered(&sent, body, ctx),
                     (Tied::Transactional(request), body) => self.transaction_answered(request, body, ctx),

@@ -5,9 +5,11 @@
 
 use super::accumulator::Appended;
 use super::sender::unauthorized;
+use super::transactions::TransactionError;
 use super::{Outcome, Producer};
 use crate::base::{SimTime, TopicPartition, partition_for_key};
 use crate::machine::{Ctx, Fact};
+use crate::network::LoginFailure;
 use crate::wire::records::{HEADER_LEN, Record, size_upper_bound};
 use crate::wire::{ErrorCode, Treatment};
 use std::sync::Arc;
@@ -152,17 +154,7 @@ impl Producer {
                 Tried::Taken { wake: now } => wake |= now,
                 Tried::Failed(error, message) => {
                     failure = Some(message.clone());
-                    if let Some(manager) = &mut self.manager {
-                        manager.send_error(error, &message);
-                    }
-                    let Send { topic, record, .. } = &send;
-                    let result = Err((error, message.clone()));
-                    self.report(|| Outcome {
-                        topic: topic.clone(),
-                        records: [record.clone()].into_iter().collect(),
-                        result,
-                    });
-                    self.give_up(&send.topic, 1, error, message, ctx);
+                    self.fail_send(&send, error, message, ctx);
                 }
                 Tried::NoMetadata => {
                     self.net.metadata_mut().use_topic(&send.topic, ctx.now());
@@ -179,6 +171,32 @@ impl Producer {
             }
         }
         (wake, failure)
+    }
+
+    fn fail_send(&mut self, send: &Send, error: ErrorCode, message: String, ctx: &mut Ctx<'_>) {
+        if let Some(manager) = &mut self.manager {
+            manager.send_error(error, &message);
+        }
+        let Send { topic, record, .. } = send;
+        let result = Err((error, message.clone()));
+        self.report(|| Outcome { topic: topic.clone(), records: [record.clone()].into_iter().collect(), result });
+        self.give_up(&send.topic, 1, error, message, ctx);
+    }
+
+    /// A failed login ends the calls that wait for metadata, and a transactional producer that has no id yet. Batches are
+    /// tried again until their time is over.
+    pub(super) fn login_failed(&mut self, failure: &LoginFailure, ctx: &mut Ctx<'_>) {
+        if let Some(manager) = self.manager.as_mut().filter(|manager| manager.is_transactional())
+            && !manager.has_producer_id()
+        {
+            manager.fatal(TransactionError::new(failure.error, &*failure.message));
+        }
+        for send in std::mem::take(&mut self.sends) {
+            match send.memory_since {
+                Some(_) => self.sends.push_back(send),
+                None => self.fail_send(&send, failure.error, failure.message.clone(), ctx),
+            }
+        }
     }
 
     fn try_send(&mut self, send: &mut Send, memory: bool, ctx: &mut Ctx<'_>) -> Tried {

@@ -16,6 +16,13 @@ pub(super) const AUTHORIZER_CONFIGS: &[BrokerConfigKey] = &[
     key("super.users", String, Some(""), Any, ReadOnly),
 ];
 
+/// The configs of the listener at which clients log in.
+pub(super) const LOGIN_CONFIGS: &[BrokerConfigKey] = &[
+    key("listener.name.sasl_plaintext.plain.sasl.jaas.config", Password, None, Any, PerBroker),
+    key("listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config", Password, None, Any, PerBroker),
+    key("listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config", Password, None, Any, PerBroker),
+];
+
 /// The configs, by name.
 pub(super) const BROKER_CONFIGS: &[BrokerConfigKey] = &[
     key("add.partitions.to.txn.retry.backoff.max.ms", Int, Some("100"), AtLeast(0), ReadOnly),

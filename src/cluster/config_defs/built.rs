@@ -2,6 +2,7 @@
 //! sets one or looks at one is told so.
 
 use crate::cluster::ResourceType;
+use crate::wire::quota::{CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE, PRODUCER_BYTE_RATE};
 
 /// The broker configs that change something here, with what they mean.
 const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
@@ -23,6 +24,7 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("compression.lz4.level", "How strongly leaders compress batches with lz4, where they do."),
     ("compression.type", "How leaders store batches; `producer` leaves them as they come."),
     ("compression.zstd.level", "How strongly leaders compress batches with zstd, where they do."),
+    ("connection.failed.authentication.delay.ms", "How long a client waits to hear that its login has failed."),
     ("connections.max.idle.ms", "A connection on which nothing has happened for so long is closed."),
     (
         "controller.quorum.append.linger.ms",
@@ -39,6 +41,8 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ),
     ("controller.quorum.request.timeout.ms", "How long a controller waits for another's answer."),
     ("controller.quorum.retry.backoff.ms", "The pause before a request between controllers is tried again."),
+    ("controller.quota.window.num", "For how many windows a client can save up its controller_mutation_rate."),
+    ("controller.quota.window.size.seconds", "How long each of those windows is."),
     ("default.replication.factor", "How many replicas a new topic has that does not say."),
     ("delete.topic.enable", "Topics may be deleted."),
     ("fetch.max.bytes", "A broker answers one fetch with no more than this, but for a first batch that is larger."),
@@ -71,6 +75,9 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
         "How often the controller looks for partitions that their preferred replica does not lead.",
     ),
     ("leader.replication.throttled.rate", "How fast a broker sends throttled replicas that are catching up."),
+    ("listener.name.sasl_plaintext.plain.sasl.jaas.config", "The users and passwords of SASL/PLAIN."),
+    ("listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config", "The login module of SCRAM-SHA-256."),
+    ("listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config", "The login module of SCRAM-SHA-512."),
     ("log.cleaner.backoff.ms", "How long a cleaner thread that has found no dirty log waits before it looks again."),
     ("log.cleaner.dedupe.buffer.size", "How many keys the cleaner can remember in one cleaning, at 24 bytes each."),
     ("log.cleaner.delete.retention.ms", "How long tombstones stay after the first cleaning that meets them."),
@@ -128,6 +135,8 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("offsets.topic.num.partitions", "How many partitions __consumer_offsets gets when it is created."),
     ("offsets.topic.replication.factor", "How many replicas __consumer_offsets gets when it is created."),
     ("offsets.topic.segment.bytes", "The segment size of __consumer_offsets."),
+    ("quota.window.num", "Over how many windows client quotas measure their rate."),
+    ("quota.window.size.seconds", "How long each of those windows is."),
     ("replica.alter.log.dirs.io.max.bytes.per.second", "How fast replicas move between a broker's log directories."),
     ("replica.fetch.backoff.ms", "How long a follower pauses after a fetch that failed."),
     ("replica.fetch.max.bytes", "How much of one partition a follower asks for at once."),
@@ -141,6 +150,7 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("replication.quota.window.num", "Over how many windows replication throttles measure their rate."),
     ("replication.quota.window.size.seconds", "How long each of those windows is."),
     ("request.timeout.ms", "How long a broker waits for an answer to a request of its own."),
+    ("sasl.enabled.mechanisms", "How clients log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512."),
     ("socket.request.max.bytes", "A connection that sends a request larger than this is closed."),
     ("super.users", "Who may do everything, whatever the ACLs say, as `User:alice;User:bob`."),
     (
@@ -203,14 +213,21 @@ const BUILT_TOPIC_CONFIGS: &[(&str, &str)] = &[
 /// The group configs that change something here.
 const BUILT_GROUP_CONFIGS: [&str; 2] = ["consumer.heartbeat.interval.ms", "consumer.session.timeout.ms"];
 
-/// Whether a config of a resource changes something here.
+/// Whether a config of a resource changes something here when it is set while the cluster runs.
 pub fn is_built_for(kind: ResourceType, name: &str) -> bool {
     match kind {
         ResourceType::Topic => is_built_for_topics(name),
+        // A listener reads these only when it starts.
+        ResourceType::Broker if name.contains("sasl.") => false,
         ResourceType::Broker => is_built_for_brokers(name),
         ResourceType::Group => BUILT_GROUP_CONFIGS.contains(&name),
         _ => false,
     }
+}
+
+/// Whether a client quota changes something here.
+pub fn is_built_quota(key: &str) -> bool {
+    matches!(key, PRODUCER_BYTE_RATE | CONSUMER_BYTE_RATE | CONTROLLER_MUTATION_RATE)
 }
 
 /// Whether a broker config changes something here.

@@ -8,7 +8,10 @@ mod built;
 mod topic;
 mod unbuilt;
 
-pub use built::{broker_config_meaning, is_built_for, is_built_for_brokers, is_built_for_topics, topic_config_meaning};
+pub use built::{
+    broker_config_meaning, is_built_for, is_built_for_brokers, is_built_for_topics, is_built_quota,
+    topic_config_meaning,
+};
 pub use unbuilt::why_unbuilt;
 
 use std::fmt;
@@ -145,9 +148,10 @@ pub fn dynamic_broker_configs() -> &'static [BrokerConfigKey] {
     broker::DYNAMIC_BROKER_CONFIGS
 }
 
-/// What a broker's file may say under this name: a broker config, or one of its authorizer.
+/// What a broker's file may say under this name: a broker config, or one of its authorizer or its SASL listener.
 pub fn file_config(name: &str) -> Option<&'static BrokerConfigKey> {
-    broker_config(name).or_else(|| broker::AUTHORIZER_CONFIGS.iter().find(|key| key.name == name))
+    broker_config(name)
+        .or_else(|| broker::AUTHORIZER_CONFIGS.iter().chain(broker::LOGIN_CONFIGS).find(|key| key.name == name))
 }
 
 /// The topic config with this name.

@@ -12,7 +12,11 @@ struct Unbuilt {
 /// The reasons. A config belongs to the first that names it.
 const UNBUILT: &[Unbuilt] = &[
     Unbuilt {
-        reason: "Clients need neither a password nor a certificate yet.",
+        reason: "Logins are set up when a broker starts: see `--set` of the line `cluster`.",
+        names: &["sasl.enabled.mechanisms", "*.sasl.jaas.config"],
+    },
+    Unbuilt {
+        reason: "Clients log in with PLAIN or SCRAM alone: there are no certificates, tickets, tokens or logins that expire.",
         names: &[
             "sasl.*",
             "ssl.*",
@@ -20,7 +24,6 @@ const UNBUILT: &[Unbuilt] = &[
             "delegation.token.*",
             "listener.security.protocol.map",
             "principal.builder.class",
-            "connection.failed.authentication.delay.ms",
             "connections.max.reauth.ms",
         ],
     },
@@ -28,8 +31,8 @@ const UNBUILT: &[Unbuilt] = &[
     Unbuilt { reason: "There are no share groups yet.", names: &["group.share.*", "share.*"] },
     Unbuilt { reason: "There are no groups of Kafka Streams yet.", names: &["group.streams.*", "streams.*"] },
     Unbuilt {
-        reason: "There are no quotas and limits for clients yet.",
-        names: &["client.quota.*", "quota.window.*", "controller.quota.*", "max.connection*"],
+        reason: "There are no limits on connections yet.",
+        names: &["max.connection*", "connection_creation_rate"],
     },
     Unbuilt {
         reason: "A simulated broker has no threads, buffers and sockets to tune.",
@@ -45,6 +48,7 @@ const UNBUILT: &[Unbuilt] = &[
             "socket.*",
             "*preallocate",
             "log.cleaner.io.*",
+            "request_percentage",
         ],
     },
     Unbuilt {

@@ -147,7 +147,7 @@ impl Cluster {
             .with_assignments(if assignment.is_empty() { Vec::new() } else { vec![assigned] })
             .with_configs(configs.iter().map(config).collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]);
-        let outcome = self.controller.create_topics(&request, &mut self.random);
+        let outcome = self.controller.create_topics(&request, &mut Default::default(), &mut self.random);
         self.append(outcome.records);
         let result = &outcome.response.topics[0];
         (ErrorCode(result.error_code), result.error_message.as_deref().unwrap_or_default().to_string())

@@ -109,7 +109,7 @@ fn create_topics_with_assignments() {
             .with_replication_factor(factor)
             .with_assignments(assignments.iter().map(assigned).collect());
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_validate_only(true);
-        let outcome = cluster.controller.create_topics(&request, &mut cluster.random.clone());
+        let outcome = cluster.controller.create_topics(&request, &mut Default::default(), &mut cluster.random.clone());
         assert!(outcome.records.is_empty(), "validate_only");
         outcome.response.topics[0].error_message.as_deref().unwrap_or("created").to_string()
     };
@@ -137,7 +137,7 @@ fn a_name_that_is_there_twice_is_answered_once() {
     let topic = |name: &str| CreatableTopic::default().with_name(TopicName(text(name))).with_num_partitions(-1);
     let names = ["twice", "__cluster_metadata", "twice", "once"].map(|name| topic(name).with_replication_factor(-1));
     let request = CreateTopicsRequest::default().with_topics(names.to_vec());
-    let outcome = cluster.controller.create_topics(&request, &mut cluster.random.clone());
+    let outcome = cluster.controller.create_topics(&request, &mut Default::default(), &mut cluster.random.clone());
     let answers: Vec<(&str, Option<&str>)> =
         outcome.response.topics.iter().map(|t| (&**t.name, t.error_message.as_deref())).collect();
     let internal = "Creation of internal topic __cluster_metadata is prohibited.";
@@ -156,7 +156,8 @@ fn create_partitions() {
             .with_count(count)
             .with_assignments(assignments.map(|list| list.iter().map(assigned).collect()));
         let request = CreatePartitionsRequest::default().with_topics(vec![topic]);
-        let outcome = cluster.controller.create_partitions(&request, &mut cluster.random.clone());
+        let outcome =
+            cluster.controller.create_partitions(&request, &mut Default::default(), &mut cluster.random.clone());
         let result = &outcome.response.results[0];
         (ErrorCode(result.error_code), result.error_message.as_deref().unwrap_or_default().to_string())
     };
@@ -180,7 +181,7 @@ fn delete_topics() {
             DeleteTopicState::default().with_name(name.map(|name| TopicName(text(name)))).with_topic_id(*id)
         };
         let request = DeleteTopicsRequest::default().with_topics(topics.iter().map(state).collect());
-        let outcome = cluster.controller.delete_topics(&request, 6).unwrap();
+        let outcome = cluster.controller.delete_topics(&request, &mut Default::default(), 6).unwrap();
         let messages = outcome.response.responses.iter();
         (messages.map(|r| r.error_message.as_deref().unwrap_or("deleted").to_string()).collect(), outcome.records.len())
     };

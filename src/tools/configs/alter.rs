@@ -5,21 +5,40 @@ use super::super::options::Options;
 use super::super::out::Out;
 use super::Configs;
 use super::describe::{configs, thrown_by_get};
-use super::entity::Entity;
+use super::entity::Entities;
 use crate::base::SimDuration;
 use crate::client::admin::{Admin, ConfigChange, Step, Throwable, caught};
 use crate::cluster::ResourceType;
-use crate::cluster::config_defs::is_built_for;
+use crate::cluster::config_defs::{is_built_for, is_built_quota};
 use crate::wire::ErrorCode;
+use crate::wire::sasl::Scram;
 
 /// `AlterConfigsOptions.timeoutMs`.
 const TIMEOUT: SimDuration = SimDuration::from_secs(30);
 
 pub(super) fn alter(tool: &Configs, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let kind = tool.entity.kind.as_str();
-    let name = tool.entity.name.as_deref().expect("--alter needs an entity");
+    let kind = tool.entities.kind();
+    let name = tool.entities.name().expect("--alter needs an entity");
     let added = added(tool)?;
     let deleted = deleted(&tool.options);
+    match tool.entities.have_quotas() {
+        true => super::clients::alter(&tool.entities, added, &deleted, admin)?,
+        false => alter_resource(kind, name, added, deleted, admin)?,
+    }
+    match name {
+        "" => out.line(format_args!("Completed updating default config for {kind} in the cluster.")),
+        _ => out.line(format_args!("Completed updating config for {} {name}.", Entities::singular(kind))),
+    }
+    Ok(())
+}
+
+fn alter_resource(
+    kind: &str,
+    name: &str,
+    added: Vec<(String, String)>,
+    deleted: Vec<String>,
+    admin: &mut Admin<'_, '_>,
+) -> Step<()> {
     let set = configs(kind, name, false, false, admin)?;
     let unknown: Vec<&str> =
         deleted.iter().filter(|name| !set.iter().any(|entry| entry.name == **name)).map(String::as_str).collect();
@@ -33,7 +52,7 @@ pub(super) fn alter(tool: &Configs, admin: &mut Admin<'_, '_>, out: &mut Out) ->
     let deletions = deleted.into_iter().map(ConfigChange::Delete);
     let changes: Vec<ConfigChange> =
         deletions.chain(added.into_iter().map(|(name, value)| ConfigChange::Set(name, value))).collect();
-    let (resource, _) = Entity::resource(kind, name);
+    let (resource, _) = Entities::resource(kind, name);
     match caught(admin.incremental_alter_configs(&resource, &changes, TIMEOUT))? {
         Ok(()) => {}
         Err(why) if why.is(ErrorCode::UNSUPPORTED_VERSION) => {
@@ -44,23 +63,22 @@ pub(super) fn alter(tool: &Configs, admin: &mut Admin<'_, '_>, out: &mut Out) ->
         }
         Err(why) => return Err(thrown_by_get(why).into()),
     }
-    match name {
-        "" => out.line(format_args!("Completed updating default config for {kind} in the cluster.")),
-        _ => out.line(format_args!("Completed updating config for {} {name}.", Entity::singular(kind))),
-    }
     Ok(())
 }
 
 /// The configs to set that change nothing here. Levels of loggers are no such configs.
 pub(super) fn ignored(tool: &Configs) -> Vec<String> {
-    let kind = match tool.entity.kind.as_str() {
+    let names = added(tool).unwrap_or_default().into_iter().map(|(name, _)| name);
+    if tool.entities.have_quotas() {
+        return names.filter(|name| !is_built_quota(name) && Scram::named(name).is_none()).collect();
+    }
+    let kind = match tool.entities.kind() {
         "topics" => ResourceType::Topic,
         "brokers" => ResourceType::Broker,
         "groups" => ResourceType::Group,
         "broker-loggers" => return Vec::new(),
         _ => ResourceType::ClientMetrics,
     };
-    let names = added(tool).unwrap_or_default().into_iter().map(|(name, _)| name);
     names.filter(|name| !is_built_for(kind, name)).collect()
 }
 
@@ -72,7 +90,7 @@ fn check_loggers(added: &[(String, String)], known: &[&str]) -> Result<(), Throw
     }
 }
 
-fn invalid_config(message: String) -> Throwable {
+pub(super) fn invalid_config(message: String) -> Throwable {
     Throwable::of(ErrorCode::INVALID_CONFIG, Some(&message))
 }
 

@@ -4,7 +4,7 @@ use super::super::future;
 use super::super::java::hash_order;
 use super::super::out::Out;
 use super::Configs;
-use super::entity::Entity;
+use super::entity::Entities;
 use crate::base::{SimDuration, Sort};
 use crate::client::admin::{Admin, ConfigEntry, ConfigResource, GroupFilter, Step, Throwable};
 use crate::cluster::check_topic_name;
@@ -13,18 +13,18 @@ use crate::cluster::check_topic_name;
 const PATIENCE: SimDuration = SimDuration::from_secs(30);
 
 pub(super) fn describe(tool: &Configs, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
-    let kind = tool.entity.kind.as_str();
+    let kind = tool.entities.kind();
     let all = tool.options.has("all");
-    if let Some(name) = &tool.entity.name
+    if let Some(name) = tool.entities.name()
         && !all
         && !exists(kind, name, admin)?
     {
-        let one = Entity::singular(kind);
+        let one = Entities::singular(kind);
         out.line(format_args!("The {one} '{name}' doesn't exist and doesn't have dynamic config."));
         return Ok(());
     }
-    let names = match &tool.entity.name {
-        Some(name) => vec![name.clone()],
+    let names = match tool.entities.name() {
+        Some(name) => vec![name.to_owned()],
         None => names(kind, admin)?,
     };
     for name in names {
@@ -32,7 +32,7 @@ pub(super) fn describe(tool: &Configs, admin: &mut Admin<'_, '_>, out: &mut Out)
             "" => out.line(format_args!("Default configs for {kind} in the cluster are:")),
             _ => {
                 let which = if all { "All" } else { "Dynamic" };
-                out.line(format_args!("{which} configs for {} {name} are:", Entity::singular(kind)));
+                out.line(format_args!("{which} configs for {} {name} are:", Entities::singular(kind)));
             }
         }
         for entry in configs(kind, &name, true, all, admin)? {
@@ -114,7 +114,7 @@ pub(super) fn configs(
     if kind == "topics" && !name.is_empty() {
         check_topic(name)?;
     }
-    let (resource, source) = Entity::resource(kind, name);
+    let (resource, source) = Entities::resource(kind, name);
     let mut described = admin.describe_configs(&[resource], with_synonyms, Some(PATIENCE))?;
     let entries = described.remove(0).map_err(thrown_by_get)?;
     let source = source.filter(|_| !all);

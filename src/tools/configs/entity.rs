@@ -3,15 +3,7 @@
 use super::super::java::parse_int;
 use super::super::options::Options;
 use crate::client::admin::{ConfigEntry, ConfigResource};
-
-/// What has configs.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Entity {
-    /// `topics`, `brokers` …
-    pub(super) kind: String,
-    /// Its name, the empty one being all of the kind; none when none was given.
-    pub(super) name: Option<String>,
-}
+use crate::wire::quota::is_address;
 
 /// The entities that the options name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +35,22 @@ const DEFAULTS: [(&str, &str); 4] = [
 /// The kinds as the tool lists them.
 const KINDS: [&str; 8] = ["topics", "clients", "users", "brokers", "ips", "client-metrics", "groups", "broker-loggers"];
 
-impl Entity {
+impl Entities {
+    /// The first kind: `topics`, `brokers` … Only users and clients come together.
+    pub(super) fn kind(&self) -> &str {
+        &self.kinds[0]
+    }
+
+    /// The first name, the empty one being all of the kind; none when none was given.
+    pub(super) fn name(&self) -> Option<&str> {
+        self.names.first().map(String::as_str)
+    }
+
+    /// Whether they are users, clients or addresses.
+    pub(super) fn have_quotas(&self) -> bool {
+        super::clients::entity_type(self.kind()).is_some()
+    }
+
     /// The resource of this name that has the configs, and where those come from that were set on it.
     pub(super) fn resource(kind: &str, name: &str) -> (ConfigResource, Option<i8>) {
         let (number, source) = match kind {
@@ -127,6 +134,9 @@ fn check_names(options: &Options, found: &Entities) -> Result<(), String> {
             let kind = &found.kinds[0];
             return Err(format!("The entity name for {kind} must be a valid integer broker id, but it is: {name}"));
         }
+    }
+    if let Some(name) = found.names.iter().find(|name| is("ips") && !name.is_empty() && !is_address(name)) {
+        return Err(format!("The entity name for ips must be a valid IP or resolvable host, but it is: {name}"));
     }
     let has_defaults = ["users", "clients", "brokers", "ips"].iter().any(|kind| is(kind));
     let kinds = found.kinds.join(",");

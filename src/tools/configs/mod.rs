@@ -1,6 +1,7 @@
 //! `kafka-configs.sh` (`ConfigCommand`).
 
 mod alter;
+mod clients;
 mod describe;
 mod entity;
 
@@ -8,10 +9,10 @@ use super::files::{Files, command_config, set_up};
 use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, Unreadable, VERSION, switch, valued};
 use super::out::{Out, ToolOutput};
 use super::topics::unreadable;
-use super::{NotBuilt, Program, Refusal};
+use super::{Program, Refusal};
 use crate::client::admin::{Admin, AdminConfig, Step, Throwable};
 use crate::wire::ErrorCode;
-use entity::Entity;
+use entity::Entities;
 use std::sync::Arc;
 
 const OPTIONS: &[Spec] = &[
@@ -54,7 +55,7 @@ const ABOUT: &str = "This tool helps to manipulate and describe entity config fo
 struct Configs {
     options: Options,
     files: Files,
-    entity: Entity,
+    entities: Entities,
     /// The arguments as they were given, which the tool repeats when it fails.
     args: String,
 }
@@ -71,28 +72,14 @@ pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, R
     }
     options.invalid("describe", &["alter", "add-config", "delete-config"])?;
     let entities = entity::checked(&options).map_err(|message| refused(&message))?;
-    if let Some(missing) = unbuilt_entity(&entities, args) {
-        return Err(Refusal::NotBuilt(missing));
-    }
     if options.has("alter") && entities.names.len() != entities.kinds.len() {
         return Err(refused("An entity name must be specified for every entity type").into());
     }
-    let kind = entities.kinds[0].clone();
-    let entity = Entity { kind, name: entities.names.into_iter().next() };
-    Ok(Arc::new(Configs { options, files: files.clone(), entity, args: args.join(" ") }))
+    Ok(Arc::new(Configs { options, files: files.clone(), entities, args: args.join(" ") }))
 }
 
 fn refused(message: &str) -> ToolOutput {
     ToolOutput { stdout: String::new(), stderr: format!("{message}\n"), exit: 1 }
-}
-
-/// Quotas and credentials are configs of entities that this build does not have.
-fn unbuilt_entity(entities: &entity::Entities, args: &[String]) -> Option<NotBuilt> {
-    let kind = entities.kinds.iter().find(|kind| matches!(kind.as_str(), "users" | "clients" | "ips"))?;
-    let singular = kind.trim_end_matches('s');
-    let named = |word: &&String| **word == *kind || word.starts_with(&format!("--{singular}"));
-    let argument = args.iter().position(|word| named(&word));
-    Some(NotBuilt { argument, what: format!("what `{kind}` have, quotas and credentials,") })
 }
 
 impl Program for Configs {
@@ -107,6 +94,7 @@ impl Program for Configs {
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         match self.options.has("alter") {
             true => alter::alter(self, admin, out)?,
+            false if self.entities.have_quotas() => clients::describe(&self.entities, admin, out)?,
             false => describe::describe(self, admin, out)?,
         }
         Ok(0)

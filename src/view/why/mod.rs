@@ -15,6 +15,7 @@ mod groups;
 mod messages;
 mod partitions;
 mod past;
+mod quotas;
 mod reading;
 mod records;
 mod retention;
@@ -295,6 +296,7 @@ impl Past<'_> {
                 Fact::PartitionChanged { .. } => self.partition_changed(note, fact),
                 Fact::Truncated { .. } => self.cut_off(note, fact),
                 Fact::LogCleaned { .. } => self.compacted(note, fact),
+                Fact::Throttled { .. } => self.throttled(note, fact),
                 Fact::Refused { .. } => self.refused(note, fact),
                 Fact::Acknowledged { .. } => self.acknowledged(note, fact),
                 Fact::TransactionTimedOut { id } => self.transaction_timed_out(note, id),

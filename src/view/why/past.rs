@@ -85,6 +85,7 @@ fn explains(fact: &Fact) -> bool {
             | Fact::BecameFollower { .. }
             | Fact::ProducerIdSet { .. }
             | Fact::ConfigNotBuilt { .. }
+            | Fact::LoggedIn { .. }
     )
 }
 
@@ -339,7 +340,8 @@ impl<'a> Past<'a> {
             About::Client(name) => {
                 let host = self.client(name)?;
                 let news = self.before(end).find(|note| note.host == Some(host) && is_news(&note.what));
-                news.map(|note| note.id).max(self.link_impaired(host))
+                let throttled = self.last_throttled(host, end).map(|note| note.id);
+                news.map(|note| note.id).max(self.link_impaired(host)).max(throttled)
             }
         }
     }

@@ -236,8 +236,12 @@ impl Past<'_> {
             }
             _ => false,
         });
-        let behind = refused.or(changed).filter(|(other, _)| note.at.since(other.at) < SimDuration::from_secs(180));
-        let mut out = behind.map_or_else(Vec::new, |(other, _)| self.causes(other.id));
+        let throttled = note.host.filter(|_| *error == ErrorCode::REQUEST_TIMED_OUT);
+        let throttled = throttled.and_then(|host| self.last_throttled(host, note.id));
+        let behind =
+            refused.or(changed).map(|(other, _)| other).into_iter().chain(throttled).max_by_key(|other| other.id);
+        let behind = behind.filter(|other| note.at.since(other.at) < SimDuration::from_secs(180));
+        let mut out = behind.map_or_else(Vec::new, |other| self.causes(other.id));
         if out.is_empty() {
             out = self.unreachable(note, topic);
         }

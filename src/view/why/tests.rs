@@ -211,6 +211,14 @@ fn stories() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
             vec![About::Client("checkout".into())],
         ),
         (
+            "A producer is over its quota",
+            "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\n",
+            "kafka-configs.sh --alter --client shop --add-config producer_byte_rate=1024\n\
+            kafka-configs.sh --alter --client till --add-config producer_byte_rate=1024\n\
+            producer shop --topic orders --rate 20/s --value-size 200\nrun 10s",
+            vec![About::Client("shop".into())],
+        ),
+        (
             "Records travel together",
             "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders --partitions 3\n\
             producer checkout --topic orders --producer-property linger.ms=500\n",

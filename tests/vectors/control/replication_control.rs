@@ -84,12 +84,12 @@ fn placing(entry: &Value) -> Result<(), String> {
         let mut random_here = MockRandom(random.0);
         let result = if entry["input"]["op"] == "createTopics" {
             let request = requests::create_topics(entry);
-            let outcome = start.controller.create_topics(&request, &mut random_here);
+            let outcome = start.controller.create_topics(&request, &mut Default::default(), &mut random_here);
             let response = create_topics_response(&outcome.response);
             Outcome { records: outcome.records, response }
         } else {
             let request = requests::create_partitions(entry);
-            let outcome = start.controller.create_partitions(&request, &mut random_here);
+            let outcome = start.controller.create_partitions(&request, &mut Default::default(), &mut random_here);
             let response = create_partitions_response(&outcome.response);
             Outcome { records: outcome.records, response }
         };

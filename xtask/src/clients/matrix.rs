@@ -19,16 +19,31 @@ kafka-topics.sh --create --topic faulty --partitions 1 --replication-factor 3
 kafka-topics.sh --create --topic copied --partitions 3 --replication-factor 3
 ";
 
+/// The cluster at which clients log in: alice may write, bob may not.
+const WITH_LOGINS: &str = "\
+cluster --brokers 3 --set sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512 --set super.users=User:ANONYMOUS \
+    --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer \
+    --set 'listener.name.sasl_plaintext.plain.sasl.jaas.config=\
+    org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=secret user_bob=secret;'
+kafka-configs.sh --alter --user alice --add-config SCRAM-SHA-256=[password=secret]
+kafka-configs.sh --alter --user alice --add-config SCRAM-SHA-512=[password=secret]
+kafka-topics.sh --create --topic guarded --partitions 1 --replication-factor 3
+kafka-acls.sh --add --allow-principal User:alice --producer --topic guarded
+kafka-acls.sh --add --allow-principal User:bob --operation Describe --topic guarded
+run 1s
+";
+
 /// The script of the cluster that a scenario is played on.
 pub fn script(scenario: &Scenario) -> String {
-    format!("> # {}\n{CLUSTER}", scenario.name)
+    let cluster = if scenario.name == "login" { WITH_LOGINS } else { CLUSTER };
+    format!("> # {}\n{cluster}", scenario.name)
 }
 
 const fn scenario(name: &'static str, what: &'static str) -> Scenario {
     Scenario { name, what }
 }
 
-pub const SCENARIOS: [Scenario; 26] = [
+pub const SCENARIOS: [Scenario; 27] = [
     scenario("metadata", "finds every broker at its port, and a topic's leaders and replicas"),
     scenario("create-topics", "creates a topic; is refused when it does so again"),
     scenario("auto-create", "writes to a topic that is not there, which creates it"),
@@ -58,6 +73,10 @@ pub const SCENARIOS: [Scenario; 26] = [
     scenario("consumer-rebalance", "two members of a consumer group (KIP-848) share partitions, as in rebalance"),
     scenario("consumer-coordinator-crash", "such members read all that is written while their coordinator dies"),
     scenario("admin", "lists, describes and deletes groups; changes a config; adds partitions; deletes a topic"),
+    scenario(
+        "login",
+        "logs in with PLAIN and SCRAM (kcat: PLAIN) and writes; is refused with a wrong password or without an ACL",
+    ),
 ];
 
 const NO_GROUPS: &str = "it has no groups";

@@ -3,9 +3,10 @@
 //! Started as `rskafka-client SCENARIO` with the cluster in BOOTSTRAP and the gateway's control port in CONTROL.
 
 use chrono::{DateTime, TimeDelta, Utc};
+use rskafka::BackoffConfig;
 use rskafka::client::error::{Error, ProtocolError};
 use rskafka::client::partition::{Compression, OffsetAt, PartitionClient, UnknownTopicHandling};
-use rskafka::client::{Client, ClientBuilder};
+use rskafka::client::{Client, ClientBuilder, Credentials, SaslConfig};
 use rskafka::record::{Record, RecordAndOffset};
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error as AnyError;
@@ -214,6 +215,28 @@ async fn through(fault: &str) -> Result<()> {
     }
 }
 
+async fn write_as(mechanism: fn(Credentials) -> SaslConfig, user: &str, password: &str) -> Result<Vec<i64>> {
+    let sasl = mechanism(Credentials::new(user.into(), password.into()));
+    // It would try a wrong password for ever.
+    let once = BackoffConfig { deadline: Some(Duration::ZERO), ..BackoffConfig::default() };
+    let client = ClientBuilder::new(bootstrap()).sasl_config(sasl).backoff_config(once).build().await?;
+    let partition = client.partition_client("guarded", 0, UnknownTopicHandling::Error).await?;
+    Ok(partition.produce(vec![text("v")], Compression::NoCompression).await?)
+}
+
+async fn login() -> Result<()> {
+    for (offset, mechanism) in (0..).zip([SaslConfig::Plain, SaslConfig::ScramSha256, SaslConfig::ScramSha512]) {
+        same(&write_as(mechanism, "alice", "secret").await?, &[offset])?;
+    }
+    for (user, password, error) in [("alice", "guess", "SaslAuthentication"), ("bob", "secret", "TopicAuthorization")] {
+        let result = format!("{:?}", write_as(SaslConfig::Plain, user, password).await);
+        if !result.contains(error) {
+            return Err(format!("{user}: {result}").into());
+        }
+    }
+    Ok(())
+}
+
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     let scenario = std::env::args().nth(1).ok_or("a scenario is missing")?;
@@ -224,6 +247,7 @@ async fn main() -> Result<()> {
         "list-offsets" => list_offsets().await,
         "compression" => compression().await,
         "large" => large().await,
+        "login" => login().await,
         fault @ ("leader-crash" | "leader-stop" | "leader-pause" | "leader-cut" | "reset") => through(fault).await,
         other => Err(format!("no scenario {other}").into()),
     }

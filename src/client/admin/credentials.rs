@@ -1,0 +1,69 @@
+//! SCRAM credentials: describeUserScramCredentials, alterUserScramCredentials.
+
+use super::{Admin, Call, Route, Step, Throwable, body, check, text};
+use crate::wire::ErrorCode;
+use crate::wire::messages::alter_user_scram_credentials_request::{ScramCredentialDeletion, ScramCredentialUpsertion};
+use crate::wire::messages::describe_user_scram_credentials_request::UserName;
+use crate::wire::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
+use crate::wire::sasl::scram::{Scram, derived};
+
+/// A user with the mechanism and the iterations of each credential.
+pub type UserCredentials = (String, Vec<(Scram, i32)>);
+
+/// A password to set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct NewCredential<'a> {
+    /// For which mechanism.
+    pub scram: Scram,
+    /// How often it is hashed.
+    pub iterations: i32,
+    /// The password. It does not leave the client.
+    pub password: &'a str,
+}
+
+impl Admin<'_, '_> {
+    /// Of these users, or else of all, those that have credentials (`describeUserScramCredentials`).
+    ///
+    /// # Errors
+    /// What the call throws.
+    pub fn describe_scram_credentials(&mut self, users: &[String]) -> Step<Vec<UserCredentials>> {
+        let users = users.iter().map(|user| UserName::default().with_name(text(user)));
+        let request = DescribeUserScramCredentialsRequest::default().with_users(Some(users.collect()));
+        let response = self.call(Call::new("describeUserScramCredentials", Route::LeastLoaded, request))?;
+        let response = body!(DescribeUserScramCredentials, &response.body);
+        check(response.error_code, response.error_message.as_ref())?;
+        let found = response.results.iter().filter(|result| result.error_code == 0).map(|result| {
+            let infos = result.credential_infos.iter();
+            let infos = infos.filter_map(|info| Some((Scram::of(info.mechanism)?, info.iterations)));
+            (result.user.to_string(), infos.collect())
+        });
+        Ok(found.collect())
+    }
+
+    /// Deletes and sets credentials of a user (`alterUserScramCredentials(…).all()`).
+    ///
+    /// # Errors
+    /// What the call throws, or the controller's refusal.
+    pub fn alter_scram_credentials(&mut self, user: &str, deleted: &[Scram], set: &[NewCredential<'_>]) -> Step<()> {
+        if set.iter().any(|new| new.password.is_empty()) {
+            return Err(Throwable::of(ErrorCode::UNACCEPTABLE_CREDENTIAL, Some("Password must not be empty")).into());
+        }
+        let deletion =
+            |scram: &Scram| ScramCredentialDeletion::default().with_name(text(user)).with_mechanism(*scram as i8);
+        let upsertion = |new: &NewCredential<'_>| {
+            let salt = derived(user.as_bytes());
+            ScramCredentialUpsertion::default()
+                .with_name(text(user))
+                .with_mechanism(new.scram as i8)
+                .with_iterations(new.iterations)
+                .with_salted_password(new.scram.salted(new.password, salt.as_bytes(), new.iterations).into())
+                .with_salt(salt.into())
+        };
+        let request = AlterUserScramCredentialsRequest::default()
+            .with_deletions(deleted.iter().map(deletion).collect())
+            .with_upsertions(set.iter().map(upsertion).collect());
+        let response = self.call(Call::new("alterUserScramCredentials", Route::Controller, request))?;
+        let mut results = body!(AlterUserScramCredentials, &response.body).results.iter();
+        Ok(results.try_for_each(|result| check(result.error_code, result.error_message.as_ref()))?)
+    }
+}

@@ -1,0 +1,155 @@
+//! `kafka-configs.sh` for users, clients and addresses. What it calls their configs are quotas and SCRAM credentials.
+
+use super::super::future;
+use super::super::java::{JavaHash, hash_order, hash_order_sized, parse_int, string_hash};
+use super::super::out::Out;
+use super::alter::invalid_config;
+use super::entity::Entities;
+use crate::client::admin::{Admin, NewCredential, Step, Throwable};
+use crate::cluster::double_text;
+use crate::wire::StrBytes;
+use crate::wire::quota::{CLIENT_ID, CLIENT_QUOTAS, CONNECTION_CREATION_RATE, IP, QuotaEntity, USER};
+use crate::wire::sasl::scram::{MIN_ITERATIONS, Scram};
+
+/// The protocol's name for a kind of entity, if it has quotas.
+pub(super) fn entity_type(kind: &str) -> Option<&'static str> {
+    match kind {
+        "users" => Some(USER),
+        "clients" => Some(CLIENT_ID),
+        "ips" => Some(IP),
+        _ => None,
+    }
+}
+
+/// Each type with its name, as far as names are given.
+fn filter(entities: &Entities) -> Vec<(&'static str, Option<&str>)> {
+    let mut names = entities.names.iter().map(String::as_str);
+    entities.kinds.iter().filter_map(|kind| Some((entity_type(kind)?, names.next()))).collect()
+}
+
+impl JavaHash for QuotaEntity {
+    fn java_hash(&self) -> i32 {
+        let parts = self.parts().iter().map(|(kind, name)| string_hash(kind) ^ name.as_deref().map_or(0, string_hash));
+        parts.fold(31, i32::wrapping_add)
+    }
+}
+
+/// In the order of the admin client's map, which is filled from the broker's.
+fn as_listed<K: JavaHash, V>(entries: Vec<(K, V)>) -> Vec<(K, V)> {
+    let count = entries.len();
+    hash_order_sized(hash_order(entries), count)
+}
+
+pub(super) fn describe(entities: &Entities, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
+    if entities.names.len() > entities.kinds.len() {
+        return Err(illegal("More entity names specified than entity types").into());
+    }
+    for (entity, quotas) in as_listed(future(admin.describe_client_quotas(&filter(entities)))?) {
+        let quotas = as_listed(quotas).into_iter().map(|(key, value)| format!("{key}={}", double_text(value)));
+        out.line(format_args!("Quota configs for {entity} are {}", quotas.collect::<Vec<_>>().join(", ")));
+    }
+    if entities.kinds != ["users"] || entities.names == [""] {
+        return Ok(());
+    }
+    for (user, credentials) in hash_order(future(admin.describe_scram_credentials(&entities.names))?) {
+        let all = credentials.iter().map(|(scram, iterations)| format!("{}=iterations={iterations}", scram.name()));
+        let all = all.collect::<Vec<_>>().join(", ");
+        out.line(format_args!("SCRAM credential configs for user-principal '{user}' are {all}"));
+    }
+    Ok(())
+}
+
+pub(super) fn alter(
+    entities: &Entities,
+    added: Vec<(String, String)>,
+    deleted: &[String],
+    admin: &mut Admin<'_, '_>,
+) -> Step<()> {
+    let added = hash_order(added);
+    let to_add: Vec<&str> = added.iter().map(|(name, _)| name.as_str()).collect();
+    let deleted: Vec<&str> = deleted.iter().map(String::as_str).collect();
+    check_names(entities, &to_add, &deleted)?;
+    let credentials = to_add.iter().chain(&deleted).filter_map(|name| Scram::named(name)).count();
+    if credentials == 0 {
+        return alter_quotas(entities, &added, &deleted, admin);
+    }
+    let user = &entities.names[0];
+    if user.is_empty() {
+        let what = "The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials";
+        return Err(illegal(format!("{what} using --bootstrap-server.")).into());
+    }
+    if credentials < added.len() + deleted.len() {
+        let what = "Cannot alter both quota and SCRAM credential configs simultaneously for 'users'";
+        return Err(illegal(format!("{what} using --bootstrap-server.")).into());
+    }
+    let set = added.iter().filter_map(|(name, value)| Some(credential(Scram::named(name)?, value)));
+    let deleted: Vec<Scram> = deleted.into_iter().filter_map(Scram::named).collect();
+    future(admin.alter_scram_credentials(user, &deleted, &set.collect::<Result<Vec<_>, _>>()?))
+}
+
+fn alter_quotas(
+    entities: &Entities,
+    added: &[(String, String)],
+    deleted: &[&str],
+    admin: &mut Admin<'_, '_>,
+) -> Step<()> {
+    let filter = filter(entities);
+    let set = future(admin.describe_client_quotas(&filter))?.pop().map(|(_, set)| set).unwrap_or_default();
+    let unknown: Vec<&str> = deleted.iter().copied().filter(|name| !set.iter().any(|(key, _)| key == name)).collect();
+    if !unknown.is_empty() {
+        return Err(invalid_config(format!("Invalid config(s): {}", unknown.join(","))).into());
+    }
+    let mut changes = Vec::new();
+    for (key, value) in added {
+        let number = value.trim().parse().ok().filter(|number: &f64| number.is_finite());
+        let wrong = || illegal(format!("Cannot parse quota configuration value for {key}: {value}"));
+        changes.push((key.as_str(), Some(number.ok_or_else(wrong)?)));
+    }
+    changes.extend(deleted.iter().map(|key| (*key, None)));
+    let text = |text: &str| StrBytes::from_string(text.into());
+    let parts = filter.iter().map(|(kind, name)| (text(kind), name.filter(|name| !name.is_empty()).map(text)));
+    future(admin.alter_client_quotas(&QuotaEntity::new(parts), &changes))
+}
+
+/// Refuses configs that the entity cannot have.
+fn check_names(entities: &Entities, added: &[&str], deleted: &[&str]) -> Result<(), Throwable> {
+    let kind = if entities.kinds.len() > 1 { "clients" } else { &entities.kinds[0] };
+    let unknown = |names: &[&str], separator: &str| {
+        let is_known = |name: &str| match kind {
+            "ips" => name == CONNECTION_CREATION_RATE,
+            _ => CLIENT_QUOTAS.contains(&name) || (kind == "users" && Scram::named(name).is_some()),
+        };
+        let unknown = names.iter().copied().filter(|name| !is_known(name));
+        let (others, credentials): (Vec<&str>, Vec<&str>) = unknown.partition(|name| Scram::named(name).is_none());
+        Some([others, credentials].concat()).filter(|names| !names.is_empty()).map(|names| names.join(separator))
+    };
+    let what = if kind == "users" { "quota and SCRAM credential" } else { "quota" };
+    let wrong = match kind {
+        "ips" => unknown(&[added, deleted].concat(), ",").map(|names| ("connection quota", "added", names)),
+        _ => unknown(added, ", ")
+            .map(|names| (what, "added", format!("Set({names})")))
+            .or_else(|| unknown(deleted, ", ").map(|names| (what, "deleted", format!("ArrayBuffer({names})")))),
+    };
+    let Some((what, done, names)) = wrong else { return Ok(()) };
+    Err(illegal(format!(
+        "Only {what} configs can be {done} for '{kind}' using --bootstrap-server. Unexpected config names: {names}"
+    )))
+}
+
+/// Reads `iterations=8192,password=secret`, or the password alone.
+fn credential(scram: Scram, text: &str) -> Result<NewCredential<'_>, Throwable> {
+    let name = scram.name();
+    let wrong = || illegal(format!("Invalid credential property {}={text}", name.replace('-', "_")));
+    let (iterations, rest) =
+        text.strip_prefix("iterations=").and_then(|rest| rest.split_once(',')).unwrap_or(("-1", text));
+    let password = rest.strip_prefix("password=").ok_or_else(wrong)?;
+    match parse_int(iterations).map_err(|_| wrong())? {
+        -1 => Ok(NewCredential { scram, iterations: MIN_ITERATIONS, password }),
+        iterations @ MIN_ITERATIONS.. => Ok(NewCredential { scram, iterations, password }),
+        few => Err(illegal(format!("Iterations {few} is less than the minimum {MIN_ITERATIONS} required for {name}"))),
+    }
+}
+
+fn illegal(message: impl Into<String>) -> Throwable {
+    Throwable::new(Throwable::ILLEGAL_ARGUMENT, message)
+}

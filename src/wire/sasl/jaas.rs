@@ -1,0 +1,100 @@
+//! `sasl.jaas.config`: a login module, a flag, options and a semicolon.
+
+use std::iter::Peekable;
+use std::str::Chars;
+
+/// The login modules that are built.
+const MODULES: [&str; 2] = [
+    "org.apache.kafka.common.security.plain.PlainLoginModule",
+    "org.apache.kafka.common.security.scram.ScramLoginModule",
+];
+
+const FLAGS: [&str; 4] = ["required", "requisite", "sufficient", "optional"];
+
+/// The options of a login module.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Jaas {
+    options: Vec<(String, String)>,
+}
+
+#[derive(Debug, PartialEq)]
+enum Token {
+    /// A word, or what stands in quotes.
+    Text(String),
+    Sign(char),
+}
+
+impl Jaas {
+    /// Reads a config.
+    ///
+    /// # Errors
+    /// Kafka's message.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let mut chars = text.chars().peekable();
+        let mut modules = Vec::new();
+        while let Some(module) = token(&mut chars) {
+            modules.push((module, Self::after_module(&mut chars)?));
+        }
+        match (modules.len(), modules.pop()) {
+            (1, Some((Token::Text(module), jaas))) if MODULES.contains(&&*module) => Ok(jaas),
+            (1, Some((Token::Text(module), _))) => Err(format!("No LoginModule found for {module}")),
+            (0 | 1, _) => Err("Login module not specified in JAAS config".into()),
+            (count, _) => Err(format!("JAAS config property contains {count} login modules, should be 1 module")),
+        }
+    }
+
+    fn after_module(chars: &mut Peekable<Chars<'_>>) -> Result<Self, String> {
+        match token(chars).ok_or("Login module control flag not specified in JAAS config")? {
+            Token::Text(flag) if FLAGS.contains(&&*flag.to_ascii_lowercase()) => {}
+            Token::Text(flag) => return Err(format!("Invalid login module control flag '{flag}' in JAAS config")),
+            Token::Sign(_) => return Err("Login module control flag is not available in the JAAS config".into()),
+        }
+        let mut options = Vec::new();
+        loop {
+            let key = match token(chars).ok_or("JAAS config entry not terminated by semi-colon")? {
+                Token::Sign(';') => return Ok(Self { options }),
+                Token::Sign(_) => "null".into(),
+                Token::Text(key) => key,
+            };
+            match (token(chars), token(chars)) {
+                (Some(Token::Sign('=')), Some(Token::Text(value))) => options.push((key, value)),
+                _ => return Err(format!("Value not specified for key '{key}' in JAAS config")),
+            }
+        }
+    }
+
+    /// An option's value.
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.options.iter().rfind(|(known, _)| known == key).map(|(_, value)| &**value)
+    }
+}
+
+/// The next token. As in Java, a word does not begin with a digit: such a password needs quotes.
+fn token(chars: &mut Peekable<Chars<'_>>) -> Option<Token> {
+    let begins_word = |c: char| c.is_alphabetic() || matches!(c, '_' | '$');
+    let mut text = String::new();
+    match chars.find(|c| !c.is_whitespace())? {
+        quote @ ('"' | '\'') => {
+            while let Some(c) = chars.next().filter(|c| *c != quote) {
+                text.extend(if c == '\\' { chars.next().map(unescaped) } else { Some(c) });
+            }
+        }
+        first if begins_word(first) => {
+            text.push(first);
+            while let Some(c) = chars.next_if(|c| begins_word(*c) || matches!(c, '0'..='9' | '.' | '-')) {
+                text.push(c);
+            }
+        }
+        sign => return Some(Token::Sign(sign)),
+    }
+    Some(Token::Text(text))
+}
+
+fn unescaped(c: char) -> char {
+    match c {
+        'n' => '\n',
+        'r' => '\r',
+        't' => '\t',
+        other => other,
+    }
+}

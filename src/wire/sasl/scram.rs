@@ -1,0 +1,218 @@
+//! SCRAM (RFC 5802, KIP-84): a client proves that it knows its password, and the broker keeps only keys made from it.
+//!
+//! ```text
+//! client: n,,n=USER,r=NONCE           broker: r=LONGER_NONCE,s=SALT,i=ITERATIONS
+//! client: c=biws,r=LONGER_NONCE,p=…   broker: v=…
+//! ```
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use bytes::Bytes;
+use hmac::{Hmac, Mac};
+use sha2::{Digest, Sha256, Sha512};
+
+/// The fewest iterations that Kafka takes, and its default.
+pub const MIN_ITERATIONS: i32 = 4_096;
+/// The most.
+pub const MAX_ITERATIONS: i32 = 16_384;
+
+/// SCRAM with one hash function, by its code in the protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scram {
+    /// SCRAM-SHA-256.
+    Sha256 = 1,
+    /// SCRAM-SHA-512.
+    Sha512 = 2,
+}
+
+/// What the cluster keeps of a password.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Credential {
+    /// The salt.
+    pub salt: Bytes,
+    /// How often the password was hashed.
+    pub iterations: i32,
+    /// Checks a client's proof.
+    pub stored_key: Bytes,
+    /// Signs the broker's last message.
+    pub server_key: Bytes,
+}
+
+impl Scram {
+    /// Both.
+    pub const ALL: [Self; 2] = [Self::Sha512, Self::Sha256];
+
+    /// The one with this code.
+    pub fn of(code: i8) -> Option<Self> {
+        Self::ALL.into_iter().find(|scram| *scram as i8 == code)
+    }
+
+    /// The one with this name.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|scram| scram.name() == name)
+    }
+
+    /// The mechanism's name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Sha256 => "SCRAM-SHA-256",
+            Self::Sha512 => "SCRAM-SHA-512",
+        }
+    }
+
+    fn hash(self, data: &[u8]) -> Vec<u8> {
+        match self {
+            Self::Sha256 => Sha256::digest(data).to_vec(),
+            Self::Sha512 => Sha512::digest(data).to_vec(),
+        }
+    }
+
+    fn hmac(self, key: &[u8], text: &str) -> Vec<u8> {
+        fn with<M: Mac + hmac::digest::KeyInit>(key: &[u8], text: &str) -> Vec<u8> {
+            let mac = <M as Mac>::new_from_slice(key).expect("HMAC takes keys of any length");
+            mac.chain_update(text).finalize().into_bytes().to_vec()
+        }
+        match self {
+            Self::Sha256 => with::<Hmac<Sha256>>(key, text),
+            Self::Sha512 => with::<Hmac<Sha512>>(key, text),
+        }
+    }
+
+    /// The salted password. No cluster takes more than [`MAX_ITERATIONS`], so no time is spent on more.
+    pub fn salted(self, password: &str, salt: &[u8], iterations: i32) -> Vec<u8> {
+        let (password, rounds) = (password.as_bytes(), iterations.clamp(1, MAX_ITERATIONS) as u32);
+        match self {
+            Self::Sha256 => pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password, salt, rounds).to_vec(),
+            Self::Sha512 => pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(password, salt, rounds).to_vec(),
+        }
+    }
+
+    /// What the cluster keeps of a salted password.
+    pub fn credential(self, salted: &[u8], salt: Bytes, iterations: i32) -> Credential {
+        let stored_key = self.hash(&self.hmac(salted, "Client Key")).into();
+        Credential { salt, iterations, stored_key, server_key: self.hmac(salted, "Server Key").into() }
+    }
+}
+
+/// A salt or a nonce that depends on `seed` alone. Kafka draws them by chance. But a recorded client's proof fits only the
+/// salt and the nonce that it was told, and must still fit in a replay whose history differs.
+pub fn derived(seed: &[u8]) -> String {
+    Sha256::digest(seed)[..26].iter().filter_map(|byte| char::from_digit(u32::from(byte % 36), 36)).collect()
+}
+
+/// A client's first message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClientFirst {
+    /// Who logs in.
+    pub user: String,
+    /// Whom it wants to act as, if it says so.
+    pub acts_as: Option<String>,
+    /// It logs in with a delegation token.
+    pub has_token: bool,
+    nonce: String,
+    /// The message without its header, as it is signed.
+    bare: String,
+}
+
+impl ClientFirst {
+    /// The message of a user.
+    pub fn new(user: &str, nonce: String) -> Self {
+        let bare = format!("n={},r={nonce}", user.replace('=', "=3D").replace(',', "=2C"));
+        Self { user: user.into(), acts_as: None, has_token: false, nonce, bare }
+    }
+
+    /// The message as a client sends it.
+    pub fn text(&self) -> String {
+        format!("n,,{}", self.bare)
+    }
+
+    /// Reads one.
+    pub fn parse(message: &[u8]) -> Option<Self> {
+        let text = std::str::from_utf8(message).ok().filter(|text| text.is_ascii() && !text.contains('\0'))?;
+        let (acts_as, bare) = text.strip_prefix("n,")?.split_once(',')?;
+        let acts_as = if acts_as.is_empty() { None } else { Some(user_name(acts_as.strip_prefix("a=")?)?) };
+        let mut parts = bare.split(',');
+        let user = user_name(parts.next()?.strip_prefix("n=")?)?;
+        let nonce = parts.next()?.strip_prefix("r=").filter(|nonce| !nonce.is_empty())?;
+        let is_sound = nonce.bytes().all(|c| c.is_ascii_graphic()) && parts.clone().all(|part| part.contains('='));
+        let has_token = parts.any(|part| part == "tokenauth=true");
+        is_sound.then(|| Self { user, acts_as, has_token, nonce: nonce.into(), bare: bare.into() })
+    }
+}
+
+fn user_name(escaped: &str) -> Option<String> {
+    let is_sound = escaped.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
+    (is_sound && !escaped.is_empty()).then(|| escaped.replace("=2C", ",").replace("=3D", "="))
+}
+
+/// A login after both first messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Challenge {
+    scram: Scram,
+    /// The client's first message.
+    pub first: ClientFirst,
+    nonce: String,
+    /// The salt of the user's credential.
+    pub salt: Bytes,
+    /// Its iterations.
+    pub iterations: i32,
+}
+
+impl Challenge {
+    /// What a broker asks of a client.
+    pub fn new(scram: Scram, first: ClientFirst, credential: &Credential) -> Self {
+        let nonce = format!("{}{}", first.nonce, derived(first.bare.as_bytes()));
+        Self { scram, first, nonce, salt: credential.salt.clone(), iterations: credential.iterations }
+    }
+
+    /// The broker's first message.
+    pub fn text(&self) -> String {
+        format!("r={},s={},i={}", self.nonce, STANDARD.encode(&self.salt), self.iterations)
+    }
+
+    /// Reads the broker's first message.
+    pub fn parse(scram: Scram, first: ClientFirst, message: &[u8]) -> Option<Self> {
+        let mut parts = std::str::from_utf8(message).ok()?.split(',');
+        let mut next = |key: &str| parts.next()?.strip_prefix(key);
+        let nonce = next("r=").filter(|nonce| nonce.starts_with(&first.nonce))?.into();
+        let salt = STANDARD.decode(next("s=")?).ok()?.into();
+        Some(Self { scram, first, nonce, salt, iterations: next("i=")?.parse().ok()? })
+    }
+
+    /// The client's last message.
+    pub fn prove(&self, salted: &[u8]) -> String {
+        let key = self.scram.hmac(salted, "Client Key");
+        let proof = xor(&key, &self.sign(&self.scram.hash(&key), "biws"));
+        format!("c=biws,r={},p={}", self.nonce, STANDARD.encode(proof))
+    }
+
+    /// Checks the client's last message, and gives the broker's.
+    ///
+    /// # Errors
+    /// What is wrong with it, in plain words.
+    pub fn verify(&self, message: &[u8], credential: &Credential) -> Result<String, &'static str> {
+        let read = || {
+            let mut parts = std::str::from_utf8(message).ok()?.split(',');
+            let (binding, nonce) = (parts.next()?.strip_prefix("c=")?, parts.next()?.strip_prefix("r=")?);
+            Some((binding, nonce, STANDARD.decode(parts.next_back()?.strip_prefix("p=")?).ok()?))
+        };
+        let (binding, nonce, proof) = read().ok_or("its last message is not SCRAM")?;
+        if nonce != self.nonce {
+            return Err("it does not repeat the broker's nonce exactly, a mistake of librdkafka before 2.6.1");
+        }
+        let signature = self.sign(&credential.stored_key, binding);
+        if proof.len() != signature.len() || self.scram.hash(&xor(&proof, &signature)) != credential.stored_key {
+            return Err("the password is wrong");
+        }
+        Ok(format!("v={}", STANDARD.encode(self.sign(&credential.server_key, binding))))
+    }
+
+    /// Signs all that both have said.
+    fn sign(&self, key: &[u8], binding: &str) -> Vec<u8> {
+        self.scram.hmac(key, &format!("{},{},c={binding},r={}", self.first.bare, self.text(), self.nonce))
+    }
+}
+
+fn xor(a: &[u8], b: &[u8]) -> Vec<u8> {
+    a.iter().zip(b).map(|(a, b)| a ^ b).collect()
+}
