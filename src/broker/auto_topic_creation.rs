@@ -168,7 +168,7 @@ fn tell_refusals(answer: &CreateTopicsResponse, serving: &mut Serving<'_, '_>) {
             serving.ctx.fact(Fact::TopicNotCreated {
                 topic: (&**topic.name).into(),
                 error,
-                message: topic.error_message.as_deref().unwrap_or_default().to_owned(),
+                message: topic.error_message.as_deref().unwrap_or(error.message()).to_owned(),
             });
         }
     }
