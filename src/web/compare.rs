@@ -103,6 +103,8 @@ struct Compare {
     fixed: Fixed,
     stages: [Stage; 2],
     shares: bool,
+    /// Whether it was opened in a presentation: that goes on when it is left.
+    in_presentation: bool,
     heading: NodeRef,
     /// The difference that was scrolled to last.
     revealed: Option<usize>,
@@ -118,7 +120,7 @@ impl Component for Compare {
 
     fn create(ctx: &Context<Self>) -> Self {
         ctx.link().send_message_batch(vec![Do::Hear(None), Do::Frame(0.0)]);
-        Self { _keys: Some(keys(ctx)), ..Self::default() }
+        Self { in_presentation: ctx.props().around.present, _keys: Some(keys(ctx)), ..Self::default() }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &Props) -> bool {
@@ -143,7 +145,7 @@ impl Component for Compare {
                 self.shares = !self.shares;
                 desk.share();
             }
-            (Do::Leave, _) if !around.present => app.emit(Msg::Close),
+            (Do::Leave, _) if !around.present || self.in_presentation => app.emit(Msg::Close),
             (Do::Present | Do::Leave, _) => app.emit(Msg::Present),
             (_, None) => {}
             (Do::Hear(Some(news)), Some(player)) => player.hear(news),

@@ -129,7 +129,7 @@ impl Focus {
     }
 }
 
-/// Gives the first answer of the uppermost dialog the focus.
+/// Gives the first answer of the dialog the focus.
 fn focus_first() {
     let all = gloo::utils::document().query_selector_all(".dialog .first").ok();
     let last = all.and_then(|all| all.get(all.length().checked_sub(1)?));
