@@ -46,7 +46,8 @@ pub(super) fn lines(app: &App, ctx: &Context<App>, made: Option<&Made>) -> Html 
         let title = format!("Branch {}, {}", branch.name, origin(branch, &list));
         html! {
             <button key={id} class={classes!("branch-line", fork.map(|_| "forked"))} aria-pressed={(id == list.open).to_string()}
-                onclick={ctx.link().callback(move |_| Time::Branch(id))} aria-label={title.clone()} {title}>
+                onclick={ctx.link().callback(move |_| Time::Branch(id))} {title}>
+                <span class="vh">{ "Branch " }</span>
                 <span class="lab"><span>{ &branch.name }</span></span>
                 <span class="course-of"><i {style}>if let Some(fork) = fork { <code class={(from > 0.5).then_some("before")}>{ fork.change() }</code> }</i></span>
             </button>

@@ -44,8 +44,13 @@ test("branches and their names are there after a reload", () =>
     await page.reload();
     assert.deepEqual((await opened(page)).branches, branches);
     await press(page, "Close");
+    await page.evaluate(() => window.terrarium.save());
+    // The worker hears nothing more, so only the journal knows which branch is open.
+    await page.evaluate(() => void (Worker.prototype.postMessage = () => {}));
     await press(page, /^Branch main/);
-    await until(page, (s) => s.branch === "main");
+    await page.waitForFunction(() => Object.values(localStorage).some((it) => it.includes('{"Branch":0}')));
+    await page.reload();
+    assert.equal((await opened(page)).branch, "main");
     await page.evaluate(() => window.terrarium.seek(1e6));
     assert.equal((await state(page)).traceHash, main.traceHash);
   }, wide));

@@ -99,7 +99,10 @@ impl Rerun {
     fn failure(&self) -> Option<String> {
         let outputs = self.track.watch.session().outputs();
         outputs.iter().filter(|output| output.origin == self.change).find_map(|output| match &output.said {
-            Said::Tool(tool) if !matches!(tool.exit, 0 | 130) => Some(tool.said().trim().to_owned()),
+            Said::Tool(tool) if !matches!(tool.exit, 0 | 130) => {
+                // Java tells it several times over, and the cause last.
+                tool.said().rsplit("Exception: ").next().map(|cause| cause.trim().to_owned())
+            }
             Said::Refused(message) => Some(message.clone()),
             _ => None,
         })

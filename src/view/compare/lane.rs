@@ -3,7 +3,7 @@
 use super::Comparison;
 use crate::base::{SimDuration, SimTime, Sort, TopicPartition};
 use crate::view::timeline::{marks, ticks};
-use crate::view::{Chronicle, Mark, MarkGroup, Scene, Subject};
+use crate::view::{Chronicle, Mark, MarkGroup, MarkKind, Scene, Subject};
 
 /// A lane. Places are fractions of its width, from 0 to 1.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -92,6 +92,12 @@ pub(super) fn outages(
     if let Some(since) = waiting.map(|(_, wait)| wait.since).min() {
         let from = overdue(end).unwrap_or(writes.of(tp).last().map_or(since, |write| since.max(write.at)));
         all.extend((end.since(from) > LATE * 2).then_some((from, end)));
+    }
+    // Between the last write and the fault that follows it, nothing was wrong yet.
+    for (from, to) in &mut all {
+        let faults = chronicle.marks().iter().filter(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
+        let first = faults.map(|mark| mark.at).find(|at| (*from..*to).contains(at));
+        *from = first.filter(|at| overdue(*at).is_none()).unwrap_or(*from);
     }
     all
 }

@@ -205,6 +205,19 @@ impl Hall {
         }
     }
 
+    /// Lets each copy of `tp` that is too far behind to be seen show its own end, or the records that it has just lost.
+    pub fn show_stragglers(&mut self, tp: &TopicPartition, scene: &Scene, now: f64) {
+        for row in &mut self.rows {
+            let (Some(broker), Some(shown)) = (row.broker, &row.tape) else { continue };
+            if shown.records.is_empty() && shown.lost.is_empty() {
+                let lost = tape(tp, broker, scene, (shown.end, i64::MAX), now)
+                    .and_then(|all| Some(all.lost.last()?.offset + 1));
+                let first = (lost.unwrap_or(shown.end) - CELLS).max(0);
+                row.tape = tape(tp, broker, scene, (first, first + CELLS), now);
+            }
+        }
+    }
+
     /// What matters in a picture while nothing happens, in one sentence.
     pub fn headline(&self, name: &str) -> String {
         match self.shape {
