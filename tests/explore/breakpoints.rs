@@ -35,12 +35,12 @@ fn each_kind_hits_what_it_waits_for_and_changes_nothing() {
     unwatched.advance_to(END);
     for (text, expected) in [
         ("isr shrinks t-1", &["The ISR of t-1 shrank from {2,1} to {2}."][..]),
-        ("isr shrinks t", &["(1 more like it.)"]),
+        ("the ISR shrinks t", &["(1 more like it.)"]),
         ("leader changes t", &["The leader of t-0 changed from broker 1 to broker 2."]),
         ("leader changes alone", &["from broker 1 to none", "from none to broker 1"]),
         ("leader changes t-1", &[]),
         ("group rebalances g", &["Group g rebalances: Adding new member"]),
-        ("group rebalances new", &["Group new rebalances"]),
+        ("group new rebalances", &["Group new rebalances"]),
         ("law breaks", &["The law acked-lost broke: 1 acknowledged record"]),
         ("law breaks one-owner", &[]),
         ("key 'a b' is read", &["The key a b was read by consumer c, at offset 1 of t-1."]),

@@ -118,12 +118,19 @@ fn typed(all: &[(SimTime, String)]) -> Vec<Timed> {
                 let tag = if record.trim() == "END" { "EOF" } else { "END" };
                 Timed { at: *at, line: format!("{console} <<{tag}\n{}\n{tag}", record.trim_end()), is_added: false }
             })),
+            Statement::Tool(tool) if runs_until_interrupted(tool) => {}
             Statement::Input(_) | Statement::Front(_) => {}
             kind if acts(kind) => timed.push(at_its_moment(&line, text.trim(), *at)),
             _ => {}
         }
     }
     timed
+}
+
+/// With such a tool, the script that is found would never end.
+fn runs_until_interrupted(tool: &Invocation) -> bool {
+    (tool.tool == "kafka-console-consumer" || tool.tool.starts_with("kafka-verifiable"))
+        && !tool.args.iter().any(|word| word.starts_with("--max-messages"))
 }
 
 /// Whether a line does more than to look or to wait.

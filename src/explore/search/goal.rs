@@ -1,10 +1,14 @@
 //! What must never be: reading it, whether a set-up can say anything about it, and why it came true.
 
-use crate::base::{SimDuration, SortedSet};
+use super::plan::breaks;
+use crate::base::{SimDuration, SimTime, SortedSet};
 use crate::check::LAWS;
-use crate::script::{Expression, ExpressionKind, Query, Value, partitions};
+use crate::script::{Expression, ExpressionKind, Query, Runner, Value, partitions};
 use crate::sim::World;
 use serde::{Deserialize, Serialize};
+
+/// How many seconds a run goes on after its last command. A group misses a member only after 45.
+const PATIENCE: u64 = 60;
 
 /// Something that people want of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +32,7 @@ pub fn promises(world: &World) -> Vec<Promise> {
         let is_plain = group.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
         let name = if is_plain { group.to_owned() } else { format!("{group:?}") };
         add(format!("{group} works on no record twice"), format!("duplicates({name}) > 0"));
-        add(format!("{group} skips no record"), format!("unprocessed({name}) > 0"));
+        add(format!("{group} commits no record before its work is done"), format!("unprocessed({name}) > 0"));
     }
     for name in world.producers().map(|(_, producer)| producer.name()) {
         add(format!("{name} gives up no record"), format!("failed({name}) > 0"));
@@ -51,11 +55,32 @@ pub(super) fn read(text: &str) -> Result<Expression, String> {
     }
 }
 
-/// How long to wait after the last command. A group misses a member after 45 s; a loss shows within seconds.
-pub(super) fn patience(never: &Expression) -> SimDuration {
-    let is_of_losses =
-        !never.asks_laws() && never.queries().iter().all(|query| matches!(query, Query::Lost(_) | Query::LostIn(_)));
-    SimDuration::from_secs(if is_of_losses { 20 } else { 60 })
+/// Runs on after the last command, which was at `last`. Whether `never` comes true.
+pub(super) fn breaks_after(runner: &mut Runner, never: &Expression, last: SimTime) -> bool {
+    // Once all replicas are in sync again, whatever was lost has been counted.
+    let may_end = !never.asks_laws() && never.queries().into_iter().all(is_loss);
+    for seconds in (3..=PATIENCE).step_by(3) {
+        if breaks(runner, never, last + SimDuration::from_secs(seconds)) {
+            return true;
+        }
+        if may_end && is_whole(runner.world()) {
+            break;
+        }
+    }
+    false
+}
+
+/// Whether no fault is left, and every replica is in sync.
+fn is_whole(world: &World) -> bool {
+    let is_in_sync = |tp: &_| world.partition(tp).is_some_and(|it| it.isr.len() == it.replicas.len());
+    world.is_up()
+        && world.unusual_links().next().is_none()
+        && world.servers().all(|(host, _)| world.host_state(host) == "running")
+        && partitions(world).iter().all(is_in_sync)
+}
+
+pub(super) fn is_loss(query: &Query) -> bool {
+    matches!(query, Query::Lost(_) | Query::LostIn(_))
 }
 
 fn groups(never: &Expression) -> impl Iterator<Item = &String> {
@@ -126,7 +151,7 @@ pub(super) fn caveats(never: &Expression, world: &World) -> Vec<String> {
 }
 
 fn asks_losses(never: &Expression) -> bool {
-    never.queries().iter().any(|query| matches!(query, Query::Lost(_) | Query::LostIn(_)))
+    never.queries().into_iter().any(is_loss)
 }
 
 /// What is so at the moment when it has come true, and what the laws know of the cause.
@@ -136,7 +161,9 @@ pub(super) fn explained(never: &Expression, world: &World) -> String {
     let lost = |query: &Query| Expression { kind: ExpressionKind::Query(query.clone()), ..never.clone() };
     let counts_all = |query: &&Query| lost(query).evaluate(world).value == Value::Number(world.lost() as i64);
     if asks_losses(never) && never.queries().iter().any(counts_all) {
-        said.extend(world.first_loss().map(|loss| loss.what.clone()));
+        // It begins with the size of the first lost batch, which would read as a second total.
+        let first = world.first_loss().and_then(|loss| loss.what.split_once(" at "));
+        said.extend(first.map(|(_, rest)| format!("acknowledged records at {rest}")));
     }
     said.extend(groups(never).filter_map(|group| world.duplicate_causes(group).into_iter().next()));
     for query in never.queries() {

@@ -5,7 +5,7 @@
 
 use super::faults::FaultKind;
 use super::given::configures;
-use super::plan::{Plan, SECOND, breaks};
+use super::plan::{Plan, SECOND};
 use super::tries::Broken;
 use super::{Found, goal};
 use crate::base::{SimDuration, SimTime, Sort, SortedSet};
@@ -58,9 +58,10 @@ impl Shrinker {
     }
 
     fn run(&self, plan: &Plan, never: &Expression) -> Option<Runner> {
-        let limit = self.broken.world().now().max(plan.last()) + goal::patience(never);
+        let last = self.broken.world().now().max(plan.last());
         let mut runner = plan.start().ok()?;
-        (breaks(&mut runner, never, limit) && runner.summary().failed <= self.broken.summary().failed).then_some(runner)
+        (goal::breaks_after(&mut runner, never, last) && runner.summary().failed <= self.broken.summary().failed)
+            .then_some(runner)
     }
 
     /// Whether it still breaks by its faults, and not because something of the set-up is missing.

@@ -4,9 +4,9 @@ use super::faults::{self, Fault, FaultKind, MAX_VICTIMS};
 use super::given::configures;
 use super::plan::{Plan, SECOND, Timed, breaks};
 use super::{Options, counted, goal};
-use crate::base::{Rng, SimDuration, SimTime};
+use crate::base::{Rng, SimDuration, SimTime, SortedSet};
 use crate::explore::chance;
-use crate::script::{Expression, Line, Query, Runner};
+use crate::script::{Expression, Line, Runner};
 
 /// On how many seeds. A seed decides where replicas lie, who leads, and how long each message takes.
 const SEEDS: usize = 4;
@@ -46,6 +46,8 @@ pub(super) struct Tries {
     cut_short: u32,
     /// What somebody should know before trusting a search that finds nothing.
     caveats: Vec<String>,
+    /// The kinds of faults that have had their turn.
+    kinds: SortedSet<FaultKind>,
     simulated: SimDuration,
 }
 
@@ -53,7 +55,19 @@ impl Tries {
     pub(super) fn new(plan: Plan, end: SimTime, options: Options) -> Self {
         let (rng, done) = (Rng::stream(plan.seed, "search"), vec![0; options.max_faults as usize + 1]);
         let (bases, caveats, simulated) = (Vec::new(), Vec::new(), SimDuration::ZERO);
-        Self { plan, end, options, rng, bases, seeds_tried: 0, done, cut_short: 0, caveats, simulated }
+        Self {
+            plan,
+            end,
+            options,
+            rng,
+            bases,
+            seeds_tried: 0,
+            done,
+            cut_short: 0,
+            caveats,
+            kinds: SortedSet::new(),
+            simulated,
+        }
     }
 
     pub(super) fn count(&self) -> u32 {
@@ -105,9 +119,10 @@ impl Tries {
         let (round, singles) = self.singles(&self.bases[0], never);
         let (all, spans) = (&self.bases[base].faults, spans(never));
         if self.done[1] < singles {
-            // With few tries it takes every so-manieth, so that the worst kinds have their turn.
+            // With few tries it skips some, so that the worst kinds have their turn.
             let nth = (self.done[1] % round) as usize * all.len() * spans.len() / round as usize;
             self.done[1] += 1;
+            self.kinds.insert(all[nth / spans.len()].kind);
             return all[nth / spans.len()].lines(at, spans[nth % spans.len()]);
         }
         let most = self.options.max_faults;
@@ -119,6 +134,7 @@ impl Tries {
         let done = u64::from(self.done[count as usize]);
         let worst = kinds[(done * (kinds.len() as u64).pow(2) / u64::from(share)).isqrt() as usize % kinds.len()];
         self.done[count as usize] += 1;
+        self.kinds.insert(worst);
         faults::schedule(&mut self.rng, all, (count, worst), at, spans)
     }
 
@@ -133,17 +149,19 @@ impl Tries {
             runner = plan.start().map_err(fails)?;
         }
         let moments = moments(&plan, &runner, self.end);
-        let end = self.end.max(moments.iter().copied().fold(plan.last(), SimTime::max) + goal::patience(never));
         let mut snapshots = Vec::new();
-        for moment in moments.into_iter().chain([end]) {
-            if breaks(&mut runner, never, moment) {
-                let mut later = runner.clone();
-                later.advance_to(runner.world().now() + WARM_UP);
-                goal::check_names(never, runner.world()).or_else(|_| goal::check_names(never, later.world()))?;
-                return Ok(Some((plan, runner)));
-            }
-            runner.world_mut().take_trace();
-            snapshots.extend((moment < end).then(|| runner.clone()));
+        let breaks_early = moments.into_iter().any(|moment| {
+            let is_broken = breaks(&mut runner, never, moment);
+            snapshots.push(runner.clone());
+            is_broken
+        });
+        let last = self.end.max(plan.last()).max(runner.world().now());
+        if breaks_early || goal::breaks_after(&mut runner, never, last) {
+            // What it names may be just about to start.
+            let mut later = runner.clone();
+            later.advance_to(runner.world().now() + WARM_UP);
+            goal::check_names(never, runner.world()).or_else(|_| goal::check_names(never, later.world()))?;
+            return Ok(Some((plan, runner)));
         }
         if let Some(error) = runner.stopped() {
             return Err(fails(error.message.clone()));
@@ -174,8 +192,7 @@ impl Tries {
             (counted(self.count() as usize, "try", "tries"), counted(self.bases.len(), "seed", "seeds"));
         let mut said = vec![format!("Nothing made {} true in {tries} on {seeds}: {}.", never.text, levels.join(", "))];
         if self.level() > 0 {
-            let mut kinds: Vec<&str> = self.bases[0].faults.iter().map(|fault| fault.kind.name()).collect();
-            kinds.dedup();
+            let kinds: Vec<&str> = self.kinds.iter().map(|kind| kind.name()).collect();
             let longest = spans(never).last().copied().unwrap_or_default();
             let mean = self.simulated.0 / SECOND / u64::from(self.count() - self.done[0]);
             said.push(format!("It chose faults from {}, each up to {longest} s long.", kinds.join(", ")));
@@ -191,11 +208,7 @@ impl Tries {
 
 /// The longest faults take time, and cannot show more about losses and laws than the others.
 fn spans(never: &Expression) -> &'static [u64] {
-    if never.queries().iter().all(|query| matches!(query, Query::Lost(_) | Query::LostIn(_))) {
-        &SPANS[..3]
-    } else {
-        &SPANS
-    }
+    if never.queries().into_iter().all(goal::is_loss) { &SPANS[..3] } else { &SPANS }
 }
 
 /// After how long an expression that is true at the start is false; zero if it stays true.
@@ -221,7 +234,7 @@ fn moments(plan: &Plan, runner: &Runner, end: SimTime) -> Vec<SimTime> {
     let stride = (end.max(plan.last()).0.saturating_sub(first) / SNAPSHOTS).max(1).next_multiple_of(SECOND);
     let own = own.iter().step_by(own.len().div_ceil(SNAPSHOTS as usize).max(1));
     let around = own.flat_map(|at| [at.saturating_sub(SECOND).max(from), *at]);
-    let all: crate::base::SortedSet<u64> = (0..SNAPSHOTS).map(|n| first + n * stride).chain(around).collect();
+    let all: SortedSet<u64> = (0..SNAPSHOTS).map(|n| first + n * stride).chain(around).collect();
     all.iter().copied().map(SimTime).collect()
 }
 
@@ -237,6 +250,6 @@ fn play(runner: &mut Runner, schedule: Vec<Timed>, never: &Expression, last_give
             done.push(timed);
         }
     }
-    let end = runner.world().now().max(last_given) + goal::patience(never);
-    breaks(runner, never, end).then_some(done)
+    let last = runner.world().now().max(last_given);
+    goal::breaks_after(runner, never, last).then_some(done)
 }

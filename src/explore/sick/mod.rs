@@ -103,13 +103,19 @@ impl Case {
     /// # Errors
     /// Why not, or what is wrong with the line.
     pub fn allows(line: &str) -> Result<(), String> {
-        match Line::parse(line).map_err(|error| error.message)?.kind {
+        const ONLY: &str = "until you have named the cause, you have only Kafka's tools, and `run 10s` to wait";
+        // The list of all commands would offer what is refused here.
+        let shorten = |message: String| match message.split_once("the commands are") {
+            Some((unknown, _)) => format!("{unknown}{ONLY}"),
+            None => message,
+        };
+        match Line::parse(line).map_err(|error| shorten(error.message))?.kind {
             Statement::Tool(_)
             | Statement::Shell(_)
             | Statement::Input(_)
             | Statement::Front(_)
             | Statement::Run(_) => Ok(()),
-            _ => Err("until you have named the cause, you have only Kafka's tools, and `run 10s` to wait".into()),
+            _ => Err(ONLY.into()),
         }
     }
 
@@ -147,7 +153,8 @@ impl Case {
         }
         let parts = self.cured.split(" and ").filter_map(|part| Expression::predicate(part).ok());
         let wrong = parts.filter(|part| !part.holds(&world)).map(|part| part.findings(&world)).next();
-        let sentence = format!("Not cured: in three minutes, {}.", wrong.unwrap_or_default());
+        let first = wrong.as_deref().and_then(|wrong| wrong.split(';').next()).unwrap_or_default();
+        let sentence = format!("Not cured: in three minutes, {first}.");
         Verdict { is_right: false, sentence }
     }
 

@@ -28,11 +28,14 @@ pub(super) fn command(cursor: &mut Cursor<'_>) -> Result<BreakCommand, Error> {
 pub(super) fn breakpoint(cursor: &mut Cursor<'_>) -> Result<Breakpoint, Error> {
     let (at, start) = (cursor.position(), *cursor);
     let name = |cursor: &mut Cursor<'_>| cursor.word().map(|word| word.text);
+    // People say "the ISR shrinks" and "a leader changes".
+    let _ = cursor.take_word("the").or_else(|| cursor.take_word("a"));
     let [first, second] = [name(cursor), name(cursor)].map(Option::unwrap_or_default);
     let when = match (first.to_lowercase().as_str(), second.as_str()) {
         ("isr", "shrinks") => When::IsrShrinks(name(cursor)),
         ("leader", "changes") => When::LeaderChanges(name(cursor)),
         ("group", "rebalances") => When::GroupRebalances(name(cursor)),
+        ("group", _) if cursor.take_word("rebalances").is_some() => When::GroupRebalances(Some(second)),
         ("law", "breaks") => When::LawBreaks(cursor.word().map(|law| known_law(law.text, law.at)).transpose()?),
         ("key", _) if cursor.take_word("is").and(cursor.take_word("read")).is_some() => When::KeyIsRead(second),
         _ => {
