@@ -1,9 +1,10 @@
 //! The faults that a cluster can have, and schedules made of them.
 
+use super::goal::is_loss;
 use super::plan::{SECOND, Timed};
 use crate::base::{Rng, SimDuration, SimTime, Sort};
 use crate::explore::{chance, client_hosts};
-use crate::script::partitions;
+use crate::script::{Expression, Query, partitions};
 use crate::sim::World;
 use serde::{Deserialize, Serialize};
 
@@ -143,6 +144,20 @@ fn of_links(kind: FaultKind, broker: &str, others: &[String]) -> Fault {
 }
 
 impl Fault {
+    /// For how many seconds it is worth trying. Time goes into long faults, so each span is there to pass one of Kafka's
+    /// timeouts: 15 a broker's session, 50 a follower's allowed lag and a consumer's session, 150 `delivery.timeout.ms`.
+    pub(super) fn spans(&self, never: &Expression) -> &'static [u64] {
+        let queries = never.queries();
+        let counts_records =
+            |query: &&Query| is_loss(query) || matches!(query, Query::Duplicates(_) | Query::Unprocessed(_));
+        if !queries.iter().all(counts_records) {
+            return &[15, 2, 50, 150];
+        }
+        // A broker that is down leaves the ISR with its session; one that runs and cannot fetch takes longer.
+        let is_slow_to_show = self.kind == FaultKind::Cut && self.is_of_broker;
+        if is_slow_to_show || never.asks_laws() || !queries.into_iter().all(is_loss) { &[15, 2, 50] } else { &[15, 2] }
+    }
+
     /// Its lines, if it begins then and lasts so many seconds.
     pub(super) fn lines(&self, at: SimTime, seconds: u64) -> Vec<Timed> {
         let end = at + SimDuration::from_secs(seconds);
@@ -157,7 +172,7 @@ pub(super) fn schedule(
     all: &[Fault],
     (count, worst): (u32, FaultKind),
     mut at: SimTime,
-    spans: &[u64],
+    never: &Expression,
 ) -> Vec<Timed> {
     // The same fault on several nodes at once has one cause in real life: a rack's power, a bad release.
     let are_alike = chance(rng, 25);
@@ -171,6 +186,7 @@ pub(super) fn schedule(
         prefer(&mut fitting, |fault| !victims.contains(&&fault.victim));
         let Some(fault) = fitting.get(rng.below(fitting.len() as u64) as usize).copied() else { break };
         victims.push(&fault.victim);
+        let spans = fault.spans(never);
         let seconds = spans[rng.below(spans.len() as u64) as usize];
         lines.extend(fault.lines(at, seconds));
         let gaps = [0, 1, seconds / 2, seconds - 1, seconds - 1, seconds];

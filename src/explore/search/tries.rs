@@ -12,9 +12,6 @@ use crate::script::{Expression, Line, Runner};
 const SEEDS: usize = 4;
 /// How many snapshots are kept of each.
 const SNAPSHOTS: u64 = 8;
-/// How long a fault lasts, in seconds: beyond a broker's session (9 s), within it, beyond a follower's allowed lag (up to
-/// 45 s) and a consumer's session (45 s), beyond a producer's `delivery.timeout.ms` (120 s).
-const SPANS: [u64; 4] = [15, 2, 50, 150];
 /// How long clients get to find their leaders and groups.
 const WARM_UP: SimDuration = SimDuration::from_secs(20);
 
@@ -110,20 +107,21 @@ impl Tries {
     /// How many tries go through the list of single faults, and how many have a single fault in all.
     fn singles(&self, base: &Base, never: &Expression) -> (u32, u32) {
         let share = self.options.tries.div_ceil(self.options.max_faults);
-        let round = (base.faults.len() * spans(never).len()) as u32;
+        let round = base.faults.iter().map(|fault| fault.spans(never).len() as u32).sum::<u32>();
         (round.min(share), if self.options.max_faults == 1 { share } else { (2 * round).min(share) })
     }
 
     /// The next schedule, which it counts.
     fn schedule(&mut self, base: usize, at: SimTime, never: &Expression) -> Vec<Timed> {
         let (round, singles) = self.singles(&self.bases[0], never);
-        let (all, spans) = (&self.bases[base].faults, spans(never));
+        let all = &self.bases[base].faults;
         if self.done[1] < singles {
+            let each: Vec<_> = all.iter().flat_map(|it| it.spans(never).iter().map(move |span| (it, *span))).collect();
             // With few tries it skips some, so that the worst kinds have their turn.
-            let nth = (self.done[1] % round) as usize * all.len() * spans.len() / round as usize;
+            let (fault, span) = each[(self.done[1] % round) as usize * each.len() / round as usize];
             self.done[1] += 1;
-            self.kinds.insert(all[nth / spans.len()].kind);
-            return all[nth / spans.len()].lines(at, spans[nth % spans.len()]);
+            self.kinds.insert(fault.kind);
+            return fault.lines(at, span);
         }
         let most = self.options.max_faults;
         let share = (self.options.tries - singles - self.done[0]).div_ceil(most - 1);
@@ -135,7 +133,7 @@ impl Tries {
         let worst = kinds[(done * (kinds.len() as u64).pow(2) / u64::from(share)).isqrt() as usize % kinds.len()];
         self.done[count as usize] += 1;
         self.kinds.insert(worst);
-        faults::schedule(&mut self.rng, all, (count, worst), at, spans)
+        faults::schedule(&mut self.rng, all, (count, worst), at, never)
     }
 
     /// Runs the plan as it is, and keeps snapshots.
@@ -193,9 +191,10 @@ impl Tries {
         let mut said = vec![format!("Nothing made {} true in {tries} on {seeds}: {}.", never.text, levels.join(", "))];
         if self.level() > 0 {
             let kinds: Vec<&str> = self.kinds.iter().map(|kind| kind.name()).collect();
-            let longest = spans(never).last().copied().unwrap_or_default();
+            let longest =
+                self.bases[0].faults.iter().flat_map(|fault| fault.spans(never)).max().copied().unwrap_or_default();
             let mean = self.simulated.0 / SECOND / u64::from(self.count() - self.done[0]);
-            said.push(format!("It chose faults from {}, each up to {longest} s long.", kinds.join(", ")));
+            said.push(format!("It chose faults from {}, none longer than {longest} s.", kinds.join(", ")));
             said.push(format!("A try covered {mean} s on average."));
         }
         if self.cut_short > 0 {
@@ -204,11 +203,6 @@ impl Tries {
         said.extend(self.caveats.iter().cloned());
         said.join(" ") + " This is no proof: other faults or other moments may break it."
     }
-}
-
-/// The longest faults take time, and cannot show more about losses and laws than the others.
-fn spans(never: &Expression) -> &'static [u64] {
-    if never.queries().into_iter().all(goal::is_loss) { &SPANS[..3] } else { &SPANS }
 }
 
 /// After how long an expression that is true at the start is false; zero if it stays true.
