@@ -137,7 +137,12 @@ impl Reader<'_> {
     }
 
     fn command(&mut self) -> Result<Source, Error> {
-        let mut scan = Scan { is_shells: shell::begins(self.lines[self.next]), ..Scan::default() };
+        let first = self.lines[self.next];
+        // Behind `at 12s`, too, a shell's `<<END` may stand in the middle of its line.
+        let put_off = first.trim_start().strip_prefix("at ").and_then(|rest| rest.trim_start().split_once(' '));
+        let is_shells =
+            shell::begins(first) || put_off.is_some_and(|(_, rest)| rest.contains("<<") && shell::begins(rest));
+        let mut scan = Scan { is_shells, ..Scan::default() };
         loop {
             let line = self.next as u32 + 1;
             let chars = self.lines[self.next].chars();

@@ -124,6 +124,14 @@ fn a_session_that_lost_records_shrinks_to_what_lost_them() {
 }
 
 #[test]
+fn records_from_a_file_are_load_too() {
+    let script = "cluster --brokers 1 --controllers 1\n$ bin/kafka-topics.sh --create \\\n  --topic t # one\nrun 5s\n\
+                  cat <<E > f.txt\na\nE\nkafka-console-producer.sh --topic t < f.txt\ncrash broker 9\nexpect error 'no broker'\n";
+    let found = found(search(script, LOSS, only(&[FaultKind::Disk], 20)));
+    assert!(found.script.contains(" cat <<E > f.txt\na\nE\n") && found.script.contains("replace disk"), "{found:?}");
+}
+
+#[test]
 fn what_is_true_while_clients_start_does_not_count() {
     let script = set_up(SAFE, "\nconsumer c --topic orders --group g --work 90ms --commit first");
     assert!(found(search(&script, "state(g) != Stable", Options::default())).needs_faults);
