@@ -362,7 +362,7 @@ fn only_losses_are_allowed() {
         ("allow lost() > 0 or laws hold", "1:7: `lost() > 0 or laws hold` where a loss is allowed"),
         ("show requests(Produse)", "1:15: Kafka has no API `Produse`; did you mean `Produce`?"),
         ("show requests(x)", "1:15: Kafka has no API `x`; it is one such as"),
-        ("show lost(", "1:11: the command's end where a producer's name belongs"),
+        ("show lost(", "1:11: the command's end where a producer's or a topic's name belongs"),
     ] {
         let found = Line::parse(line).expect_err(line).to_string();
         assert!(found.starts_with(error), "{line}: {found}");
