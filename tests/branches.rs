@@ -1,11 +1,11 @@
 //! Branches, what-ifs, and two histories side by side.
 
-use kafka_terrarium::base::SimTime;
+use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::lesson::lessons;
 use kafka_terrarium::session::{LoadError, Session, Tree, link_of, retitled, save_of_link};
 use kafka_terrarium::view::{
-    BranchEdit, Branches, BranchesLoader, Goal, Owner, Pair, PairPlayer, PairWish, Position, Sought, Watch, WhatIf,
-    position,
+    BranchEdit, Branches, BranchesLoader, Goal, Hall, Owner, Pair, PairPlayer, PairWish, Position, Sought, Watch,
+    WhatIf, position,
 };
 
 const CLUSTER: &str = "\
@@ -208,6 +208,10 @@ fn a_what_if_runs_the_later_commands_again_and_the_comparison_says_what_it_did()
     assert!(it.contrasts.is_sorted_by_key(|row| row.at));
     assert!(it.contrasts.iter().any(|row| row.sides == ["Writes go on", "Writes to `orders-0` stop"]), "{it:#?}");
     assert!(it.contrasts.iter().all(|row| !row.sides.concat().contains("crash")), "both have it");
+    let (tp, left) = (TopicPartition::new("orders", 0), &player.players()[0]);
+    let mut hall = Hall::new(it.subject.as_ref().expect("a partition"), left.scene(), &[], &[], left.now());
+    hall.show_stragglers(&tp, left.scene(), left.now());
+    assert_eq!(hall.rows[0].tape.as_ref().map(|tape| tape.lost.len()), Some(6), "it opens where the loss is seen");
     player.seek(SimTime::ZERO);
     player.toggle();
     while player.playing() {

@@ -209,9 +209,12 @@ impl Hall {
     pub fn show_stragglers(&mut self, tp: &TopicPartition, scene: &Scene, now: f64) {
         for row in &mut self.rows {
             let (Some(broker), Some(shown)) = (row.broker, &row.tape) else { continue };
-            if shown.records.is_empty() && shown.lost.is_empty() {
-                let lost = tape(tp, broker, scene, (shown.end, i64::MAX), now)
-                    .and_then(|all| Some(all.lost.last()?.offset + 1));
+            // A copy catches up within milliseconds of its loss.
+            let cut = scene.cuts.get(&(tp.clone(), broker)).filter(|cut| cut.lost > 0);
+            let has_just_lost = cut.is_some_and(|cut| now < (cut.at + SimDuration::from_millis(500)).0 as f64);
+            if shown.lost.is_empty() && (shown.records.is_empty() || has_just_lost) {
+                let lost =
+                    tape(tp, broker, scene, (0, i64::MAX), now).and_then(|all| Some(all.lost.last()?.offset + 1));
                 let first = (lost.unwrap_or(shown.end) - CELLS).max(0);
                 row.tape = tape(tp, broker, scene, (first, first + CELLS), now);
             }
