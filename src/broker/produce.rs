@@ -191,6 +191,9 @@ impl Broker {
             // It was appended before, and its acknowledgement was lost: the answer is what it was then.
             return Ok((known, log.log_start_offset()));
         }
+        if self.verifications.overtakes(tp, &header, log) {
+            return Err(ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER.into());
+        }
         let appended = self.append_as_leader((tp, id), &header, &batch, leader_epoch, serving)?;
         if header.crc != sent.crc {
             serving.ctx.fact(Fact::Rewritten {
@@ -249,6 +252,7 @@ impl Broker {
         let info = log.append_as_leader(header, batch, leader_epoch);
         let log_start_offset = log.log_start_offset();
         serving.disk.did(&info.work);
+        self.verifications.appended(tp, header);
         self.stir_cleaner(id, &info.work, serving);
         serving.ctx.fact(Fact::Appended {
             partition: tp.clone(),

@@ -292,6 +292,7 @@ impl Broker {
         serving: &mut Serving<'_, '_>,
     ) {
         self.alter_partitions.forget(tp);
+        self.verifications.forget(tp);
         self.touch(tp, LEADER);
         let (leader, leader_epoch) = (registration.leader, registration.leader_epoch);
         let partition = self.partitions.get_mut(tp).expect("it is there");
@@ -329,6 +330,7 @@ impl Broker {
         self.stop_fetching(topic_id, tp.partition);
         self.alter_partitions.forget(tp);
         self.partitions.remove(tp);
+        self.verifications.forget(tp);
         self.touch(tp, LEADER);
         self.coordinated_partition_lost(tp, serving);
     }

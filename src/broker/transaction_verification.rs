@@ -9,11 +9,13 @@ use super::{Broker, Served, Serving, str_bytes};
 use crate::base::{OrdMap, SimDuration, SimTime, TopicPartition, by_topic, earlier};
 use crate::machine::Input;
 use crate::network::Pending;
+use crate::storage::{Log, Verification};
 use crate::wire::messages::add_partitions_to_txn_request::{AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction};
 use crate::wire::messages::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, ProduceRequest, ProducerId, TransactionalId,
     TxnOffsetCommitRequest,
 };
+use crate::wire::records::BatchHeader;
 use crate::wire::{ApiKey, ErrorCode, Request, RequestKind, ResponseKind, TopicName, records};
 use std::sync::Arc;
 
@@ -52,12 +54,41 @@ pub(super) struct Verifications {
     next: u64,
     /// Questions that are asked again then, since the last transaction was not complete.
     again: Vec<(SimTime, Question)>,
+    /// By partition and producer id, with the producer's epoch: transactions whose first batch is not in the log yet.
+    beginning: OrdMap<(TopicPartition, i64), (i16, Verification)>,
 }
 
 impl Verifications {
     pub(super) fn new(request_timeout: SimDuration) -> Self {
         let peers = Peers::new(ApiKey::AddPartitionsToTxn, "AddPartitionsManager".into(), request_timeout);
-        Self { peers, waiting: OrdMap::new(), next: 0, again: Vec::new() }
+        Self { peers, waiting: OrdMap::new(), next: 0, again: Vec::new(), beginning: OrdMap::new() }
+    }
+
+    /// A batch wants to begin a transaction in a partition. If it is refused for now, a later one must not take its place.
+    fn note(&mut self, tp: &TopicPartition, header: &BatchHeader, epoch_bump: bool) {
+        let new = (header.producer_epoch, Verification { lowest_sequence: header.base_sequence, epoch_bump });
+        let known = self.beginning.entry((tp.clone(), header.producer_id)).or_insert(new);
+        if new.0 > known.0 || new.0 == known.0 && header.base_sequence < known.1.lowest_sequence {
+            *known = new;
+        }
+    }
+
+    /// Whether a batch would overtake the first of its transaction.
+    pub(super) fn overtakes(&self, tp: &TopicPartition, header: &BatchHeader, log: &Log) -> bool {
+        let known = header.is_transactional().then(|| self.beginning.get(&(tp.clone(), header.producer_id))).flatten();
+        known.is_some_and(|(_, first)| !first.admits(header.base_sequence, log.producers().get(header.producer_id)))
+    }
+
+    /// A batch is in the log, which checks the order from here on.
+    pub(super) fn appended(&mut self, tp: &TopicPartition, header: &BatchHeader) {
+        if header.is_transactional() {
+            self.beginning.remove(&(tp.clone(), header.producer_id));
+        }
+    }
+
+    /// Another broker writes this partition now, or none does.
+    pub(super) fn forget(&mut self, tp: &TopicPartition) {
+        self.beginning.retain(|(of, _), _| of != tp);
     }
 
     pub(super) fn next_deadline(&self) -> Option<SimTime> {
@@ -79,6 +110,7 @@ impl Broker {
         if self.may_use_transactional_id(pending, body).is_err() {
             return false;
         }
+        let (knows_abortable, adds) = (pending.version >= PRODUCE.0, pending.version >= PRODUCE.1);
         let (mut producer, mut partitions) = (None, Vec::new());
         for topic in &body.topic_data {
             let Ok(name) = self.produced_topic(pending, &request.client_id, topic) else { continue };
@@ -87,13 +119,15 @@ impl Broker {
                 let tp = TopicPartition::new(name.clone(), data.index);
                 let writer = (header.producer_id, header.producer_epoch);
                 if header.is_transactional() && self.is_new_to(&tp, writer, serving) {
+                    if adds || self.config.transactions.verifies_partitions {
+                        self.verifications.note(&tp, &header, adds);
+                    }
                     producer = Some(writer);
                     partitions.push(tp);
                 }
             }
         }
         let Some((producer_id, epoch)) = producer else { return false };
-        let (knows_abortable, adds) = (pending.version >= PRODUCE.0, pending.version >= PRODUCE.1);
         let writer = Writer { id: id.0.clone(), producer_id, epoch, version: 0 };
         self.question((pending, request), writer, partitions, (adds, knows_abortable), serving)
     }

@@ -24,6 +24,8 @@ pub(super) struct Copies {
     groups: OrdMap<HostId, Arc<str>>,
     /// Behind the last marker of each producer in the partitions that copiers write to.
     marked: OrdMap<(i64, TopicPartition), i64>,
+    /// Producers whose last copy could not be counted, because a partition had no leader. The next count only catches up.
+    uncounted: OrdSet<i64>,
     /// Of topics that were deleted: the producers that have committed a copy to one of the same name since. The first may have
     /// written some of it to the topic that is gone.
     deleted: OrdMap<Arc<str>, OrdSet<i64>>,
@@ -121,13 +123,17 @@ impl Copies {
                 verdicts.breach(Law::CopiedOnce, what);
             }
         }
-        let (mut found, mut is_whole) = (0, true);
+        let (mut found, mut is_whole) = (0, !self.uncounted.contains(&copy.producer.0));
+        self.uncounted.remove(&copy.producer.0);
         for tp in partitions {
             let marked = self.marked.entry((copy.producer.0, tp.clone())).or_default();
-            let Some(log) = log(tp, *marked) else { return };
+            let Some(log) = log(tp, *marked) else {
+                self.uncounted.insert(copy.producer.0);
+                return;
+            };
             // Old records may have been deleted that nobody had counted.
             is_whole &= log.log_start_offset() <= *marked;
-            let (count, end) = last_transaction(log, copy.producer.0, *marked);
+            let (count, end) = last_transaction(log, copy.producer, *marked);
             (found, *marked) = (found + count, end);
         }
         let may_lack_some = self.deleted.get_mut(&copy.to).is_some_and(|since| since.insert(copy.producer.0));
@@ -154,7 +160,7 @@ fn records_between(log: Option<&Log>, from: i64, to: i64) -> u64 {
 
 /// How many records a producer's last transaction has in a log, and the offset behind its marker; `from` is behind the marker
 /// before. A new coordinator writes a marker again of which it does not know that it was written: it ends nothing.
-fn last_transaction(log: &Log, producer_id: i64, from: i64) -> (u64, i64) {
+fn last_transaction(log: &Log, (producer_id, epoch): (i64, i16), from: i64) -> (u64, i64) {
     let (mut open, mut last) = (0, (0, from));
     for batch in log.batches_from(from.max(log.log_start_offset())) {
         let Ok(header) = records::header(&batch.bytes) else { continue };
@@ -164,7 +170,7 @@ fn last_transaction(log: &Log, producer_id: i64, from: i64) -> (u64, i64) {
         if header.is_control() {
             let count = if open > 0 { std::mem::take(&mut open) } else { last.0 };
             last = (count, batch.last_offset + 1);
-        } else {
+        } else if header.producer_epoch == epoch {
             open += header.record_count.max(0) as u64;
         }
     }

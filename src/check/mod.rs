@@ -187,6 +187,11 @@ impl Laws {
         }
     }
 
+    /// Whether an unclean election, a power loss or a new disk can have taken committed records of a topic.
+    pub fn may_have_lost(&self, topic: &str) -> bool {
+        self.partitions.range(all_of(&topic.into())).any(|(_, law)| law.may_have_lost())
+    }
+
     /// Takes in a fact from `host`.
     pub fn observe(&mut self, event: EventId, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
         self.verdicts.event = event;
@@ -194,7 +199,10 @@ impl Laws {
         if !self.is_of_former_topic(fact) {
             self.groups.observe(host, fact, evidence, &mut self.verdicts);
         }
-        if let Some(copy) = self.copies.observe(host, fact) {
+        // Exactly once rests on what the coordinators have written down.
+        if let Some(copy) = self.copies.observe(host, fact)
+            && !["__consumer_offsets", "__transaction_state"].into_iter().any(|topic| self.may_have_lost(topic))
+        {
             let log = |tp: &TopicPartition, from: i64| self.partitions.get(tp)?.whole_log(tp, from, evidence);
             let partitions: Vec<_> = self.partitions.range(all_of(&copy.to)).map(|(tp, _)| tp.clone()).collect();
             self.copies.committed(&copy, &partitions, &log, &mut self.verdicts);

@@ -148,9 +148,14 @@ impl PartitionLaw {
         self.cleaned = self.cleaned.max(end);
     }
 
+    /// Whether an unclean election, a power loss or a new disk can have taken committed records.
+    pub(super) fn may_have_lost(&self) -> bool {
+        !self.unclean.is_empty() || !self.cuts.is_empty()
+    }
+
     /// The leader's log, unless committed records can have gone from it behind an offset.
     pub(super) fn whole_log<'a>(&self, tp: &TopicPartition, from: i64, evidence: &'a dyn Evidence) -> Option<&'a Log> {
-        let is_whole = from >= self.cleaned && self.unclean.is_empty() && self.cuts.is_empty();
+        let is_whole = from >= self.cleaned && !self.may_have_lost();
         let leader = self.seated().filter(|_| is_whole)?;
         evidence.log(leader, tp).filter(|log| log.topic_id() == Some(self.topic_id))
     }

@@ -287,6 +287,7 @@ fn with_error(mut answer: ResponseKind, api: ApiKey, error: i16) -> ResponseKind
         ResponseKind::AlterConfigs(body) => body.responses.iter_mut().for_each(|r| r.error_code = error),
         ResponseKind::IncrementalAlterConfigs(body) => body.responses.iter_mut().for_each(|r| r.error_code = error),
         ResponseKind::UpdateFeatures(body) => body.error_code = error,
+        ResponseKind::ListPartitionReassignments(body) => (body.error_code, body.topics) = (error, Vec::new()),
         ResponseKind::AlterPartitionReassignments(body) => body.error_code = error,
         ResponseKind::CreateAcls(body) => body.results.iter_mut().for_each(|r| r.error_code = error),
         ResponseKind::DeleteAcls(body) => body.filter_results.iter_mut().for_each(|r| r.error_code = error),

@@ -5,7 +5,7 @@ use crate::base::{HostId, SimDuration, Sort, SortedMap, SortedSet, TopicPartitio
 use crate::broker::{Broker, BrokerProcess};
 use crate::check::newest_committed;
 use crate::client::{Consumer, Producer};
-use crate::sim::World;
+use crate::sim::{PartitionInfo, World};
 use crate::storage::Log;
 use crate::wire::quota::CLIENT_ID;
 
@@ -19,6 +19,8 @@ const MAX_LOOKS: u64 = 700;
 const LONGEST_TRANSACTION: u64 = 150;
 /// What follows the last record that a consumer reads: its commit, and the look that finds all well.
 const LAST_LOOKS: u64 = 4;
+/// What a copier may need for the records that it has read already, on the slowest network.
+const LAST_TRANSACTION: SimDuration = SimDuration::from_secs(60);
 
 /// Ends all faults and waits until all is well; what is not in the end.
 pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
@@ -49,8 +51,14 @@ fn become_whole(explorer: &mut Explorer<'_>) {
             return;
         }
     }
-    let time_to_read = patience::time_to_read(explorer.world());
-    wait_until(explorer, looks(time_to_read), is_whole);
+    // What a copier writes is more to read for others. Patience lasts while what is left gets less.
+    let mut left = patience::time_to_read(explorer.world());
+    while !wait_until(explorer, looks(left + LAST_TRANSACTION), is_whole) {
+        let before = std::mem::replace(&mut left, patience::time_to_read(explorer.world()));
+        if left >= before {
+            return;
+        }
+    }
 }
 
 /// Waits until the cluster is well, and does what an operator would do for it; whether it is well in the end.
@@ -132,7 +140,9 @@ fn start_what_is_down(explorer: &mut Explorer<'_>) {
 fn elect_where_nobody_may_lead(explorer: &mut Explorer<'_>) {
     let world = explorer.world();
     let stranded = |tp: &TopicPartition| {
-        world.partition(tp).is_some_and(|info| info.leader.is_none() && info.isr.is_empty() && info.elr.is_empty())
+        // A reassignment can leave brokers in the ELR that have no replica any more.
+        let has_eligible = |info: &PartitionInfo| info.elr.iter().any(|id| info.replicas.contains(id));
+        world.partition(tp).is_some_and(|info| info.leader.is_none() && info.isr.is_empty() && !has_eligible(&info))
     };
     for tp in partitions(world).into_iter().filter(stranded).collect::<Vec<_>>() {
         let (topic, index) = (&tp.topic, tp.partition);
@@ -309,9 +319,15 @@ fn replicas(world: &World) -> Vec<String> {
             let (hw, end) = (leaders.high_watermark(), leaders.log_end_offset());
             problems.push(format!("{tp} ends at {end} and is committed to {hw}"));
         }
+        // A replica may have compacted a record away for a newer one that was then lost. Kafka never repairs that.
+        let may_differ = leaders.config().compaction.is_some() && world.law_state().may_have_lost(&tp.topic);
+        let differs = |log: &Log| match may_differ {
+            true => log.log_end_offset() != leaders.log_end_offset(),
+            false => content(log) != content(leaders),
+        };
         for replica in info.replicas {
             let log = world.replica(replica, &tp);
-            if log.is_none_or(|log| content(log) != content(leaders)) {
+            if log.is_none_or(differs) {
                 let end = log.map(Log::log_end_offset);
                 problems.push(format!("{tp} on broker {replica}, to {end:?}, is not what its leader has"));
             }

@@ -175,7 +175,10 @@ impl<'a, 'b> Walk<'a, 'b> {
             None => (self.node_in("running")?, one_of(self.rng, &["fail", "fill", "repair"])),
         };
         let world = self.explorer.world();
-        let dirs = world.log_dirs(world.host_named(&node)?);
+        let (host, server) = world.servers().find(|(host, _)| world.host_name(*host) == node)?;
+        // A controller's disk cannot be replaced.
+        let verb = if verb == "replace" && server.controller_listener().is_some() { "repair" } else { verb };
+        let dirs = world.log_dirs(host);
         let dir = &dirs.get(self.rng.below(dirs.len() as u64) as usize)?.path;
         let free = if verb == "fill" { one_of(self.rng, &["", " --free 3000"]) } else { "" };
         Some(format!("{verb} disk {node} --dir {dir}{free}"))

@@ -179,6 +179,14 @@ pub struct Verification {
     pub epoch_bump: bool,
 }
 
+impl Verification {
+    /// Whether a transaction may begin with this sequence number, where the log knows this of its producer.
+    pub fn admits(&self, first: i32, known: Option<&ProducerEntry>) -> bool {
+        let must_be_zero = self.epoch_bump && known.is_none_or(|known| known.batches.is_empty());
+        first <= self.lowest_sequence && (first == 0 || !must_be_zero)
+    }
+}
+
 /// An append to be: checks batch after batch against what is known of their producer, and gathers what is new.
 #[derive(Clone, Debug)]
 pub struct ProducerAppend {
@@ -270,10 +278,8 @@ impl ProducerAppend {
     }
 
     fn check_sequence(&self, epoch: i16, first: i32) -> Result<(), ErrorCode> {
-        let unknown = self.known.batches.is_empty();
         let in_order = match self.verification {
-            Some(verification) if verification.epoch_bump && first != 0 && unknown => false,
-            Some(verification) if first > verification.lowest_sequence => false,
+            Some(verification) if !verification.admits(first, Some(&self.known)) => false,
             _ if epoch != self.new.epoch => first == 0 || self.new.epoch == NO_EPOCH,
             _ => {
                 let last = match self.new.batches.last() {
