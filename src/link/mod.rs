@@ -5,6 +5,7 @@
 
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::check::jepsen::Judgement;
+use crate::explore::{Options, Progress, Promise};
 use crate::lesson::{Elsewhere, Made, Told, Wrong};
 use crate::save::Mark;
 use crate::session::{Course, Rebalancing, Trial};
@@ -131,6 +132,26 @@ pub enum ToWorker {
     Judge,
     /// Play one change of a group under each way in which groups rebalance.
     Compare(Trial),
+    /// Set, list or remove breakpoints.
+    Break {
+        /// A number that the answer repeats.
+        id: u32,
+        /// The line, which begins with `break`.
+        line: String,
+    },
+    /// Give the session as a set-up for the explorer.
+    SetUp,
+    /// Search for faults that break a set-up. This worker does nothing else.
+    Explore {
+        /// The set-up.
+        set_up: SetUp,
+        /// What must never be true.
+        never: String,
+        /// What may be tried.
+        options: Options,
+    },
+    /// End that search, and say what it has so far.
+    StopExploring,
     /// Say which saves there are.
     Saves,
     /// Keep a copy of the session under a title.
@@ -212,7 +233,7 @@ pub struct Entry {
 impl ToWorker {
     /// Whether a worker that has nothing yet begins with it: what is asked before waits for it.
     pub fn opens(&self) -> bool {
-        matches!(self, Self::Open { .. } | Self::Teach { .. } | Self::Make { .. })
+        matches!(self, Self::Open { .. } | Self::Teach { .. } | Self::Make { .. } | Self::Explore { .. })
     }
 
     /// What the journal says of this message; nothing of one that changes nothing for good.
@@ -327,6 +348,12 @@ pub enum ToPage {
     Judged(Box<Judgement>),
     /// How a group went through the change that was last asked about.
     Compared(Trial, Rebalancing, Box<Course>),
+    /// The breakpoints that are set now.
+    Breakpoints(Vec<String>),
+    /// The session as a set-up for the explorer.
+    SetUp(SetUp),
+    /// How far the explorer is.
+    Explored(Progress),
     /// Which saves there are, and what came of the last wish.
     Saves {
         /// The saves.
@@ -358,6 +385,21 @@ pub enum ToPage {
         /// Why, in a sentence.
         message: String,
     },
+}
+
+/// What the explorer needs of a session.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SetUp {
+    /// Its script.
+    pub script: String,
+    /// Its seed.
+    pub seed: u64,
+    /// The commands of its open branch, with their moments.
+    pub typed: Vec<(SimTime, String)>,
+    /// Where its history ends.
+    pub end: SimTime,
+    /// What somebody may want to hold in it.
+    pub promises: Vec<Promise>,
 }
 
 /// A session as a link.

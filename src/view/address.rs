@@ -125,6 +125,10 @@ pub enum Dialog {
     Laws,
     /// The history, judged as Jepsen would.
     Judgement,
+    /// When time is to stop by itself.
+    Breakpoints,
+    /// The search for faults that break the set-up.
+    Explorer,
     /// How groups rebalance when this happens to a member.
     Rebalancing(MemberChange),
     /// The list of branches.
@@ -150,6 +154,8 @@ impl Dialog {
             Self::Share => "share".into(),
             Self::Laws => "laws".into(),
             Self::Judgement => "judgement".into(),
+            Self::Breakpoints => "breakpoints".into(),
+            Self::Explorer => "explorer".into(),
             Self::Rebalancing(MemberChange::Joins) => "rebalancing:joins".into(),
             Self::Rebalancing(MemberChange::Leaves) => "rebalancing:leaves".into(),
             Self::Rebalancing(MemberChange::Dies) => "rebalancing:dies".into(),
@@ -177,6 +183,8 @@ impl Dialog {
             (Some("share"), None, _) => Self::Share,
             (Some("laws"), None, _) => Self::Laws,
             (Some("judgement"), None, _) => Self::Judgement,
+            (Some("breakpoints"), None, _) => Self::Breakpoints,
+            (Some("explorer"), None, _) => Self::Explorer,
             (Some("rebalancing"), Some("joins"), _) => Self::Rebalancing(MemberChange::Joins),
             (Some("rebalancing"), Some("leaves"), _) => Self::Rebalancing(MemberChange::Leaves),
             (Some("rebalancing"), Some("dies"), _) => Self::Rebalancing(MemberChange::Dies),

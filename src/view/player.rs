@@ -16,6 +16,7 @@ use super::tempo::{self, News, Pace, Sight, Tempo};
 use super::waits::{Wait, waits};
 use super::watch::Sought;
 use crate::base::{EventId, SimDuration, SimTime};
+use crate::script::Hit;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
@@ -40,6 +41,8 @@ pub struct Frame {
     pub news: Option<News>,
     /// What tools printed that somebody typed: the command's number, and what it said or why it failed.
     pub said: Vec<(u32, Printed)>,
+    /// The breakpoint that its last step hit.
+    pub hit: Option<Box<Hit>>,
 }
 
 /// What a tool has printed.
@@ -147,6 +150,8 @@ pub struct Player {
     /// Whether nothing is seen of messages but their records.
     only_records: bool,
     said: Vec<(u32, Printed)>,
+    /// The breakpoint that the picture has come to, until somebody takes it.
+    hit: Option<Box<Hit>>,
     played_ms: f64,
     flights: Vec<PacketView>,
     messages: VecDeque<PacketView>,
@@ -187,6 +192,7 @@ impl Player {
             stop: None,
             only_records: false,
             said: Vec::new(),
+            hit: None,
             played_ms: 0.0,
             flights: Vec::new(),
             messages: VecDeque::new(),
@@ -250,7 +256,9 @@ impl Player {
     /// The time up to which the worker should compute now, if it should.
     fn ask_for_more(&mut self) -> Option<SimTime> {
         let (computed, ahead) = (self.computed.at.0 as f64, self.ahead());
-        if self.asked || computed - self.now > ahead / 2.0 {
+        // Nothing is computed beyond a breakpoint, so the picture stops exactly there.
+        let breaks = self.hit.is_some() || self.queue.back().is_some_and(|frame| frame.hit.is_some());
+        if self.asked || breaks || computed - self.now > ahead / 2.0 {
             return None;
         }
         self.asked = true;
@@ -452,6 +460,11 @@ impl Player {
         self.played_ms
     }
 
+    /// Takes the breakpoint that the picture has come to, if it has.
+    pub fn take_hit(&mut self) -> Option<Hit> {
+        self.hit.take().map(|hit| *hit)
+    }
+
     /// Takes what tools have printed since the last time, as far as the picture has come.
     pub fn take_said(&mut self) -> Vec<(u32, Printed)> {
         std::mem::take(&mut self.said)
@@ -489,6 +502,7 @@ impl Player {
             self.news.pop_front_if(|(next, _)| *next <= at);
         }
         self.said.extend(frame.said);
+        self.hit = frame.hit.or(self.hit.take());
         self.shape += u64::from(frame.delta.reshapes(&self.scene));
         self.version += u64::from(!frame.delta.is_empty());
         frame.delta.apply(&mut self.scene);

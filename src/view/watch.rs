@@ -11,7 +11,7 @@ use super::player::{Frame, Position};
 use super::scene::Scene;
 use super::writes::{Write, Writes};
 use crate::base::{EventId, SimDuration, SimTime, Vector};
-use crate::script::{Error, Line, Reply, Statement};
+use crate::script::{Breakpoints, Error, Line, Reply, Statement};
 use crate::session::{Ladder, LoadError, Loading, Session, SessionLoader};
 use crate::sim::{TraceEvent, World};
 use serde::{Deserialize, Serialize};
@@ -227,11 +227,17 @@ impl Watch {
     /// Goes on towards `to`, by one turn, or by several while that is far away: then the picture hurries. Gives the frame, and
     /// whether it has arrived.
     pub fn go_on(&mut self, to: SimTime) -> (Option<Frame>, bool) {
-        match to.since(self.position().at) {
-            far if far > UNWATCHED => self.leap(to),
-            far if far > FAR => self.stride(to),
-            _ => self.advance(to),
-        }
+        self.go_on_until(to, &mut Breakpoints::default())
+    }
+
+    /// The same, but a turn that hits a breakpoint is the last of its frame, and counts as having arrived.
+    pub fn go_on_until(&mut self, to: SimTime, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
+        let most = match to.since(self.position().at) {
+            far if far > UNWATCHED => LEAP,
+            far if far > FAR => self.stride_length(),
+            _ => SimDuration::ZERO,
+        };
+        self.turns(to, most, breakpoints)
     }
 
     /// Takes many turns towards `to`, and makes one frame of them: for a stretch that nobody watches.
@@ -254,12 +260,20 @@ impl Watch {
     /// Takes some turns towards `to`, and makes one frame of them: for a stretch that the picture will hurry through. The
     /// longer nothing worth telling has happened, the faster it runs, and the more turns are one frame.
     pub fn stride(&mut self, to: SimTime) -> (Option<Frame>, bool) {
+        self.within(to, self.stride_length())
+    }
+
+    fn stride_length(&self) -> SimDuration {
         let quiet = self.session.world().now().since(self.told_at);
-        self.within(to, SimDuration(quiet.0 / STRIDE_PART).min(STRIDE))
+        SimDuration(quiet.0 / STRIDE_PART).min(STRIDE)
     }
 
     /// Takes turns for at most so much of the world, up to the next thing worth telling, and makes one frame of them.
     pub(super) fn within(&mut self, to: SimTime, most: SimDuration) -> (Option<Frame>, bool) {
+        self.turns(to, most, &mut Breakpoints::default())
+    }
+
+    fn turns(&mut self, to: SimTime, most: SimDuration, breakpoints: &mut Breakpoints) -> (Option<Frame>, bool) {
         let begun = self.session.world().now();
         let mut events = Vec::new();
         let was_stopped = self.session.stopped().is_some();
@@ -267,7 +281,12 @@ impl Watch {
             let arrived = self.session.advance_within(to, 1);
             let fresh = self.session.take_trace();
             let told = fresh.iter().any(Chapter::is_told) || self.session.stopped().is_some() != was_stopped;
+            let hit = breakpoints.look(&fresh, self.session.world()).map(Box::new);
             events.extend(fresh);
+            if hit.is_some() {
+                let frame = self.frame(&events).unwrap_or_default();
+                return (Some(Frame { hit, position: self.position(), ..frame }), true);
+            }
             if arrived || told || self.session.world().now().since(begun) >= most {
                 return (self.frame(&events), arrived);
             }

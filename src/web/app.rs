@@ -20,8 +20,8 @@ use super::terms::{Explain, Terms};
 use super::time::Time;
 use super::zoom::Zoom;
 use super::{
-    api, bottom, class, compare, course, dialog, groups, handout, lesson, maker, menu, navigation, notices, present,
-    sandbox, sessions, speech, stage, terminal, terms,
+    api, bottom, breakpoints, class, compare, course, dialog, groups, handout, lesson, maker, menu, navigation,
+    notices, present, sandbox, sessions, speech, stage, terminal, terms,
 };
 use crate::base::{SortedSet, TopicPartition};
 use crate::lesson::{SEEDS, Step, Told};
@@ -603,6 +603,7 @@ impl App {
         html! {
             <>
                 { notices::notices(self, ctx) }
+                { breakpoints::bar(self, ctx) }
                 if let Some(text) = text { <p class="notice" role="status">{ text }</p> }
             </>
         }

@@ -42,6 +42,7 @@ pub(super) fn course(app: &App, ctx: &Context<App>) -> Html {
                         if had > 0 { <b>{ format!("{had} of {count} done") }</b>{ class::button(ctx) } }</header>
                     <div class="modules">{ for modules.iter().map(|it| module(app, ctx, it)) }</div>
                 </section>
+                { super::sick::section(ctx) }
                 { yours(ctx) }
                 <footer>
                     { "A simulator of Apache Kafka 4.1. Where it simplifies, it says so." }

@@ -4,6 +4,8 @@
 mod about;
 mod answers;
 mod branches;
+mod breakpoints;
+mod exploring;
 mod lessons;
 mod life;
 mod lines;
@@ -49,6 +51,8 @@ pub(crate) struct Desk {
     about: about::About,
     answers: answers::Answers,
     branching: branches::Branching,
+    breakpoints: breakpoints::Breakpoints,
+    explorer: exploring::Explorer,
     life: life::Life,
     /// Whether anybody sees the session: unseen, it stands still.
     watched: Cell<bool>,
@@ -106,6 +110,8 @@ impl Desk {
             about: about::About::default(),
             answers: answers::Answers::default(),
             branching: branches::Branching::default(),
+            breakpoints: breakpoints::Breakpoints::default(),
+            explorer: exploring::Explorer::default(),
             life: life::Life::default(),
             watched: Cell::new(true),
             lines: lines::Lines::default(),
@@ -192,6 +198,7 @@ impl Desk {
                     player.receive(frames, computed, tip, done);
                 }
                 self.print();
+                self.pause_at_breakpoint();
                 if done {
                     self.done();
                 }
@@ -215,6 +222,9 @@ impl Desk {
             ToPage::Told(answer) => self.told(*answer),
             ToPage::Judged(judgement) => self.judged(*judgement),
             ToPage::Compared(trial, how, course) => self.compared(trial, how, *course),
+            ToPage::Breakpoints(all) => self.breakpoints.set(all),
+            ToPage::SetUp(set_up) => self.has_set_up(set_up),
+            ToPage::Explored(progress) => self.explored(progress),
             ToPage::Saves { kept, trouble } => self.has_kept(kept, trouble),
             ToPage::Renamed { title } => self.renamed(title),
             ToPage::Shared(shared) => self.is_shared(shared),
@@ -243,6 +253,7 @@ impl Desk {
         let opened_to_stand = opened.stands;
         self.branching.computes.set(false);
         self.prompt.begin();
+        self.breakpoints.begin();
         self.answers.renumber();
         Token::forget_keys();
         let mut player = Player::new(opened.scene, opened.position, opened.hop);
@@ -255,6 +266,7 @@ impl Desk {
         self.player.replace(Some(player));
         self.enter(Phase::Open);
         self.say(&Event::Opened);
+        self.rewind_found();
         self.tell_pair(None);
     }
 

@@ -4,7 +4,8 @@ use super::app::{App, Msg};
 use super::compose::Compose;
 use super::configs::Configs;
 use super::desk::{Desk, Phase};
-use super::{branches, help, laws, rebalancing, scenarios, sessions, share, stage, terms, what_if};
+use super::explorer::Explorer;
+use super::{branches, breakpoints, help, laws, rebalancing, scenarios, sessions, share, stage, terms, what_if};
 use crate::link::ToWorker;
 use crate::view::{Addition, Dialog, Draft, Question};
 use wasm_bindgen::JsCast;
@@ -14,7 +15,8 @@ use yew::prelude::*;
 /// Asks the worker for what a dialog shows when it opens.
 pub(super) fn ask(dialog: &Dialog, desk: &Desk) {
     match dialog {
-        Dialog::Keys | Dialog::Terms | Dialog::Cluster | Dialog::Laws => {}
+        Dialog::Keys | Dialog::Terms | Dialog::Cluster | Dialog::Laws | Dialog::Breakpoints => {}
+        Dialog::Explorer => desk.ask_for_set_up(),
         Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => desk.stand_still(),
         Dialog::Sessions => desk.about_saves(&ToWorker::Saves),
         Dialog::Share if desk.is_for_lessons() => {}
@@ -51,6 +53,10 @@ fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
         Dialog::Sessions => sessions::sessions(app, ctx),
         Dialog::Share => share::share(app, ctx),
         Dialog::Laws => laws::dialog(app, ctx),
+        Dialog::Breakpoints => breakpoints::dialog(app, ctx),
+        Dialog::Explorer => {
+            html! { <Explorer desk={app.desk.clone()} set_up={app.desk.set_up()} progress={app.desk.search_progress()} {close} /> }
+        }
         Dialog::Judgement => laws::judgement(app, ctx),
         Dialog::Rebalancing(change) => rebalancing::dialog(*change, app, ctx),
         Dialog::New => html! { <Compose drafts={drafts(app)} {verdict} {ask} {run} {close} /> },

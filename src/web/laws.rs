@@ -15,11 +15,13 @@ pub(super) fn laws(app: &App, ctx: &Context<App>) -> Html {
     let laws = sorted(app);
     let list = app.desk.branches();
     let branch = list.get(list.open).filter(|_| list.all.len() > 1).map(|branch| format!(" in {}", branch.name));
+    let explore = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Explorer));
     let judge = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Judgement));
     html! {
         <section class="laws" aria-label="Laws">
             <b>{ "Laws" }{ branch }</b>
             <ul tabindex="0" aria-label="Laws">{ for laws.iter().map(law) }</ul>
+            <button class="btn line explore" onclick={explore} aria-haspopup="dialog">{ "Find what breaks it" }</button>
             <button class="btn line judge" onclick={judge} aria-haspopup="dialog">{ "Judge" }<span class="long">{ " the history" }</span></button>
         </section>
     }
@@ -51,6 +53,7 @@ pub(super) fn chip(app: &App, ctx: &Context<App>) -> Html {
 /// The laws one below the other.
 pub(super) fn dialog(app: &App, ctx: &Context<App>) -> Html {
     let close = ctx.link().callback(|()| Msg::Close);
+    let explore = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Explorer));
     let judge = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Judgement));
     let shut = close.reform(|_: MouseEvent| ());
     let body = html! {
@@ -61,6 +64,7 @@ pub(super) fn dialog(app: &App, ctx: &Context<App>) -> Html {
     };
     let buttons = html! {
         <>
+            <button class="btn line" onclick={explore}>{ "Find what breaks it" }</button>
             <button class="btn line" onclick={judge}>{ "Judge the history" }</button>
             <button class="btn line first" onclick={shut}>{ "Close" }</button>
         </>

@@ -1,7 +1,7 @@
 //! Lessons of one's own: made here, or opened from a file or a link. They stay in this browser.
 
 use super::app::{App, Msg};
-use super::{keep, navigation};
+use super::{keep, navigation, sick};
 use crate::lesson::{Draft, Field, lesson, lesson_of_file, lesson_of_link};
 use crate::view::View;
 use gloo::events::{EventListener, EventListenerOptions};
@@ -39,9 +39,10 @@ pub(super) fn all() -> Vec<(String, String)> {
     ALL.with_borrow(|all| all.iter().rev().cloned().collect())
 }
 
-/// The text of one.
+/// The text of one, or of a sick cluster.
 pub(super) fn text(name: &str) -> Option<String> {
-    ALL.with_borrow(|all| all.iter().find(|(own, _)| own == name).map(|(_, text)| text.clone()))
+    let stored = ALL.with_borrow(|all| all.iter().find(|(own, _)| own == name).map(|(_, text)| text.clone()));
+    stored.or_else(|| Some(sick::case(name)?.lesson()))
 }
 
 /// Takes a lesson in, and gives it a name. One that is there already keeps its own.

@@ -1,7 +1,7 @@
 //! The choice of what a session begins with: plain clusters first, then stories with a picture of what happens in them.
 
 use super::app::{App, Msg};
-use super::{dialog, timeline};
+use super::{dialog, sick, timeline};
 use crate::view::{SCENARIOS, Scenario, Timeline};
 use std::cell::OnceCell;
 use yew::prelude::*;
@@ -55,6 +55,11 @@ pub(super) fn dialog(ctx: &Context<App>) -> Html {
         </>
     };
     let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
-    let buttons = html! { <button class="btn line" onclick={shut}>{ "Cancel" }</button> };
+    let buttons = html! {
+        <>
+            <button class="btn line" onclick={sick::open(ctx)} title={sick::ABOUT}>{ "Give me a sick cluster" }</button>
+            <button class="btn line" onclick={shut}>{ "Cancel" }</button>
+        </>
+    };
     dialog::frame("New cluster", ctx.link().callback(|()| Msg::Close), body, buttons)
 }

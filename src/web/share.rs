@@ -15,7 +15,7 @@ use yew::prelude::*;
 pub(super) fn share(app: &App, ctx: &Context<App>) -> Html {
     let save = ctx.link().callback(|()| Msg::Wish(ToWorker::ExportCurrent));
     let own = match &app.address.view {
-        View::Lesson(name) | View::Make(name) => own::text(name),
+        View::Lesson(name) | View::Make(name) if super::sick::case(name).is_none() => own::text(name),
         _ => None,
     };
     if let Some(text) = own {

@@ -1,6 +1,7 @@
 //! Play, pause, step, speed, and the world's clock.
 
 use super::app::App;
+use super::breakpoints;
 use super::icons::icon;
 use super::time::Time;
 use crate::view::{Player, Speed};
@@ -29,6 +30,7 @@ pub(super) fn transport(app: &App, ctx: &Context<App>) -> Html {
             { speeds(app, ctx) }
             { auto_tempo(app, ctx) }
             <span class="grow"></span>
+            { breakpoints::button(app, ctx) }
             { undo(app, ctx) }
         </div>
     }

@@ -99,6 +99,12 @@ enum Phase {
     Over(Outcome),
 }
 
+impl From<Outcome> for Progress {
+    fn from(outcome: Outcome) -> Self {
+        Self { tries: 0, of: 0, sentence: String::new(), outcome: Some(outcome) }
+    }
+}
+
 impl Search {
     /// A search in the run of a script and of the commands that were typed after it. `never` is a predicate or a law's name.
     ///

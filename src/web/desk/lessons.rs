@@ -3,16 +3,19 @@
 use super::making::Making;
 use super::{Desk, Event, Phase, Wanted};
 use crate::base::{SimDuration, SimTime};
+use crate::explore::Case;
 use crate::lesson::Told;
-use crate::link::ToWorker;
+use crate::link::{Refusal, ToWorker};
 use crate::view::{Goal, Player, Question, Subject};
-use crate::web::own;
+use crate::web::{own, sick};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 /// The lesson at a desk.
 #[derive(Default)]
 pub(super) struct Teaching {
+    /// How many commands the person has used to look for the cause.
+    commands_before_bet: Cell<u32>,
     id: RefCell<String>,
     seed: Cell<u64>,
     /// Its text, if it is none of the course.
@@ -86,6 +89,7 @@ impl Desk {
         teaching.id.replace(id.to_owned());
         teaching.seed.set(seed);
         teaching.still.set(still);
+        teaching.commands_before_bet.set(0);
         teaching.text.replace(own::text(id));
         teaching.making.text.take();
         teaching.forget();
@@ -124,13 +128,23 @@ impl Desk {
 
     /// Does a line in a copy of a lesson's cluster, if the bet is not placed yet. Whether it does.
     pub(super) fn looks_around(&self, line: &str) -> bool {
-        let looks = self.only_looks();
-        if looks {
-            let id = self.note(line);
-            self.ask(&ToWorker::LookAround { id, line: line.into() });
-            self.say(&Event::Changed);
+        let Some(teaching) = self.teaches.as_ref().filter(|_| self.only_looks()) else { return false };
+        let id = self.note(line);
+        let refused = sick::case(&teaching.id.borrow()).and_then(|_| Case::allows(line).err());
+        match refused {
+            Some(message) => self.answered(id, Err(Refusal { message, column: None })),
+            None => {
+                teaching.commands_before_bet.update(|count| count + 1);
+                self.ask(&ToWorker::LookAround { id, line: line.into() });
+            }
         }
-        looks
+        self.say(&Event::Changed);
+        true
+    }
+
+    /// How many commands the person has used to look for the cause.
+    pub(crate) fn commands_before_bet(&self) -> u32 {
+        self.teaches.as_ref().map_or(0, |teaching| teaching.commands_before_bet.get())
     }
 
     /// Plays on to a moment, and stands still there; with none, it goes on.

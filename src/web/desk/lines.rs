@@ -159,7 +159,10 @@ impl Desk {
             if line.trim_start().starts_with("run ") { self.play(false) } else { self.pull_back() }
         }
         let id = self.note(line);
-        self.ask(&ToWorker::Command { id, line: line.into(), anew });
+        self.ask(&match Line::parse(line) {
+            Ok(Line { kind: Statement::Break(_), .. }) => ToWorker::Break { id, line: line.into() },
+            _ => ToWorker::Command { id, line: line.into(), anew },
+        });
         self.say(&Event::Changed);
         id
     }

@@ -112,6 +112,7 @@ impl Desk {
             self.ask(&ToWorker::Advance { to });
         }
         self.print();
+        self.pause_at_breakpoint();
     }
 
     /// Gives out what tools have printed, as far as the picture has come.

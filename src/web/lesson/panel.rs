@@ -6,6 +6,7 @@ use super::super::desk::Phase;
 use super::super::icons::icon;
 use super::super::own;
 use super::super::preferences::Preference;
+use super::super::sick;
 use super::super::terminal;
 use super::super::terms::{marked, named};
 use super::{Learn, Learner, stage};
@@ -47,6 +48,8 @@ fn top(app: &App, ctx: &Context<App>, id: &str) -> Html {
             <span class="sep"></span>
             if let Some(module) = module {
                 <span class="crumb">{ module.title }{ " " }<b class="mono">{ id.to_owned() }</b></span>
+            } else if let Some(case) = sick::case(id) {
+                <span class="crumb">{ "Sick cluster " }<b class="mono">{ case.seed }</b></span>
             } else {
                 <button class="btn line edit" onclick={go(ctx, View::Make(id.to_owned()))}>{ "Edit this lesson" }</button>
             }
@@ -91,12 +94,22 @@ fn body(app: &App, ctx: &Context<App>, told: &Told) -> Html {
     let learner = &app.learner;
     match learner.step {
         Step::SetUp => set_up(told),
+        // The tools are what a sick cluster is about, so they come first.
+        Step::Bet if sick::case(&told.id).is_some() => html! {
+            <>
+                <h1 class="small" tabindex="-1">{ plain_prose(&told.question) }</h1>
+                { for told.text.first().map(|text| html! { <p class="text less">{ prose(text) }</p> }) }
+                { look_around(app, ctx, true) }
+                { sick::par(app, &told.id) }
+                { choices(ctx, told, learner.bet, false) }
+            </>
+        },
         Step::Bet => html! {
             <>
                 <h1 class="small" tabindex="-1">{ plain_prose(&told.question) }</h1>
                 { choices(ctx, told, learner.bet, true) }
                 { sure(ctx, learner.sure) }
-                if told.asks_why { { look_around(app, ctx) } }
+                if told.asks_why { { look_around(app, ctx, false) } }
             </>
         },
         Step::Run => running(app, told),
@@ -109,7 +122,7 @@ fn body(app: &App, ctx: &Context<App>, told: &Told) -> Html {
                 <p class="aside">{ "Not sure? Drag the line below the stage, or play it again." }</p>
             </>
         },
-        Step::Why => why(ctx, told, learner),
+        Step::Why => html! { <>{ sick::par(app, &told.id) }{ why(ctx, told, learner) }</> },
         Step::Task => html! { <>{ for told.tasks.iter().map(|task| to_do(app, ctx, task)) }</> },
     }
 }
@@ -219,14 +232,14 @@ fn why(ctx: &Context<App>, told: &Told, learner: &Learner) -> Html {
 }
 
 /// Kafka's tools, for who wants to look for the cause before the bet.
-fn look_around(app: &App, ctx: &Context<App>) -> Html {
+fn look_around(app: &App, ctx: &Context<App>, open: bool) -> Html {
     let first = [
         ("Describe the topics", "kafka-topics.sh --describe"),
         ("Describe the groups", "kafka-consumer-groups.sh --describe --all-groups"),
     ];
     let one = |(label, line): (&'static str, &'static str)| offer(ctx, label, line);
     html! {
-        <details class="looking">
+        <details class="looking" {open}>
             <summary>{ "Look for the cause first" }</summary>
             <p class="aside">{ "Ask Kafka with its own tools. What you change here is undone before the run." }</p>
             <div class="offers">{ for first.into_iter().map(one) }</div>
@@ -262,7 +275,7 @@ fn belief(ctx: &Context<App>, option: usize, bet: &ToldChoice) -> Html {
     let compare = ctx.link().callback(move |_| Msg::Open(Dialog::Compare(Sides::Bet(option))));
     html! {
         <section class="belief">
-            <h2>{ "“" }{ plain_prose(&bet.reason) }{ "”" }</h2>
+            if !bet.reason.is_empty() { <h2>{ "“" }{ plain_prose(&bet.reason) }{ "”" }</h2> }
             { for bet.reply.iter().map(|text| html! { <p>{ prose(text) }</p> }) }
             if let Some(elsewhere) = &bet.elsewhere { <p>{ prose(elsewhere) }</p> }
             if bet.holds_elsewhere { <button class="btn line" onclick={compare}>{ icon("split", 16) }{ "See where you would have been right" }</button> }
@@ -366,6 +379,9 @@ fn to_course() -> Html {
 }
 
 fn following(ctx: &Context<App>, id: &str) -> Html {
+    if sick::case(id).is_some() {
+        return html! { <button class="btn big primary" onclick={sick::open(ctx)}>{ "Another sick cluster" }</button> };
+    }
     match Learner::following(id) {
         Some(next) => html! {
             <button class="btn big primary next" onclick={go(ctx, View::Lesson(next.heading.id.clone()))}>

@@ -5,6 +5,7 @@
 
 mod branches;
 mod computing;
+mod exploring;
 mod journal;
 mod lock;
 mod making;
@@ -51,6 +52,8 @@ struct Worker {
     maker: making::Maker,
     /// What was asked before the session stood; none once it does.
     early: RefCell<Option<Vec<ToWorker>>>,
+    /// Whether the page wants the explorer to stop.
+    stops_exploring: Cell<bool>,
     /// Whether the page knows that the script cannot go on.
     stopped: Cell<bool>,
 }
@@ -71,6 +74,7 @@ pub(super) fn start() {
         pairing: branches::Pairing::default(),
         maker: making::Maker::default(),
         early: RefCell::new(Some(Vec::new())),
+        stops_exploring: Cell::new(false),
         stopped: Cell::new(false),
     });
     let listener = {
@@ -175,6 +179,10 @@ impl Worker {
             }
             ToWorker::Judge => self.judge(),
             ToWorker::Compare(trial) => self.compare(trial),
+            ToWorker::Break { id, line } => self.change_breakpoints(id, &line),
+            ToWorker::SetUp => self.tell_set_up(),
+            ToWorker::Explore { set_up, never, options } => self.explore(&set_up, &never, options),
+            ToWorker::StopExploring => self.stops_exploring.set(true),
             ToWorker::Saves => wasm_bindgen_futures::spawn_local(self.kept(None)),
             ToWorker::Keep { title } => wasm_bindgen_futures::spawn_local(self.keep(title)),
             ToWorker::OpenKept { key } => wasm_bindgen_futures::spawn_local(self.open_kept(key)),

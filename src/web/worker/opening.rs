@@ -9,6 +9,7 @@ use crate::link::{Notice, SaveStatus, ToPage};
 use crate::save::{CURRENT, Current, Mark, Memory, Shelf, StoreError, when_begun};
 use crate::session::describe;
 use crate::view::Goal;
+use crate::web::sick;
 use gloo::timers::future::TimeoutFuture;
 use std::rc::Rc;
 
@@ -66,7 +67,10 @@ impl Worker {
     pub(super) fn teach(self: Rc<Self>, id: &str, seed: u64, still: bool, text: Option<String>) {
         self.hold();
         // One that somebody is still writing can be looked at, too.
-        let own = text.map(|text| Lesson::named(&Draft::read(&text).filled().text(), seed));
+        let own = text.map(|text| match sick::case(id) {
+            Some(_) => Lesson::parse(&text),
+            None => Lesson::named(&Draft::read(&text).filled().text(), seed),
+        });
         let lesson = match own.or_else(|| lesson_with(id, seed).map(Ok)) {
             Some(Ok(lesson)) => lesson,
             Some(Err(error)) => {

@@ -2,7 +2,7 @@
 
 use crate::base::{EventId, SimDuration, SimTime, SortedMap};
 use crate::link::{Opened, Refusal};
-use crate::script::{self, Origin, Output, Reply, Said};
+use crate::script::{self, BreakCommand, Breakpoints, Origin, Output, Reply, Said};
 use crate::session::Session;
 use crate::view::{
     self, Branches, BranchesLoader, Chapter, Dissection, Frame, Goal, Judging, Position, Printed, Query, Question,
@@ -12,6 +12,8 @@ use crate::view::{
 /// A session and who watches it.
 pub(super) struct Run {
     pub(super) branches: Branches,
+    /// They belong to the visit, in whichever branch: no save has them.
+    pub(super) breakpoints: Breakpoints,
     heard: usize,
     waiting: SortedMap<Origin, u32>,
     /// The same for the branches that are not open: there the same origin is another command.
@@ -41,7 +43,14 @@ impl Run {
 
     fn with(branches: Branches) -> Self {
         let heard = branches.open().watch.session().outputs().len();
-        Self { branches, heard, waiting: SortedMap::new(), waiting_elsewhere: SortedMap::new(), told: SortedMap::new() }
+        Self {
+            branches,
+            breakpoints: Breakpoints::default(),
+            heard,
+            waiting: SortedMap::new(),
+            waiting_elsewhere: SortedMap::new(),
+            told: SortedMap::new(),
+        }
     }
 
     /// The branch that is open.
@@ -166,14 +175,21 @@ impl Run {
 
     /// Goes on towards `to`. `false` when it has arrived.
     pub(super) fn advance(&mut self, to: SimTime, frames: &mut Vec<Frame>) -> bool {
-        let (frame, arrived) = self.watch_mut().go_on(to);
+        let (frame, arrived) = self.branches.open_mut().watch.go_on_until(to, &mut self.breakpoints);
         self.told(frame, frames);
         !arrived
+    }
+
+    /// Sets, lists or removes breakpoints; what there is to say to it.
+    pub(super) fn change_breakpoints(&mut self, command: &BreakCommand) -> Result<String, Refusal> {
+        let said = self.breakpoints.command(command, self.branches.open().watch.session().world());
+        said.map_err(|message| Refusal { message, column: None })
     }
 
     /// Takes one step of the world.
     pub(super) fn step(&mut self, frames: &mut Vec<Frame>) {
         let frame = self.watch_mut().step();
+        self.breakpoints.reset(self.branches.open().watch.session().world());
         self.told(frame, frames);
     }
 
@@ -196,6 +212,7 @@ impl Run {
     pub(super) fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<Sought> {
         let before = self.branches.open().branch.id;
         let sought = self.branches.seek_on(goal, turns)?;
+        self.breakpoints.reset(self.branches.open().watch.session().world());
         self.waiting_elsewhere.insert(before, std::mem::take(&mut self.waiting));
         self.waiting = self.waiting_elsewhere.remove(&self.branches.open().branch.id).unwrap_or_default();
         // What tools print on the way has been printed before.

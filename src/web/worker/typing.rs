@@ -9,6 +9,18 @@ use crate::script::{Line, Statement};
 use std::rc::Rc;
 
 impl Worker {
+    /// Does a `break` line. It changes no history.
+    pub(super) fn change_breakpoints(&self, id: u32, line: &str) {
+        self.finish_seeking();
+        let mut run = self.run.borrow_mut();
+        let (Some(run), Ok(Line { kind: Statement::Break(command), .. })) = (run.as_mut(), Line::parse(line)) else {
+            return;
+        };
+        let result = run.change_breakpoints(&command).map(Some);
+        self.tell(&ToPage::Breakpoints(run.breakpoints.all().map(ToString::to_string).collect()));
+        self.tell(&ToPage::Commanded { id, result });
+    }
+
     /// Does a line in the copy in which somebody looks around before a lesson's bet.
     pub(super) fn look_around(&self, id: u32, line: &str) {
         let result = match self.aside.borrow_mut().as_mut() {

@@ -1,0 +1,102 @@
+// Breakpoints, the search for what breaks a set-up, and sick clusters.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, withPage } from "./harness.mjs";
+import { opened, paused, state, until } from "./terrarium.mjs";
+
+const viewport = { width: 1440, height: 900 };
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const command = (page, line) => page.evaluate((text) => window.terrarium.command(text), line);
+
+/** A paused session with one partition, and a producer with these acks. */
+async function begun(page, acks) {
+  await opened(page);
+  await paused(page);
+  const script = `> # Under test
+cluster --brokers 3 --controllers 1
+kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=2
+producer p --topic t --rate 5/s --producer-property acks=${acks}
+run 2s
+`;
+  await page.evaluate((text) => window.terrarium.restart(text), script);
+  await page.locator(".scen", { hasText: "Under test" }).waitFor();
+}
+
+test("time stops at a breakpoint, whether it plays or passes at once", () =>
+  withPage(
+    async (page) => {
+      await begun(page, "all");
+      const before = await state(page);
+      await button(page, "Breakpoints").click();
+      await page.getByRole("checkbox", { name: "a leader changes" }).click();
+      await page.getByLabel("Another condition").fill("acked(p) >");
+      await button(page, "Add").click();
+      await page.getByRole("dialog").getByRole("alert").waitFor();
+      await page.getByLabel("Another condition").fill("acked(p) >= 30");
+      await button(page, "Add").click();
+      await becomes(() => page.getByRole("checkbox", { checked: true }).count(), 2);
+      await button(page, "Close").click();
+      assert.equal((await state(page)).hash, before.hash, "breakpoints change no history");
+
+      await command(page, "run 10m");
+      await page.locator(".hit", { hasText: "acked(p)" }).waitFor();
+      assert.equal(await command(page, "show acked(p)"), "30");
+
+      await command(page, "crash broker 1");
+      await button(page, "Continue").click();
+      await page.locator(".hit", { hasText: "t-0" }).waitFor({ timeout: 60_000 });
+      assert.equal((await state(page)).playing, false);
+      assert.equal(await command(page, "show leader(t-0)"), "2");
+    },
+    { viewport },
+  ));
+
+test("the explorer finds how acks=1 loses records, and plays it", () =>
+  withPage(
+    async (page) => {
+      await begun(page, "1");
+      await button(page, "Find what breaks it").click();
+      await button(page, "t loses nothing").click();
+      await button(page, "Search").click();
+      await button(page, "Play it").waitFor({ timeout: 120_000 });
+      assert.ok((await page.locator(".script li").count()) <= 8);
+      await button(page, "Play it").click();
+      await until(page, (now) => now.playing);
+      await page.locator(".law.broken").first().waitFor({ state: "detached" });
+      await page.evaluate(() => window.terrarium.advance(90));
+      assert.ok(Number(await command(page, "show lost()")) > 0);
+    },
+    { viewport },
+  ));
+
+test("a search can be stopped, and says what it has tried", () =>
+  withPage(
+    async (page) => {
+      await begun(page, "all");
+      await button(page, "Find what breaks it").click();
+      await button(page, "t loses nothing").waitFor();
+      await page.getByLabel("It is broken if").fill("acked(p) < 0");
+      await button(page, "Search").click();
+      await page.waitForFunction(() => document.querySelector(".inquiry progress")?.value >= 2);
+      await button(page, "Stop").click();
+      await button(page, "Back").waitFor();
+      assert.match(await page.locator(".inquiry").innerText(), /\d+ (fault )?(schedules|tries)/);
+    },
+    { viewport },
+  ));
+
+test("a sick cluster answers only to Kafka's tools, and counts them", () =>
+  withPage(
+    async (page) => {
+      await page.getByText(/A customer calls/).waitFor({ timeout: 60_000 });
+      await page.getByRole("button", { name: /Place your bet/ }).click();
+      await page.getByLabel("Command line").fill("status");
+      await page.keyboard.press("Enter");
+      await page.getByText(/you have only Kafka's tools/).first().waitFor();
+      await page.getByRole("button", { name: /Describe the topics/ }).click();
+      await page.getByText(/PartitionCount/).first().waitFor();
+      assert.match(await page.locator(".par").innerText(), /^Commands used: 1\. Par: \d\.$/);
+    },
+    { viewport, path: "?lesson=sick-7" },
+  ));
