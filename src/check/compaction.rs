@@ -25,6 +25,9 @@ impl Cleanings {
     pub(super) fn began(&mut self, broker: i32, tp: &TopicPartition, log: &Log, end: i64) {
         let mut kept = newest_committed(log, log.high_watermark());
         kept.retain(|(offset, _)| *offset < end);
+        // After a crash the high watermark is that of the last checkpoint. The cleaner knows the markers beyond it.
+        let by_the_end = newest_committed(log, log.log_end_offset());
+        kept.retain(|known| by_the_end.binary_search(known).is_ok());
         self.kept.insert((broker, tp.clone()), kept.into());
     }
 

@@ -21,6 +21,9 @@ pub enum Allowance {
     PowerLoss,
     /// A disk that held the record was replaced by an empty one.
     DiskReplaced,
+    /// A reassignment took a broker's replica away and left it in the ELR, as Kafka 4.1 does. A second one gave it a new,
+    /// empty replica, and it was elected.
+    ReassignedBack,
 }
 
 impl fmt::Display for Allowance {
@@ -30,6 +33,7 @@ impl fmt::Display for Allowance {
             Self::UncleanElection => "unclean.leader.election.enable=true",
             Self::LastKnownLeader => "the last known leader was elected (KIP-966)",
             Self::DiskReplaced => "a replaced disk (no other replica in sync had a copy)",
+            Self::ReassignedBack => "the election of a broker that stayed in the ELR when its replica moved away",
             Self::PowerLoss => "a power loss before a flush (flush.messages and flush.ms are not set)",
         })
     }

@@ -34,6 +34,8 @@ pub(super) struct PartitionLaw {
     missing: OrdMap<(i64, u64), Missing>,
     unclean: Vec<(i32, Allowance)>,
     cuts: Vec<Cut>,
+    /// Members of the ELR whose replica a reassignment has deleted.
+    emptied: Vec<i32>,
 }
 
 /// A partition's metadata.
@@ -88,6 +90,7 @@ impl PartitionLaw {
             missing: OrdMap::new(),
             unclean: Vec::new(),
             cuts: Vec::new(),
+            emptied: Vec::new(),
         }
     }
 
@@ -102,6 +105,11 @@ impl PartitionLaw {
             let why = if enabled { Allowance::UncleanElection } else { Allowance::LastKnownLeader };
             remember(&mut self.unclean, (new.leader_epoch, why));
         }
+        if new.leader.is_some_and(|leader| self.emptied.contains(&leader)) {
+            remember(&mut self.unclean, (new.leader_epoch, Allowance::ReassignedBack));
+        }
+        let is_emptied = |id: &&i32| self.emptied.contains(id) || !new.replicas.contains(id);
+        self.emptied = new.elr.iter().filter(is_emptied).copied().collect();
         self.known = new;
         self.look_through(look);
     }

@@ -29,6 +29,10 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     // A tool that found nobody to ask may change the cluster yet.
     explorer.runner.finish();
     remove_quotas(explorer);
+    // The topic is created again with fewer partitions. Records without keys stick to one that is gone until a batch is full.
+    if explorer.script.contains("--delete --topic copies") {
+        restart_copiers(explorer);
+    }
     close_producers(explorer);
     become_whole(explorer);
     let world = explorer.world();
@@ -179,10 +183,13 @@ fn abort_hanging_transactions(
 /// What an operator would do after `__transaction_state` was deleted in the middle of a transaction. No leader can ask who
 /// coordinates it until somebody looks for a coordinator, which creates the topic, and a producer that has one does not look.
 fn restart_copiers_without_a_coordinator(explorer: &mut Explorer<'_>) {
-    let world = explorer.world();
-    if world.topics().iter().any(|topic| &*topic.name == "__transaction_state") {
-        return;
+    if explorer.world().topics().iter().all(|topic| &*topic.name != "__transaction_state") {
+        restart_copiers(explorer);
     }
+}
+
+fn restart_copiers(explorer: &mut Explorer<'_>) {
+    let world = explorer.world();
     let copiers = world.producers().map(|(_, producer)| producer.name()).filter(|name| is_copier(world, name));
     for name in copiers.map(str::to_owned).collect::<Vec<_>>() {
         // In good order it would end its transaction first.
@@ -243,7 +250,7 @@ fn partitions(world: &World) -> Vec<TopicPartition> {
 /// Producers that still hold records, consumers that are not at the end.
 fn clients(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
-    let holds = |producer: &Producer| producer.pending() > 0 && !waits_for_lost_epoch(world, producer);
+    let holds = |producer: &Producer| producer.pending() > 0 && !waits_for_lost_epoch(world, producer.name());
     for (_, producer) in world.producers().filter(|(_, producer)| holds(producer)) {
         problems.push(format!("producer {} still holds {} records", producer.name(), producer.pending()));
     }
@@ -256,19 +263,20 @@ fn clients(world: &World) -> Vec<String> {
     problems
 }
 
-/// Whether a copier's transaction never ends: a power loss took the newest epochs of its producer from the coordinator,
-/// which sends markers of an older one. Every leader refuses those, and Kafka's coordinator waits for ever, too.
-fn waits_for_lost_epoch(world: &World, producer: &Producer) -> bool {
+/// Whether a client waits for a transaction that never ends: a power loss took the newest epochs of its producer from the
+/// coordinator, which sends markers of an older one. Every leader refuses those, and Kafka's coordinator waits for ever, too.
+/// Copiers share a group, and so wait for each other's offsets.
+fn waits_for_lost_epoch(world: &World, client: &str) -> bool {
     let shards = world.brokers().filter_map(|(_, server)| server.broker()).flat_map(Broker::transaction_shards);
     let mut all = shards.flat_map(|shard| shard.transactions());
-    all.any(|(id, transaction)| {
-        **id == *producer.name() && transaction.state.is_ending() && Some(transaction.epoch) < producer.epoch()
-    })
+    world.producer(client).is_some()
+        && world.law_state().may_have_lost("__transaction_state")
+        && all.any(|(_, transaction)| transaction.state.is_ending())
 }
 
 /// A consumer that is not at a partition's end, and can get there.
 fn behind(world: &World, host: HostId, consumer: &Consumer, tp: &TopicPartition) -> Option<String> {
-    if follows_a_deleted_topic(world, consumer, tp) {
+    if follows_a_deleted_topic(world, consumer, tp) || waits_for_lost_epoch(world, consumer.name()) {
         return None;
     }
     let position = consumer.positions().into_iter().find(|(known, _)| known == tp).map(|(_, position)| position);

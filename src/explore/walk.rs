@@ -11,6 +11,20 @@ const FIRST_TO_JOIN: i32 = 201;
 /// How many steps a walk has at most.
 const MAX_STEPS: u64 = 30;
 
+/// What an operator asks of a sick cluster. Each must end, in whatever state the cluster is.
+const LOOKS: [&str; 10] = [
+    "kafka-topics.sh --describe",
+    "kafka-consumer-groups.sh --describe --all-groups",
+    "kafka-get-offsets.sh",
+    "kafka-log-dirs.sh --describe",
+    "kafka-configs.sh --describe --entity-type brokers",
+    "kafka-metadata-quorum.sh describe --replication",
+    "kafka-features.sh describe",
+    "kafka-reassign-partitions.sh --list",
+    "kafka-transactions.sh list",
+    "kafka-transactions.sh describe-producers --topic t0 --partition 0",
+];
+
 /// A walk through a world.
 pub(super) struct Walk<'a, 'b> {
     rng: &'a mut Rng,
@@ -43,13 +57,14 @@ enum Kind {
     Disk,
     Client,
     Admin,
+    Look,
     Transaction,
     Voters,
     Reassign,
     Quota,
 }
 
-const KINDS: [Kind; 20] = [
+const KINDS: [Kind; 21] = [
     Kind::Crash,
     Kind::PowerLoss,
     Kind::Stop,
@@ -66,6 +81,7 @@ const KINDS: [Kind; 20] = [
     Kind::Disk,
     Kind::Client,
     Kind::Admin,
+    Kind::Look,
     Kind::Transaction,
     Kind::Voters,
     Kind::Reassign,
@@ -124,6 +140,7 @@ impl<'a, 'b> Walk<'a, 'b> {
             }
             Kind::Disk => self.disk(),
             Kind::Client => self.client(),
+            Kind::Look => Some(one_of(self.rng, &LOOKS).to_owned()),
             Kind::Admin => self.admin(),
             Kind::Transaction => self.transaction(),
             Kind::Voters => self.voters(),
