@@ -3,7 +3,7 @@
 use super::CommandError;
 use super::host::{Host, Node};
 use super::world::World;
-use crate::base::{EventId, HostId};
+use crate::base::{EventId, HostId, TopicPartition};
 use crate::check::Allowance;
 use crate::storage::{DirInfo, DiskFault};
 
@@ -12,6 +12,12 @@ impl World {
     pub fn log_dirs(&self, host: HostId) -> Vec<DirInfo> {
         let disk = &self.host(host).disk;
         (0..disk.dirs().len()).map(|dir| disk.dir_info(dir)).collect()
+    }
+
+    /// Whether a broker has taken the directory with its log of a partition offline.
+    pub fn is_log_offline(&self, host: HostId, tp: &TopicPartition) -> bool {
+        let disk = &self.host(host).disk;
+        disk.is_offline(disk.dir_of(tp))
     }
 
     /// The directory with this path; all of them without one.

@@ -199,7 +199,8 @@ pub fn two_faults() -> Scene {
     ] {
         let cells = (leo - 20..leo).map(|offset| cart(p, offset, broker)).collect();
         let diverges = (broker == 2 && p == 1).then_some(61);
-        let view = ReplicaView { leads, epoch, start: 0, hw, lso: hw, leo, diverges, behind: None, tail: cells };
+        let view =
+            ReplicaView { leads, epoch, start: 0, hw, lso: hw, leo, diverges, tail: cells, ..ReplicaView::default() };
         s.replicas.insert((orders(p), broker), view);
     }
     let cells = vec![Cell { offset: 61, epoch: 4, key: Some("cart-03".into()), text: None, transaction: None }];

@@ -20,6 +20,9 @@ pub enum Tone {
 pub fn replica_words(scene: &Scene, tp: &TopicPartition, broker: i32) -> Option<(String, Tone)> {
     let replica = scene.replicas.get(&(tp.clone(), broker));
     let standing = scene.standing(tp, broker);
+    if replica.is_some_and(|replica| replica.on_failed_disk) {
+        return Some(("offline: bad disk".into(), Tone::Bad));
+    }
     if let Some((replica, from)) = replica.and_then(|r| Some((r, r.diverges?))) {
         let last = replica.leo - 1;
         let epoch = replica.tail.iter().find(|c| c.offset >= from).map_or(replica.epoch, |c| c.epoch);

@@ -1,6 +1,7 @@
 //! Sick clusters on the page. Each is a lesson that its seed writes, under the name `sick-SEED`.
 
 use super::app::{App, Msg};
+use super::worker::fresh_seed;
 use crate::explore::Case;
 use crate::view::View;
 use std::cell::RefCell;
@@ -9,7 +10,7 @@ use yew::prelude::*;
 
 const PREFIX: &str = "sick-";
 /// Seeds that the page draws are short enough to tell somebody.
-const SEEDS: u32 = 9_999;
+const SEEDS: u64 = 9_999;
 
 thread_local! {
     /// The case that was asked for last: the page asks in every frame.
@@ -27,7 +28,7 @@ pub(super) fn case(name: &str) -> Option<Rc<Case>> {
 
 /// Opens a case by chance.
 pub(super) fn open(ctx: &Context<App>) -> Callback<MouseEvent> {
-    let seed = || 1 + getrandom::u32().unwrap_or_default() % SEEDS;
+    let seed = || 1 + fresh_seed() % SEEDS;
     ctx.link().callback(move |_| Msg::Go(View::Lesson(format!("{PREFIX}{}", seed()))))
 }
 

@@ -30,8 +30,8 @@ pub(super) fn transport(app: &App, ctx: &Context<App>) -> Html {
             { speeds(app, ctx) }
             { auto_tempo(app, ctx) }
             <span class="grow"></span>
-            { breakpoints::button(app, ctx) }
             { undo(app, ctx) }
+            { breakpoints::button(app, ctx) }
         </div>
     }
 }

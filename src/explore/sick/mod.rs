@@ -182,11 +182,11 @@ impl Case {
             "lesson sick-{seed} \"Sick cluster {seed}\" --minutes 5 --terms topic,broker --stage topic:{topic}\n\
              > A customer calls: “{complaint}”\n> {setting}\n{script}\
              bet \"Why does the customer call?\"\n{options}\
-             act \"Ask Kafka\"\n> {enough} enough\n{par}\
+             act \"Check my answer\"\n> {enough} enough\n{par}\
              look \"Why does the customer call?\"\n\
              why \"{cause}\" --chain isr({topic}-0)\n> {explanation}\n\
-             task \"The cluster is cured\" --if {cured}\n{offer}offer \"Wait a minute\" run 1m\nhint \"{hint}\"\n\
-             solution <<END\n{repair}\nrun until {cured}\nEND\n"
+             task \"The cluster is cured\" --if {cured}\n{offer}hint \"{hint}\"\n\
+             solution <<END\n{repair}\nrun 1m\nrun until {cured}\nEND\n"
         )
     }
 }

@@ -72,7 +72,8 @@ impl Observer {
             let other = leader.filter(|(id, _)| id != broker);
             let diverges = other.and_then(|(_, leader)| divergence(log, leader));
             let behind = other.and_then(|(id, log)| behind(world.broker(id)?, tp, *broker, log));
-            let view = ReplicaView { leads, epoch, diverges, behind, ..replica(log) };
+            let on_failed_disk = host.is_some_and(|host| world.is_log_offline(host, tp));
+            let view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica(log) };
             if behind.is_some() {
                 self.lagging.insert((tp.clone(), *broker));
             }

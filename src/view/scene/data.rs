@@ -99,6 +99,8 @@ pub enum Health {
 /// A replica: a log on a broker.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaView {
+    /// Its broker has taken its log directory offline.
+    pub on_failed_disk: bool,
     /// Whether its broker believes that it leads.
     pub leads: bool,
     /// The leader epoch that its broker goes by.

@@ -21,7 +21,7 @@ pub(in crate::web) fn lesson(app: &App, ctx: &Context<App>, id: &str) -> Html {
     let told = app.desk.lesson().filter(|told| told.id == id && app.desk.phase() == Phase::Open);
     let state = app.learner.step.word();
     html! {
-        <div class={classes!("lesson", app.address.embed.then_some("embedded"))} data-state={state}>
+        <div class={classes!("lesson", app.address.embed.then_some("embedded"), sick::case(id).map(|_| "sick"))} data-state={state}>
             if !app.address.embed { { top(app, ctx, id) } }
             if let Some(told) = &told {
                 <main class="lesson-panel">
@@ -98,7 +98,7 @@ fn body(app: &App, ctx: &Context<App>, told: &Told) -> Html {
         Step::Bet if sick::case(&told.id).is_some() => html! {
             <>
                 <h1 class="small" tabindex="-1">{ plain_prose(&told.question) }</h1>
-                { for told.text.first().map(|text| html! { <p class="text less">{ prose(text) }</p> }) }
+                <div>{ for told.text.iter().map(|text| html! { <p class="text less">{ prose(text) }</p> }) }</div>
                 { look_around(app, ctx, true) }
                 { sick::par(app, &told.id) }
                 { choices(ctx, told, learner.bet, false) }
@@ -223,7 +223,8 @@ fn why(ctx: &Context<App>, told: &Told, learner: &Learner) -> Html {
             }
             if let Some((n, bet)) = learner.bet.zip(bet).filter(|(_, bet)| !bet.holds) { { belief(ctx, n, bet) } }
             <h2>{ "Why?" }</h2>
-            <ol class="causes">{ for told.causes.iter().map(|it| cause(ctx, it)) }</ol>
+            // Of a sick cluster the tools tell the cause.
+            if sick::case(&told.id).is_none() { <ol class="causes">{ for told.causes.iter().map(|it| cause(ctx, it)) }</ol> }
             { tools(told, f64::MAX) }
             { for explanation }
             { goals(ctx, told, learner) }

@@ -17,6 +17,8 @@ mod sharing;
 mod storage;
 mod typing;
 
+pub(super) use opening::fresh_seed;
+
 use crate::link::{ToPage, ToWorker, decode, encode};
 use crate::session::{Observation, Rebalancing, Session, Trial};
 use crate::view::Judging;

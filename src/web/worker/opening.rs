@@ -210,7 +210,7 @@ async fn shared_session() -> Option<Vec<u8>> {
 }
 
 /// The seed of a new session: 32 bits are plenty, and short enough to be written on a board.
-fn fresh_seed() -> u64 {
+pub(in crate::web) fn fresh_seed() -> u64 {
     fresh_number() >> 32
 }
 
