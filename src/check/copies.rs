@@ -29,8 +29,9 @@ pub(super) struct Copies {
     /// Of topics that were deleted: the producers that have committed a copy to one of the same name since. The first may have
     /// written some of it to the topic that is gone.
     deleted: OrdMap<Arc<str>, OrdSet<i64>>,
-    /// Since `__consumer_offsets` was deleted: the partitions in which a group has begun again. It may do so once.
-    begun_again: Option<OrdSet<(Arc<str>, TopicPartition)>>,
+    /// The partitions in which a group has begun again since their topic or `__consumer_offsets` was deleted. It may do so
+    /// once: what it had read before may be committed after the deletion.
+    begun_again: OrdSet<(Arc<str>, TopicPartition)>,
 }
 
 /// A transaction of a copier.
@@ -56,9 +57,7 @@ impl Copies {
         self.reached.retain(|(_, tp), _| &*tp.topic != topic);
         self.marked.retain(|(_, tp), _| &*tp.topic != topic);
         self.deleted.insert(topic.into(), OrdSet::new());
-        if topic == "__consumer_offsets" {
-            self.begun_again = Some(OrdSet::new());
-        }
+        self.begun_again = OrdSet::new();
     }
 
     /// Takes in a fact from `host`; a copy that was committed just now.
@@ -110,7 +109,9 @@ impl Copies {
             let Some(reached) = reached.filter(|reached| log(tp, *reached).is_some()) else { continue };
             let place = || (group.clone(), tp.clone());
             if *first < reached {
-                if self.begun_again.as_mut().is_some_and(|since| since.insert(place())) {
+                let lost_its_place =
+                    self.deleted.contains_key(&tp.topic) || self.deleted.contains_key("__consumer_offsets");
+                if lost_its_place && self.begun_again.insert(place()) {
                     continue;
                 }
                 let what = format!("group {group} copied {tp} @{first} again: it had copied all before {reached}");

@@ -199,6 +199,13 @@ impl Copier {
 
     /// Makes a call about its transaction.
     fn call(&mut self, call: TransactionCall, ctx: &mut Ctx<'_>) {
+        if !self.try_call(call, ctx) {
+            self.failed(ctx);
+        }
+    }
+
+    /// The same; false if the producer refuses it at once.
+    fn try_call(&mut self, call: TransactionCall, ctx: &mut Ctx<'_>) -> bool {
         if self.stage != Stage::Starting {
             self.stage = Stage::Calling;
         }
@@ -213,9 +220,7 @@ impl Copier {
             TransactionCall::Commit => self.producer.commit_transaction(ctx),
             TransactionCall::Abort => self.producer.abort_transaction(ctx),
         };
-        if made.is_err() {
-            self.failed(ctx);
-        }
+        made.is_ok()
     }
 
     /// Goes on with what came of its last call about its transaction.
@@ -267,13 +272,19 @@ impl Copier {
         self.in_hand.clear();
         self.consumer.stop_working();
         self.followed = self.consumer.worked();
-        match self.state() {
-            ProducerState::InTransaction | ProducerState::AbortableError(_) => self.call(TransactionCall::Abort, ctx),
-            // It has waited too long for an answer: only the same call can follow.
-            ProducerState::Initializing => self.call(TransactionCall::Begin, ctx),
-            ProducerState::CommittingTransaction => self.call(TransactionCall::Commit, ctx),
-            ProducerState::AbortingTransaction => self.call(TransactionCall::Abort, ctx),
-            _ => self.begin_closing(ctx),
+        // After it has waited too long for an answer, only the same call can follow.
+        let must_commit = self.producer.transaction_calls() == [TransactionCall::Commit];
+        let next = match self.state() {
+            ProducerState::AbortableError(_) if must_commit => TransactionCall::Commit,
+            ProducerState::CommittingTransaction => TransactionCall::Commit,
+            ProducerState::Initializing => TransactionCall::Begin,
+            ProducerState::InTransaction | ProducerState::AbortableError(_) | ProducerState::AbortingTransaction => {
+                TransactionCall::Abort
+            }
+            _ => return self.begin_closing(ctx),
+        };
+        if !self.try_call(next, ctx) {
+            self.begin_closing(ctx);
         }
     }
 

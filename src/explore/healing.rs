@@ -300,6 +300,9 @@ fn groups(world: &World) -> Vec<String> {
     let names: SortedSet<&str> = world.consumers().filter_map(|(_, consumer)| consumer.group()).collect();
     for group in names {
         let members: Vec<_> = world.consumers().filter(|(_, consumer)| consumer.group() == Some(group)).collect();
+        if members.iter().any(|(_, consumer)| waits_for_lost_epoch(world, consumer.name())) {
+            continue;
+        }
         let keeps_assignment = members.iter().any(|(_, consumer)| consumer.has_skipped_assignment());
         let topics: SortedSet<&str> = members.iter().flat_map(|(_, c)| c.topics().map(|topic| &**topic)).collect();
         for tp in partitions(world).into_iter().filter(|tp| topics.contains(&*tp.topic)) {

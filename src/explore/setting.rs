@@ -42,6 +42,8 @@ fn copiers(rng: &mut Rng, topics: u64, brokers: u64) -> String {
     let work = one_of(rng, &["", "", " --work 2ms", " --work 20ms"]);
     let records = one_of(rng, &["", " --consumer-property max.poll.records=3"]);
     let timeout = one_of(rng, &["5000", "60000"]);
+    // A full poll of 500 records would take longer than its transaction may, again and again.
+    let timeout = if work.ends_with("20ms") && records.is_empty() { "60000" } else { timeout };
     let mut text = format!(
         "kafka-topics.sh --create --topic copies --partitions {partitions} --replication-factor {replicas}\n\
          consumer readers --topic copies --consumer-property isolation.level=read_committed \

@@ -23,6 +23,14 @@ fn some_seeds_are_explored_and_all_is_well() {
     }
 }
 
+/// In 592 a tool looks one leader up while it still asks another. In 5549 a copier's call is refused after a timeout.
+#[test]
+fn seeds_that_ended_the_program_are_well() {
+    for seed in [592, 5549] {
+        assert_eq!(explored(seed).0.problems, [""; 0], "seed {seed}");
+    }
+}
+
 #[test]
 fn a_seed_is_one_history() {
     let (finding, script) = explored(3);

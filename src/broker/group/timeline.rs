@@ -170,6 +170,10 @@ impl Timeline {
         let Some(before) = self.now.groups.remove(group_id) else { return };
         match write {
             Some(write) => self.deleted.push_back((write, before)),
+            // Loading has passed the high watermark: reads show this group until what was loaded is committed.
+            None if self.committed.groups.get(group_id) == Some(&before) => {
+                self.deleted.push_back((WriteId(0), before))
+            }
             None => drop(self.groups.remove(&before)),
         }
     }

@@ -128,7 +128,8 @@ impl Admin<'_, '_> {
                 LookedUp { brokers: SortedMap::new(), failed }
             }
         };
-        if found.failed.is_empty() && found.brokers.is_empty() {
+        // Only the last step can be forgotten: while brokers are still asked, their calls come between two lookups.
+        if found.failed.is_empty() && found.brokers.is_empty() && progress.mapped.is_empty() {
             // Kafka's client asks again and again, thousands of times if it must.
             self.repeat();
             return Ok(());

@@ -62,6 +62,22 @@ fn the_tail_beyond_the_high_watermark_is_served_when_it_is_committed() {
 }
 
 #[test]
+fn a_group_that_changes_beyond_the_high_watermark_is_listed_meanwhile() {
+    let mut lab = Lab::new();
+    lab.stable(&mut [Client::new("c1")]);
+    let record = lab.log.last().expect("the group was written");
+    let mut next = Lab::new();
+    next.shard = GroupShard::new(GroupConfig::default());
+    next.shard.replay(record);
+    next.shard.replayed_to_high_watermark();
+    next.shard.replay(record);
+    let loaded = next.turn(|shard, turn| shard.loaded(turn));
+    assert_eq!(next.shard.list_groups(&ListGroupsRequest::default()).len(), 1);
+    next.turn(|shard, turn| shard.committed(turn, loaded));
+    assert_eq!(next.shard.list_groups(&ListGroupsRequest::default()).len(), 1);
+}
+
+#[test]
 fn a_group_that_is_too_large_now_is_rebalanced() {
     let mut lab = Lab::new();
     let mut clients = [Client::new("c1"), Client::new("c2"), Client::new("c3")];
