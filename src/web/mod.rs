@@ -73,8 +73,13 @@ mod zoom;
 /// Node.js, neither: there the program is what it exports.
 pub fn start() {
     if web_sys::window().is_none() {
-        worker::start();
-    } else if navigation::asks_for_notes() {
+        return worker::start();
+    }
+    // The style sheets that the first text did not wait for.
+    while let Ok(Some(sheet)) = gloo::utils::document().query_selector("link[disabled]") {
+        sheet.remove_attribute("disabled").expect("the name is an attribute's");
+    }
+    if navigation::asks_for_notes() {
         yew::Renderer::<notes::Notes>::new().render();
     } else {
         yew::Renderer::<app::App>::new().render();

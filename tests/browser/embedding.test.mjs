@@ -22,16 +22,16 @@ test("the example shows a lesson and a scenario, and hears what happens in them"
       const lesson = page.frameLocator("#lesson");
       await hears(page, "lesson: ready");
       assert.equal(await lesson.locator(".topbar").count(), 0);
-      await lesson.getByRole("button", { name: /Place your bet/ }).click();
-      await lesson.getByRole("radio").nth(0).click();
-      await lesson.locator(".lesson-foot .primary").click();
+      // By key: each step gives the frame another height, and a click could miss.
+      await lesson.getByRole("button", { name: /Place your bet/, disabled: false }).press("Enter");
+      await lesson.getByRole("radio").nth(0).press("Space");
+      await lesson.locator(".lesson-foot .primary:enabled").press("Enter");
       await lesson.getByRole("heading", { name: "What did you see?" }).waitFor();
-      // By key: the frame is getting another height, and a click could miss.
       await lesson.getByRole("radio").nth(1).press("Space");
-      await lesson.getByRole("button", { name: "Show me why" }).click();
+      await lesson.getByRole("button", { name: "Show me why", disabled: false }).press("Enter");
       await hears(page, 'lesson: bet {"lesson":"1.1","answer":"A","held":false}');
-      await lesson.getByRole("button", { name: "Try it" }).click();
-      await lesson.getByRole("button", { name: /Write an order/ }).click();
+      await lesson.getByRole("button", { name: "Try it", disabled: false }).press("Enter");
+      await lesson.getByRole("button", { name: /Write an order/, disabled: false }).press("Enter");
       await hears(page, "lesson: solved");
       const steps = (await said(page, "lesson")).filter((line) => line.startsWith("step"));
       const words = steps.map((line) => JSON.parse(line.slice(5)).step);

@@ -40,20 +40,23 @@ const PARTS: [Part; 13] = [
 const OUTSIDE: &str = "xtask/fixtures/outside.rs";
 
 /// Every direct dependency that the library may have without features: nothing of the web, nothing native-only.
-const CORE_DEPENDENCIES: [&str; 16] = [
+const CORE_DEPENDENCIES: [&str; 19] = [
     "base64",
     "bytes",
     "crc32c",
     "flate2",
+    "hmac",
     "kafka-protocol",
     "libm",
     "lz4_flex",
+    "pbkdf2",
     "postcard",
     "rand",
     "rand_xoshiro",
     "regex-lite",
     "ruzstd",
     "serde",
+    "sha2",
     "snap",
     "uuid",
     "xxhash-rust",
