@@ -297,13 +297,13 @@ def consumer_groups(reader, writing):
     return {"consumer-rebalance": lambda: rebalance(reader), "consumer-coordinator-crash": crash}
 
 
-def login(write_as, mechanisms=("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")):
+def login(write_as, mechanisms=("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"), refusals=("Authentication failed",)):
     """`write_as(mechanism, user, password)` writes one record to `guarded`, and gives the client's error if it cannot."""
     for mechanism in mechanisms:
         error = write_as(mechanism, "alice", "secret")
         assert not error, f"{mechanism}: {error}"
     error = write_as(mechanisms[-1], "alice", "guess")
-    assert "Authentication failed" in str(error), error
+    assert any(words in str(error) for words in refusals), error
     error = write_as("PLAIN", "bob", "secret")
     assert "authoriz" in str(error).lower(), error
     assert Control().show("leo(guarded-0)") == len(mechanisms)
