@@ -24,7 +24,7 @@ impl Broker {
         let with_fenced = pending.version >= 2 && request.include_fenced_brokers;
         let listed = self.metadata.brokers().iter().filter(|broker| with_fenced || !broker.fenced);
         let entry = |broker: &crate::cluster::BrokerRegistration| {
-            let listener = broker.endpoints.first()?;
+            let listener = self.address_for(pending.conn, broker)?;
             let entry = DescribeClusterBroker::default()
                 .with_broker_id(BrokerId(broker.id))
                 .with_host(listener.host.clone())

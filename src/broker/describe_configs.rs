@@ -81,14 +81,13 @@ impl Broker {
 
 /// What a broker's file would say beside the configs that a script sets: who it is and where.
 pub(super) fn static_configs(setup: &BrokerSetup) -> ConfigMap {
-    let listener = format!("PLAINTEXT://{}:{}", setup.listener.host, setup.listener.port);
     let mut configs: ConfigMap = [
         ("process.roles", if setup.is_combined { "broker,controller" } else { "broker" }.to_owned()),
         ("node.id", setup.id.to_string()),
         ("broker.id", setup.id.to_string()),
-        ("listeners", listener.clone()),
-        ("advertised.listeners", listener),
-        ("inter.broker.listener.name", "PLAINTEXT".to_owned()),
+        ("listeners", super::Listener::list(&setup.listeners, |it| &it.socket)),
+        ("advertised.listeners", super::Listener::list(&setup.listeners, |it| &it.advertised)),
+        ("inter.broker.listener.name", setup.listeners[0].name.to_string()),
         ("controller.listener.names", "CONTROLLER".to_owned()),
     ]
     .into_iter()

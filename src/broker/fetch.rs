@@ -627,7 +627,7 @@ impl Broker {
         if fetch.by_session {
             self.sessions.told_all(fetch.session);
         }
-        let endpoints = self.node_endpoints(leaders, |id, host, port, rack| {
+        let endpoints = self.node_endpoints(fetch.conn, leaders, |id, host, port, rack| {
             NodeEndpoint::default().with_node_id(id).with_host(host).with_port(port).with_rack(rack)
         });
         let mut response = FetchResponse::default();

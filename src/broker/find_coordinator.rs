@@ -113,7 +113,7 @@ impl Broker {
         let leader = topic.partitions.get(&partition).map(|partition| partition.leader);
         let broker = leader.and_then(|leader| self.metadata.brokers().registration(leader));
         let broker = broker.filter(|broker| !broker.fenced).ok_or(unavailable)?;
-        let listener = broker.endpoints.first().ok_or(unavailable)?;
+        let listener = self.address_for(pending.conn, broker).ok_or(unavailable)?;
         Ok((broker.id, listener.host.clone(), i32::from(listener.port)))
     }
 }

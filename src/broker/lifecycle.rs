@@ -5,7 +5,7 @@
 //! It holds no lease: a broker that the controller fences learns of it from the metadata log, if at all.
 
 use super::config::BrokerConfig;
-use crate::base::{ConnId, Endpoint, SimDuration, SimTime, earlier};
+use crate::base::{ConnId, SimDuration, SimTime, earlier};
 use crate::cluster::supported_features;
 use crate::machine::{Ctx, Input};
 use crate::network::ControllerChannel;
@@ -61,7 +61,7 @@ pub(super) struct Identity {
     pub(super) id: i32,
     pub(super) cluster_id: Arc<str>,
     pub(super) rack: Option<Arc<str>>,
-    pub(super) listener: Endpoint,
+    pub(super) listeners: Arc<[super::Listener]>,
     pub(super) log_dirs: Vec<Uuid>,
     /// The epoch of its last run, if that was shut down cleanly.
     pub(super) previous_epoch: Option<i64>,
@@ -213,11 +213,13 @@ impl Lifecycle {
 
     fn registration(&self) -> BrokerRegistrationRequest {
         let text = |text: &str| StrBytes::from_string(text.to_owned());
-        let Identity { id, cluster_id, rack, listener, log_dirs, previous_epoch } = &self.identity;
-        let listener = Listener::default()
-            .with_name(StrBytes::from_static_str("PLAINTEXT"))
-            .with_host(text(&listener.host))
-            .with_port(listener.port);
+        let Identity { id, cluster_id, rack, listeners, log_dirs, previous_epoch } = &self.identity;
+        let listener = |it: &super::Listener| {
+            Listener::default()
+                .with_name(text(&it.name))
+                .with_host(text(&it.advertised.host))
+                .with_port(it.advertised.port)
+        };
         let feature = |feature: crate::wire::metadata_records::BrokerFeature| {
             Feature::default()
                 .with_name(feature.name)
@@ -228,7 +230,7 @@ impl Lifecycle {
             .with_broker_id(BrokerId(*id))
             .with_cluster_id(text(cluster_id))
             .with_incarnation_id(self.incarnation_id)
-            .with_listeners(vec![listener])
+            .with_listeners(listeners.iter().map(listener).collect())
             .with_features(supported_features().into_iter().map(feature).collect())
             .with_rack(rack.as_deref().map(text))
             .with_log_dirs(log_dirs.clone())

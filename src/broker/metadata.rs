@@ -49,7 +49,7 @@ impl Broker {
             }
         }
         let mut response = MetadataResponse::default()
-            .with_brokers(self.brokers_in_service())
+            .with_brokers(self.brokers_in_service(pending))
             .with_cluster_id(Some(self.cluster_id.clone()))
             .with_controller_id(BrokerId(self.some_broker(serving)))
             .with_topics(topics);
@@ -59,10 +59,10 @@ impl Broker {
         Served::Now(ResponseKind::Metadata(response))
     }
 
-    fn brokers_in_service(&self) -> Vec<MetadataResponseBroker> {
+    fn brokers_in_service(&self, pending: &Pending) -> Vec<MetadataResponseBroker> {
         let alive = self.metadata.brokers().iter().filter(|broker| !broker.fenced);
         let entry = |broker: &crate::cluster::BrokerRegistration| {
-            let listener = broker.endpoints.first()?;
+            let listener = self.address_for(pending.conn, broker)?;
             let entry = MetadataResponseBroker::default()
                 .with_node_id(BrokerId(broker.id))
                 .with_host(listener.host.clone())

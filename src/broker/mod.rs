@@ -40,6 +40,7 @@ mod init_producer_id;
 mod isr;
 mod lifecycle;
 mod list_offsets;
+mod listeners;
 mod log_dir_failure;
 mod login;
 mod metadata;
@@ -65,6 +66,7 @@ mod write_txn_markers;
 
 pub use config::{BrokerConfig, ConfigLayers, TopicConfig, check_broker_config};
 pub use lifecycle::BrokerProcess;
+pub use listeners::Listener;
 pub use partition::{FollowerState, Leader, Partition, PartitionRole};
 
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, TopicPartition, earlier};
@@ -107,6 +109,7 @@ pub struct Broker {
     /// Its process is a controller's too, which tells the trace what is committed.
     is_combined: bool,
     server: SocketServer,
+    listeners: listeners::Listeners,
     lifecycle: Lifecycle,
     /// The cluster's metadata, as far as it has read the log.
     metadata: Controller,
@@ -154,8 +157,8 @@ pub struct BrokerSetup {
     pub id: i32,
     /// `broker.rack`.
     pub rack: Option<Arc<str>>,
-    /// The advertised listener.
-    pub listener: Endpoint,
+    /// Its listeners, at least one. Other brokers use the first.
+    pub listeners: Arc<[Listener]>,
     /// The cluster's id, as Kafka writes it.
     pub cluster_id: Arc<str>,
     /// Id of its first log directory.
@@ -203,7 +206,7 @@ impl Broker {
             id: setup.id,
             cluster_id: setup.cluster_id.clone(),
             rack: setup.rack.clone(),
-            listener: setup.listener.clone(),
+            listeners: setup.listeners.clone(),
             log_dirs: disk.online_dirs().map(|dir| log_dirs.id(dir)).collect(),
             previous_epoch: disk.clean_shutdown(),
         };
@@ -215,7 +218,8 @@ impl Broker {
             file: setup.file,
             topic_configs: OrdMap::new(),
             is_combined: setup.is_combined,
-            server: SocketServer::new(setup.listener, BROKER_APIS),
+            server: SocketServer::new(setup.listeners[0].advertised.clone(), BROKER_APIS),
+            listeners: listeners::Listeners::new(setup.listeners),
             lifecycle: Lifecycle::new(identity, &config, ctx),
             metadata: Controller::new(settings),
             metadata_offset: 0,
@@ -253,7 +257,7 @@ impl Broker {
         self.rack.as_deref()
     }
 
-    /// The advertised listener.
+    /// What its first listener advertises.
     pub fn listener(&self) -> &Endpoint {
         self.server.listener()
     }
@@ -378,7 +382,7 @@ impl Broker {
                     self.drain(conn, serving);
                 }
             }
-            Input::Accepted(conn, _) => self.server.accept(conn),
+            Input::Accepted(conn, socket) => self.accept(conn, &socket),
             Input::Received(conn, message) if self.server.owns(conn) => {
                 self.server.receive(conn, message);
                 self.drain(conn, serving);

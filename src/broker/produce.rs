@@ -366,7 +366,7 @@ impl Broker {
                     leaders.push(partition.leader);
                 }
             }
-            response.node_endpoints = self.node_endpoints(leaders, |id, host, port, rack| {
+            response.node_endpoints = self.node_endpoints(pending.conn, leaders, |id, host, port, rack| {
                 NodeEndpoint::default().with_node_id(id).with_host(host).with_port(port).with_rack(rack)
             });
         }
@@ -376,6 +376,7 @@ impl Broker {
     /// Where the leaders listen that answers name, each once.
     pub(super) fn node_endpoints<T>(
         &self,
+        conn: crate::base::ConnId,
         mut leaders: Vec<i32>,
         entry: impl Fn(BrokerId, crate::wire::StrBytes, i32, Option<crate::wire::StrBytes>) -> T,
     ) -> Vec<T> {
@@ -384,7 +385,7 @@ impl Broker {
         let brokers = self.metadata.brokers();
         let endpoint = |leader: i32| {
             let broker = brokers.registration(leader).filter(|broker| !broker.fenced)?;
-            let listener = broker.endpoints.first()?;
+            let listener = self.address_for(conn, broker)?;
             let rack = broker.rack.as_deref().map(str_bytes);
             Some(entry(BrokerId(leader), listener.host.clone(), i32::from(listener.port), rack))
         };

@@ -48,6 +48,8 @@ pub struct CommonClientConfigs {
     pub sasl_mechanism: Option<String>,
     /// `sasl.jaas.config`: its user and password.
     pub sasl_jaas_config: Option<String>,
+    /// No config of Kafka's: whether it runs in a container or on the host, if it was told. The world reads it.
+    pub is_in_docker: Option<bool>,
 }
 
 impl Default for CommonClientConfigs {
@@ -66,6 +68,7 @@ impl Default for CommonClientConfigs {
             uses_sasl: false,
             sasl_mechanism: None,
             sasl_jaas_config: None,
+            is_in_docker: None,
         }
     }
 }

@@ -5,8 +5,9 @@
 
 use super::port::Port;
 use super::{GatewayError, GatewaySpec, ReadyBroker};
+use crate::base::Endpoint;
 use crate::script::{self, Line, Position, Script, Statement, format_utc};
-use crate::sim::Command;
+use crate::sim::{BrokerSpec, Command};
 use std::net::SocketAddr;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -48,11 +49,11 @@ pub(super) fn set_up(spec: &GatewaySpec) -> Result<SetUp, GatewayError> {
     for broker in &script.spec.brokers {
         let id = broker.id;
         let port = match script.stated.ports.contains(&id) {
-            true => broker.listener.port,
+            true => own_address(broker).port,
             false => counted(&mut next, &script)?,
         };
         let host = match &spec.advertised_host {
-            _ if script.stated.hosts.contains(&id) => broker.listener.host.to_string(),
+            _ if script.stated.hosts.contains(&id) => own_address(broker).host.to_string(),
             Some(host) => host.clone(),
             None => spec.listen.ip().to_string(),
         };
@@ -64,6 +65,11 @@ pub(super) fn set_up(spec: &GatewaySpec) -> Result<SetUp, GatewayError> {
     }
     let script = compose(&spec.script, &script, &brokers, now_ms());
     Ok(SetUp { script, ports, brokers })
+}
+
+/// What `--host` and `--port` say of a broker. Beside named listeners that is one more, the last.
+fn own_address(broker: &BrokerSpec) -> &Endpoint {
+    broker.listeners.last().map_or(&broker.listener, |listener| &listener.advertised)
 }
 
 /// Why no broker joins the world of a gateway.
@@ -88,8 +94,9 @@ fn counted(next: &mut u16, script: &Script) -> Result<u16, GatewayError> {
     if *next == 0 {
         return Ok(0);
     }
-    let taken =
-        |port: u16| script.spec.brokers.iter().any(|b| script.stated.ports.contains(&b.id) && b.listener.port == port);
+    let taken = |port: u16| {
+        script.spec.brokers.iter().any(|b| script.stated.ports.contains(&b.id) && own_address(b).port == port)
+    };
     while taken(*next) {
         *next = next.checked_add(1).ok_or_else(out_of_ports)?;
     }
@@ -180,7 +187,6 @@ fn insert_word(line: &mut String, column: u32, text: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Endpoint;
     use crate::sim::NetworkProfile;
 
     fn composed(text: &str) -> (Composed, Script) {

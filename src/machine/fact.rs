@@ -762,4 +762,11 @@ pub enum Fact {
         /// The mechanism.
         mechanism: Arc<str>,
     },
+    /// An address leads to no broker from where this host runs.
+    Unreachable {
+        /// The address.
+        address: String,
+        /// Why, to follow a colon.
+        reason: String,
+    },
 }

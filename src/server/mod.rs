@@ -7,7 +7,7 @@
 mod disks;
 
 use crate::base::{ConnId, Endpoint, Rng, SimDuration, SimTime, earlier};
-use crate::broker::{Broker, BrokerSetup, ConfigLayers, Serving};
+use crate::broker::{Broker, BrokerSetup, ConfigLayers, Listener, Serving};
 use crate::cluster::{ConfigMap, Controller, ControllerSettings};
 use crate::controller::{ControllerConfig, Node, QuorumController};
 use crate::machine::{Ctx, Fact, Input};
@@ -29,6 +29,8 @@ pub struct ServerSetup {
     pub rack: Option<Arc<str>>,
     /// Where its broker listens; none when it is a controller alone.
     pub broker: Option<Endpoint>,
+    /// Its broker's named listeners, if it has more than that one address.
+    pub listeners: Vec<Listener>,
     /// Where its controller listens; none when it is a broker alone.
     pub controller: Option<Endpoint>,
     /// `controller.quorum.voters`; of a dynamic quorum `controller.quorum.bootstrap.servers`.
@@ -129,6 +131,11 @@ impl Server {
         self.setup.broker.as_ref()
     }
 
+    /// What its broker advertises to clients from outside the world: they come in by its last listener.
+    pub fn outer_address(&self) -> Option<&Endpoint> {
+        self.setup.listeners.last().map(|listener| &listener.advertised).or(self.broker_listener())
+    }
+
     /// Where its controller listens, if it is one.
     pub fn controller_listener(&self) -> Option<&Endpoint> {
         self.setup.controller.as_ref()
@@ -167,7 +174,7 @@ impl Server {
     /// Whether it listens at an endpoint now.
     pub fn listens(&self, endpoint: &Endpoint) -> bool {
         let Some(process) = &self.process else { return false };
-        let broker = process.broker.as_ref().is_some_and(|b| b.is_accepting() && b.listener() == endpoint);
+        let broker = process.broker.as_ref().is_some_and(|b| b.is_accepting() && b.has_address(endpoint));
         broker || process.controller.as_ref().is_some_and(|controller| controller.listener() == endpoint)
     }
 
@@ -264,10 +271,11 @@ impl Server {
             QuorumController::new(controller_settings(setup, &layers), controller_config(&layers), listener, ctx)
         });
         let broker = setup.broker.clone().map(|listener| {
+            let is_plain = setup.listeners.is_empty();
             let broker = BrokerSetup {
                 id: setup.id,
                 rack: setup.rack.clone(),
-                listener,
+                listeners: if is_plain { [Listener::plaintext(&listener)].into() } else { setup.listeners[..].into() },
                 cluster_id: setup.cluster_id.clone(),
                 log_dir: setup.directory_id,
                 file: setup.file.clone(),

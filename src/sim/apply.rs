@@ -29,12 +29,19 @@ impl World {
         match command {
             Command::Producer { name, topic, config, workload } => {
                 self.check_new_client(name)?;
-                let producer = Producer::new(name, topic, config.clone(), workload.clone(), self.bootstrap());
+                let producer = Producer::new(
+                    name,
+                    topic,
+                    config.clone(),
+                    workload.clone(),
+                    self.bootstrap_for(config.common.is_in_docker),
+                );
                 Ok(self.start_client(line, format!("producer {name}"), Node::Producer(producer)))
             }
             Command::Consumer { name, reads, config } => {
                 self.check_new_client(name)?;
-                let consumer = Consumer::new(name, reads.clone(), config.clone(), self.bootstrap());
+                let consumer =
+                    Consumer::new(name, reads.clone(), config.clone(), self.bootstrap_for(config.common.is_in_docker));
                 Ok(self.start_client(line, format!("consumer {name}"), Node::Consumer(consumer)))
             }
             Command::Copier { name, config } => {
@@ -233,7 +240,12 @@ impl World {
 
     /// What a client is to be after a restart; none where that is of another kind.
     fn again(&self, node: &Node, restart: &Restart) -> Option<Result<Node, ConfigError>> {
-        let brokers = self.bootstrap();
+        let moves = match restart {
+            Restart::Producer(_, changes) => changes.is_in_docker,
+            Restart::Consumer(_, changes) => changes.is_in_docker,
+            Restart::Copier(..) => None,
+        };
+        let brokers = self.bootstrap_for(moves.or(super::docker::is_in_docker(node)));
         Some(match (node, restart) {
             (Node::Producer(it), Restart::Producer(_, changes)) => it.again(changes, brokers).map(Node::Producer),
             (Node::Consumer(it), Restart::Consumer(_, changes)) => it.again(changes, brokers).map(Node::Consumer),
@@ -309,6 +321,11 @@ impl World {
         let listeners: Vec<Endpoint> =
             self.brokers().filter_map(|(_, server)| server.broker_listener().cloned()).collect();
         if listeners.is_empty() { vec![ClusterSpec::first_listener()] } else { listeners }
+    }
+
+    /// The same for a client that may have been told where it runs.
+    fn bootstrap_for(&self, is_in_docker: Option<bool>) -> Vec<Endpoint> {
+        self.entrances(is_in_docker).unwrap_or_else(|| self.bootstrap())
     }
 
     pub(super) fn commanded(&mut self, line: &str) -> EventId {

@@ -10,6 +10,7 @@
 mod apply;
 mod command;
 mod disk_faults;
+mod docker;
 mod faults;
 mod groups;
 mod history;
@@ -27,6 +28,7 @@ mod trace;
 mod world;
 
 pub use command::{Applied, Command, CommandError, Restart};
+pub use docker::{Container, GATEWAY_LISTENER, Place, Route, Unreachable, is_loopback};
 pub use faults::Fault;
 pub use groups::{GroupInfo, MemberInfo};
 pub use history::History;

@@ -43,8 +43,11 @@ impl World {
         let id = new.id;
         self.check_new_node(id)?;
         let listener = self.free_listener(new)?;
-        let broker =
-            BrokerSpec { id, rack: new.rack.clone(), listener: listener.clone(), configs: new.configs.clone() };
+        let broker = BrokerSpec {
+            rack: new.rack.clone(),
+            configs: new.configs.clone(),
+            ..BrokerSpec::new(id, listener.clone())
+        };
         let setup = broker_setup(self.spec(), self.seed(), &broker);
         Ok(self.start_node(line, format!("broker {id}"), listener, setup))
     }
@@ -132,7 +135,7 @@ impl World {
         let Some(port) = new.port else {
             let ports = self.brokers().filter_map(|(_, server)| Some(server.broker_listener()?.port));
             let mut endpoint = Endpoint { host, port: ports.max().unwrap_or(9091).wrapping_add(1) };
-            while self.listeners.contains_key(&endpoint) {
+            while self.listeners.contains_key(&endpoint) || self.spec().uses_port(endpoint.port) {
                 endpoint.port = endpoint.port.wrapping_add(1);
             }
             return Ok(endpoint);
@@ -164,6 +167,7 @@ fn broker_setup(spec: &ClusterSpec, seed: u64, broker: &BrokerSpec) -> ServerSet
     ServerSetup {
         rack: broker.rack.clone(),
         broker: Some(broker.listener.clone()),
+        listeners: broker.listeners.clone(),
         ..node_setup(spec, seed, broker.id, &broker.configs)
     }
 }
@@ -187,6 +191,7 @@ fn node_setup(spec: &ClusterSpec, seed: u64, id: i32, own: &[(String, String)]) 
         id,
         rack: None,
         broker: None,
+        listeners: Vec::new(),
         controller: voters.iter().find(|(voter, _)| *voter == id).map(|(_, endpoint)| endpoint.clone()),
         is_dynamic: spec.has_dynamic_quorum,
         formatted: (spec.has_dynamic_quorum && is_first).then(|| first_voters(&voters, directory)),

@@ -76,7 +76,7 @@ impl World {
     /// When there is no such broker.
     pub fn external_connect(&mut self, broker_id: i32) -> Result<ConnId, CommandError> {
         let server = self.brokers().find(|(_, server)| server.id() == broker_id).map(|(_, server)| server);
-        let listener = server.and_then(|server| server.broker_listener().cloned());
+        let listener = server.and_then(|server| server.outer_address().cloned());
         let listener = listener.ok_or_else(|| CommandError(format!("no broker {broker_id}")))?;
         let host = self.external_arrive();
         let mut connected = None;

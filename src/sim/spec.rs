@@ -1,6 +1,8 @@
 //! The cluster spec: what a world is made of at its start.
 
+use super::Container;
 use crate::base::{Endpoint, SimDuration, SortedMap};
+use crate::broker::Listener;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -30,10 +32,21 @@ pub struct BrokerSpec {
     pub id: i32,
     /// `broker.rack`, or none.
     pub rack: Option<Arc<str>>,
-    /// The advertised listener.
+    /// The advertised listener; of named listeners, the first.
     pub listener: Endpoint,
     /// Configs of this broker alone, before those of every node.
     pub configs: Vec<(String, String)>,
+    /// Its named listeners, of which other brokers use the first. Without any it has one address, which everybody reaches.
+    pub listeners: Vec<Listener>,
+    /// The container that it runs in, if it does not run on the host.
+    pub container: Option<Container>,
+}
+
+impl BrokerSpec {
+    /// A broker with one address, and nothing else of its own.
+    pub fn new(id: i32, listener: Endpoint) -> Self {
+        Self { id, rack: None, listener, configs: Vec::new(), listeners: Vec::new(), container: None }
+    }
 }
 
 /// Where the controllers run.
@@ -106,12 +119,8 @@ impl ClusterSpec {
     /// `brokers` brokers with ids from 1, listening on localhost from port 9092, on the teaching network, and three
     /// controllers of their own.
     pub fn new(brokers: u16) -> Self {
-        let broker = |n: u16| BrokerSpec {
-            id: i32::from(n) + 1,
-            rack: None,
-            listener: Endpoint { host: "localhost".into(), port: FIRST_PORT + n },
-            configs: Vec::new(),
-        };
+        let broker =
+            |n: u16| BrokerSpec::new(i32::from(n) + 1, Endpoint { host: "localhost".into(), port: FIRST_PORT + n });
         Self {
             brokers: (0..brokers).map(broker).collect(),
             controllers: Controllers::Separate(3),
@@ -156,6 +165,7 @@ impl ClusterSpec {
             let mut endpoint = Endpoint { port: beside.port.wrapping_add(CONTROLLER_PORT_OFFSET), ..beside.clone() };
             let is_taken = |endpoint: &Endpoint| {
                 self.brokers.iter().any(|broker| broker.listener == *endpoint)
+                    || self.uses_port(endpoint.port)
                     || voters.iter().any(|(_, other)| other == endpoint)
             };
             while is_taken(&endpoint) {

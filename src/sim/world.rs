@@ -11,7 +11,7 @@ use super::spec::{ClusterSpec, NetworkProfile};
 use super::told::Told;
 use super::trace::{Packet, TraceEvent, TraceKind};
 use crate::base::{
-    ConnId, Endpoint, EventId, HostId, SimDuration, SimTime, SortedMap, TopicPartition, TraceHasher, Vector,
+    ConnId, Endpoint, EventId, HostId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, TraceHasher, Vector,
 };
 use crate::broker::BrokerProcess;
 use crate::check::{Allowance, Laws};
@@ -40,6 +40,8 @@ pub struct World {
     pub(super) links: SortedMap<(HostId, HostId), Link>,
     /// Who listens where.
     pub(super) listeners: SortedMap<Endpoint, HostId>,
+    /// Who has tried which address in vain.
+    unreachable: SortedSet<(HostId, Endpoint)>,
     /// The server's ends of connections of a host to itself: each has a number of its own there, and stands for this.
     own_ends: SortedMap<ConnId, ConnId>,
     next_conn: u32,
@@ -83,6 +85,7 @@ impl World {
             connections: Connections::new(),
             links: SortedMap::new(),
             listeners: SortedMap::new(),
+            unreachable: SortedSet::new(),
             own_ends: SortedMap::new(),
             next_conn: 0,
             outside: None,
@@ -105,7 +108,8 @@ impl World {
                 Some(_) => format!("broker {}", setup.id),
                 None => format!("controller {}", setup.id),
             };
-            let listeners = [setup.broker.clone(), setup.controller.clone()];
+            // Named listeners are found by where a client runs.
+            let listeners = [setup.broker.clone().filter(|_| setup.listeners.is_empty()), setup.controller.clone()];
             let host = HostId(world.hosts.len() as u32);
             world.listeners.extend(listeners.into_iter().flatten().map(|endpoint| (endpoint, host)));
             world.add_host(Host::new(name, Node::Server(Box::new(Server::new(setup))), seed, SimTime::ZERO));
@@ -395,8 +399,22 @@ impl World {
         self.emit(Some(id), cause, TraceKind::Exited)
     }
 
+    /// The host that a client comes to by an address, and the socket there. The trace is told once why there is none.
+    fn find_listener(&mut self, client: HostId, to: &Endpoint, cause: Option<EventId>) -> (Option<HostId>, Endpoint) {
+        let found = self.listeners.get(to).copied();
+        match found.is_none().then(|| self.route(client, to)).flatten() {
+            Some(Ok((host, socket))) => return (Some(host), socket),
+            Some(Err(why)) if self.unreachable.insert((client, to.clone())) => {
+                self.tell(client, Fact::Unreachable { address: to.to_string(), reason: why.reason(to) }, cause);
+            }
+            _ => {}
+        }
+        (found, to.clone())
+    }
+
     fn connect(&mut self, client: HostId, conn: ConnId, to: &Endpoint, cause: Option<EventId>) {
-        let host = self.listeners.get(to).copied();
+        let (host, socket) = self.find_listener(client, to, cause);
+        let to = &socket;
         let listens = |id: &HostId| {
             let host = self.host(*id);
             host.running && matches!(&host.node, Node::Server(server) if server.listens(to))

@@ -96,8 +96,8 @@ fn configured<T>(
     client: &str,
     brokers: &[Endpoint],
 ) -> Result<(T, Vec<Endpoint>), Throwable> {
-    // Every tool has serializers of its own.
-    let is_own = |name: &str| name == "bootstrap.servers" || name.ends_with("serializer");
+    // Every tool has serializers of its own, and `partitioner` is librdkafka's.
+    let is_own = |name: &str| matches!(name, "bootstrap.servers" | "partitioner") || name.ends_with("serializer");
     let others = properties.iter().filter(|(name, _)| !is_own(name));
     for (name, value) in others {
         match set(&mut config, name, value) {

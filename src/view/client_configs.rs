@@ -81,6 +81,7 @@ const PRODUCER: &[Known] = &[
     ("max.in.flight.requests.per.connection", "Int", "Requests without an answer, at most, per broker."),
     ("max.request.size", "Int", "Bytes of a request, and of a record, at most."),
     ("metadata.max.idle.ms", "Long", "It forgets a topic that it has not used for this long."),
+    ("partitioner", "String", "librdkafka's: consistent_random hashes keys with CRC-32, murmur2_random as Java does."),
     ("partitioner.adaptive.partitioning.enable", "Boolean", "Records without a key prefer brokers with short queues."),
     (
         "partitioner.availability.timeout.ms",
@@ -239,6 +240,7 @@ fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> {
         ("transaction.timeout.ms", config.transaction_timeout_ms.to_string()),
     ];
     all.extend(config.transactional_id.clone().map(|id| ("transactional.id", id)));
+    all.extend(config.librdkafka_partitioner.clone().map(|name| ("partitioner", name)));
     if config.round_robin_partitioner {
         all.push(("partitioner.class", "org.apache.kafka.clients.producer.RoundRobinPartitioner".into()));
     }

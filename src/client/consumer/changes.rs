@@ -24,6 +24,8 @@ pub struct ConsumerChanges {
     pub dies: Option<Death>,
     /// Configs under Kafka's names.
     pub properties: Vec<(String, String)>,
+    /// Whether it runs in a container or on the host.
+    pub is_in_docker: Option<bool>,
 }
 
 impl ConsumerChanges {
@@ -51,6 +53,7 @@ impl ConsumerChanges {
         application.by_hand |= self.by_hand;
         application.poison = self.poison.clone().or(application.poison.take());
         application.dies = self.dies;
+        config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);
         config.validate()?;
         Ok(config)
     }

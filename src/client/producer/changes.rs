@@ -20,6 +20,8 @@ pub struct ProducerChanges {
     pub value_size: Option<(usize, usize)>,
     /// Configs under Kafka's names.
     pub properties: Vec<(String, String)>,
+    /// Whether it runs in a container or on the host.
+    pub is_in_docker: Option<bool>,
 }
 
 impl ProducerChanges {
@@ -30,6 +32,7 @@ impl ProducerChanges {
     pub fn config(&self, before: &ProducerConfig) -> Result<ProducerConfig, ConfigError> {
         let mut config = before.clone();
         self.properties.iter().try_for_each(|(name, value)| config.set(name, value))?;
+        config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);
         config.validate()?;
         Ok(config)
     }

@@ -10,6 +10,9 @@ use serde::{Deserialize, Serialize};
 /// The most requests in flight at which brokers can still tell a producer's batches apart: they remember five.
 const MAX_IN_FLIGHT_FOR_IDEMPOTENCE: usize = 5;
 
+/// Those of librdkafka's partitioners that are built. `consistent_random` is its default.
+const LIBRDKAFKA_PARTITIONERS: [&str; 4] = ["consistent_random", "consistent", "murmur2_random", "murmur2"];
+
 /// A producer's configs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProducerConfig {
@@ -53,6 +56,8 @@ pub struct ProducerConfig {
     /// `partitioner.class` is `org.apache.kafka.clients.producer.RoundRobinPartitioner`; without the config the built-in
     /// one works.
     pub round_robin_partitioner: bool,
+    /// `partitioner`, which is librdkafka's config and not Kafka's: the name of one of its partitioners.
+    pub librdkafka_partitioner: Option<String>,
     /// `metadata.max.idle.ms`: a topic that was not used for so long is dropped from what it knows (KIP-526).
     pub metadata_max_idle: SimDuration,
     /// `transactional.id`: what it writes, it writes in transactions.
@@ -84,6 +89,7 @@ impl Default for ProducerConfig {
             availability_timeout: SimDuration::ZERO,
             ignore_keys: false,
             round_robin_partitioner: false,
+            librdkafka_partitioner: None,
             metadata_max_idle: SimDuration::from_secs(300),
             transactional_id: None,
             transaction_timeout_ms: 60_000,
@@ -125,6 +131,10 @@ impl ProducerConfig {
             "partitioner.availability.timeout.ms" => self.availability_timeout = millis(name, value)?,
             "partitioner.ignore.keys" => self.ignore_keys = boolean(name, value)?,
             "partitioner.class" => self.round_robin_partitioner = is_round_robin(name, value)?,
+            "partitioner" => {
+                one_of(name, value, &LIBRDKAFKA_PARTITIONERS)?;
+                self.librdkafka_partitioner = Some(value.to_owned());
+            }
             "metadata.max.idle.ms" => self.metadata_max_idle = metadata_max_idle(name, value)?,
             "transactional.id" => self.transactional_id = Some(non_empty(name, value)?),
             "transaction.timeout.ms" => self.transaction_timeout_ms = int(name, value, i32::MIN, i32::MAX)?,

@@ -6,10 +6,29 @@
 //!
 //! Kafka's one other partitioner, `RoundRobinPartitioner`, takes partition after partition, whatever the key. What it was
 //! known for, passing over a partition whenever a batch began, went with `Partitioner.onNewBatch` in Kafka 4.0.
+//!
+//! librdkafka, and every client that is built on it, hashes keys with CRC-32 unless it is told otherwise. So one key has two
+//! partitions in a shop with clients of both kinds. Its config `partitioner` works here, to show that.
 
-use crate::base::{Rng, Sort, SortedMap};
+use crate::base::{Rng, Sort, SortedMap, partition_for_key};
 use crate::client::metadata::Metadata;
 use std::sync::Arc;
+
+/// The partition that a record's key chooses; none if the record may go anywhere. `librdkafka` is the name of one of
+/// librdkafka's partitioners: those without `_random` take a missing key for an empty one.
+pub(super) fn by_key(librdkafka: Option<&str>, key: Option<&[u8]>, partitions: u32) -> Option<i32> {
+    let crc32 = |key: &[u8]| {
+        let mut crc = flate2::Crc::new();
+        crc.update(key);
+        (crc.sum() % partitions) as i32
+    };
+    match librdkafka {
+        Some("consistent_random") => key.filter(|key| !key.is_empty()).map(crc32),
+        Some("consistent") => Some(crc32(key.unwrap_or_default())),
+        Some("murmur2") => Some(partition_for_key(key.unwrap_or_default(), partitions)),
+        _ => key.map(|key| partition_for_key(key, partitions)),
+    }
+}
 
 /// What a topic's records without a key stick to.
 #[derive(Clone, Debug)]

@@ -7,7 +7,7 @@ use super::accumulator::Appended;
 use super::sender::unauthorized;
 use super::transactions::TransactionError;
 use super::{Outcome, Producer};
-use crate::base::{SimTime, TopicPartition, partition_for_key};
+use crate::base::{SimTime, TopicPartition};
 use crate::machine::{Ctx, Fact};
 use crate::network::LoginFailure;
 use crate::wire::records::{HEADER_LEN, Record, size_upper_bound};
@@ -222,7 +222,9 @@ impl Producer {
             // Drawn once, however long the call then waits.
             send.partition = Some(round_robin.next(&send.topic, self.net.metadata()));
         }
-        let partition = send.partition.or_else(|| key.map(|key| partition_for_key(key, partitions as u32)));
+        let librdkafka = self.config.librdkafka_partitioner.as_deref();
+        let by_key = || super::partitioner::by_key(librdkafka, key.map(|key| &key[..]), partitions as u32);
+        let partition = send.partition.or_else(by_key);
         // Only now: what is too large has taken its turn among the partitions, and has waited for metadata.
         if let Some(text) = self.too_large(&send.record) {
             return Tried::Failed(ErrorCode::MESSAGE_TOO_LARGE, text);

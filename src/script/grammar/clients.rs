@@ -1,7 +1,7 @@
 //! Producers, `send`, `begin`, `abort`, `send-offsets`, `flush`, and `close` and `restart` of any client.
 
 use super::flags::{self, Flag};
-use super::{consumers, copiers, workload};
+use super::{consumers, copiers, listeners, workload};
 use crate::client::{ProducerChanges, ProducerConfig};
 use crate::script::ast::Statement;
 use crate::script::cursor::{Cursor, Word};
@@ -10,8 +10,8 @@ use crate::script::error::Error;
 use crate::sim::{Command, Restart};
 use crate::tools::ToolInput;
 
-const PRODUCER_FLAGS: [&str; 7] =
-    ["--topic", "--rate", "--burst", "--keys", "--value-size", "--compression-type", "--producer-property"];
+const PRODUCER_FLAGS: [&str; 8] =
+    ["--topic", "--rate", "--burst", "--keys", "--value-size", "--compression-type", "--producer-property", "--in"];
 
 /// What `producer` was given.
 #[derive(Default)]
@@ -79,6 +79,7 @@ impl GivenProducer {
         let changes = &mut self.changes;
         match name.text.as_str() {
             "--topic" => flags::once(&mut changes.topic, flag.value(cursor, "a topic's name")?.text, &name),
+            "--in" => flags::once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
             "--rate" => {
                 let rate = workload::rate(&flag.value(cursor, "a rate such as 5/s")?)?;
                 flags::once(&mut changes.interval, rate, &name)

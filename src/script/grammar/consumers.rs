@@ -1,7 +1,7 @@
 //! Consumers: `consumer`, `poll`, `commit`, `seek`, `busy`, `unsubscribe`, and `pause` and `resume` of a partition.
 
 use super::flags::{self, Flag};
-use super::parse_duration;
+use super::{listeners, parse_duration};
 use crate::base::{SimDuration, TopicPartition};
 use crate::client::{
     Call, Commits, ConfigError, ConsumerChanges, ConsumerConfig, Death, Reads, SeekTo, compile_pattern,
@@ -11,7 +11,7 @@ use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::sim::Command;
 
-const FLAGS: [&str; 10] = [
+const FLAGS: [&str; 11] = [
     "--topic",
     "--include",
     "--assign",
@@ -22,6 +22,7 @@ const FLAGS: [&str; 10] = [
     "--poison",
     "--dies",
     "--consumer-property",
+    "--in",
 ];
 
 /// How long `poll` polls when nothing comes and no duration follows.
@@ -89,6 +90,7 @@ impl Given {
                 let all = all.text.split(',').map(|text| partition(text, &all)).collect::<Result<_, _>>()?;
                 flags::once(&mut self.partitions, all, &name)
             }
+            "--in" => flags::once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
             "--group" => flags::once(&mut changes.group, flag.value(cursor, "a group's name")?.text, &name),
             "--work" => flags::once(&mut changes.work, parse_duration(&flag.value(cursor, "a duration")?)?, &name),
             "--commit" => flags::once(&mut changes.commits, commits(&flag.value(cursor, COMMITS)?)?, &name),

@@ -7,6 +7,7 @@ mod copiers;
 mod expression;
 mod faults;
 mod flags;
+mod listeners;
 mod looking;
 mod setup;
 mod workload;

@@ -1,7 +1,7 @@
 //! The set-up: `cluster …`, `broker N …` and `controller N …`; and those of a broker or controller that joins later.
 
 use super::flags::{self, Flag};
-use super::parse_duration;
+use super::{listeners, parse_duration};
 use crate::base::{Endpoint, SimDuration};
 use crate::broker::check_broker_config;
 use crate::cluster::config_defs::is_built_for_brokers;
@@ -65,7 +65,11 @@ impl SetUp {
 
     /// The cluster, the default one when no line described it, and what the lines said of it.
     pub(super) fn finish(self) -> (ClusterSpec, Stated) {
-        (self.spec.unwrap_or_else(|| ClusterSpec::new(DEFAULT_BROKERS)), self.stated)
+        let mut spec = self.spec.unwrap_or_else(|| ClusterSpec::new(DEFAULT_BROKERS));
+        for broker in &mut spec.brokers {
+            listeners::settle(broker, self.stated.hosts.contains(&broker.id) || self.stated.ports.contains(&broker.id));
+        }
+        (spec, self.stated)
     }
 
     fn cluster(&mut self, cursor: &mut Cursor<'_>) -> Result<(), Error> {
@@ -103,12 +107,17 @@ impl SetUp {
             None => {
                 let port = spec.brokers.iter().map(|broker| broker.listener.port).max().unwrap_or(9091);
                 let listener = Endpoint { host: "localhost".into(), port: port.saturating_add(1) };
-                spec.brokers.push(BrokerSpec { id: number, rack: None, listener, configs: Vec::new() });
+                spec.brokers.push(BrokerSpec::new(number, listener));
                 spec.brokers.len() - 1
             }
         };
         let broker = &mut spec.brokers[index];
-        while let Some(flag) = flags::next(cursor, "broker", &BROKER_FLAGS)? {
+        let mut named = listeners::Given::default();
+        while let Some(flag) = flags::next(cursor, "broker", &[BROKER_FLAGS, listeners::FLAGS].concat())? {
+            if listeners::FLAGS.contains(&flag.name.text.as_str()) {
+                named.take(broker, flag, cursor)?;
+                continue;
+            }
             let stated = &mut self.stated;
             match flag.name.text.as_str() {
                 "--host" => stated.hosts.insert(number),
@@ -117,7 +126,7 @@ impl SetUp {
             };
             set_up_broker(broker, flag, cursor)?;
         }
-        Ok(())
+        named.finish(broker)
     }
 }
 

@@ -256,6 +256,16 @@ impl Past<'_> {
     /// Why a client could not reach a leader of a topic: something kept its messages away, or the answers.
     fn unreachable(&self, note: &Note, topic: &str) -> Vec<Cause> {
         let Some(client) = note.host else { return Vec::new() };
+        let wrong_address = self.facts_before(note.id).find_map(|(other, fact)| match fact {
+            Fact::Unreachable { address, reason } if other.host == note.host => {
+                let text = format!("{} could not reach {address}: {reason}.", self.subject(note.host));
+                Some(Cause::new(other.id, other.at, CauseKind::Event, text))
+            }
+            _ => None,
+        });
+        if let Some(cause) = wrong_address {
+            return vec![cause];
+        }
         let partitions = self.facts_before(note.id).filter_map(|(_, fact)| match fact {
             Fact::PartitionChanged { partition, .. } if *partition.topic == *topic => Some(partition.clone()),
             _ => None,

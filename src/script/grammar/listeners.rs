@@ -1,0 +1,131 @@
+//! A broker's named listeners and its container: `--listeners`, `--advertised-listeners`, `--container`, `--publish`; and
+//! `--in`, which says where a client runs.
+
+use super::flags::{self, Flag};
+use crate::base::Endpoint;
+use crate::broker::Listener;
+use crate::script::cursor::{Cursor, Word};
+use crate::script::error::Error;
+use crate::sim::{BrokerSpec, GATEWAY_LISTENER};
+use std::sync::Arc;
+
+/// The flags that [`Given::take`] reads.
+pub(super) const FLAGS: [&str; 4] = ["--listeners", "--advertised-listeners", "--container", "--publish"];
+
+const LISTENERS: &str = "listeners such as INTERNAL://kafka:29092,EXTERNAL://localhost:9092";
+
+/// Listeners by their names, and the word that lists them.
+type Listed = (Word, Vec<(Arc<str>, Endpoint)>);
+
+/// What one `broker N` line says of listeners.
+#[derive(Default)]
+pub(super) struct Given {
+    sockets: Option<Listed>,
+    advertised: Option<Listed>,
+    /// The first `--container` or `--publish`.
+    of_container: Option<Word>,
+}
+
+impl Given {
+    pub(super) fn take(&mut self, broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+        let name = flag.name.clone();
+        match name.text.as_str() {
+            "--listeners" => return flags::once(&mut self.sockets, listed(flag.value(cursor, LISTENERS)?)?, &name),
+            "--advertised-listeners" => {
+                return flags::once(&mut self.advertised, listed(flag.value(cursor, LISTENERS)?)?, &name);
+            }
+            "--container" => {
+                let names = flag.value(cursor, "the container's names")?;
+                for text in names.text.split(',') {
+                    let name = flags::name(Word { text: text.to_owned(), at: names.at }, "a container's name")?;
+                    broker.container.get_or_insert_default().names.push(name.into());
+                }
+            }
+            _ => {
+                let word = flag.value(cursor, "ports such as 9092:9092")?;
+                let ports = word.text.split_once(':').and_then(|(on_host, inner)| port(on_host).zip(port(inner)));
+                let wrong = || word.error(format!("`{}` where HOST_PORT:CONTAINER_PORT belongs", word.text));
+                broker.container.get_or_insert_default().published.push(ports.ok_or_else(wrong)?);
+            }
+        }
+        self.of_container.get_or_insert(name);
+        Ok(())
+    }
+
+    /// Gives the broker its listeners, in the order in which they are advertised. As in Kafka, either list stands in for the
+    /// other, and a listener without a host is advertised by its machine's name.
+    pub(super) fn finish(self, broker: &mut BrokerSpec) -> Result<(), Error> {
+        let own_name = broker.container.as_ref().map(|container| container.names.first().cloned());
+        if let (Some(flag), Some(None)) = (&self.of_container, &own_name) {
+            return Err(flag.error("`--publish` without `--container`; only a container publishes ports"));
+        }
+        let Some((word, advertised)) = self.advertised.as_ref().or(self.sockets.as_ref()) else {
+            return match self.of_container.filter(|_| broker.listeners.is_empty()) {
+                Some(flag) => Err(flag.error(format!("a container without `--advertised-listeners` and {LISTENERS}"))),
+                None => Ok(()),
+            };
+        };
+        let own_name = own_name.flatten().unwrap_or_else(|| "localhost".into());
+        broker.listeners.clear();
+        for (name, address) in advertised {
+            let socket = match &self.sockets {
+                None => Endpoint { host: "".into(), port: address.port },
+                Some((word, sockets)) => {
+                    let found = sockets.iter().find(|(other, _)| other == name).map(|(_, socket)| socket.clone());
+                    found.ok_or_else(|| word.error(format!("no listener {name} here, and it is advertised")))?
+                }
+            };
+            if broker.listeners.iter().any(|other| other.name == *name || other.socket.port == socket.port) {
+                return Err(
+                    word.error(format!("{name} has the name or the port of another listener; each needs its own"))
+                );
+            }
+            let is_open = matches!(&*address.host, "" | "0.0.0.0");
+            let advertised = Endpoint { host: if is_open { &own_name } else { &address.host }.clone(), ..*address };
+            broker.listeners.push(Listener { name: name.clone(), socket, advertised });
+        }
+        let sockets = self.sockets.iter().flat_map(|(_, sockets)| sockets);
+        match sockets.map(|(name, _)| name).find(|name| advertised.iter().all(|(other, _)| other != *name)) {
+            Some(name) => Err(word.error(format!("the listener {name} is not advertised here"))),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Settles a broker's address when the set-up is over. With named listeners it is the first of them, and what `--host` or
+/// `--port` have said is one more listener: that of the gateway.
+pub(super) fn settle(broker: &mut BrokerSpec, has_own_address: bool) {
+    let Some(first) = broker.listeners.first().map(|listener| listener.advertised.clone()) else { return };
+    let own = std::mem::replace(&mut broker.listener, first);
+    if has_own_address {
+        broker.listeners.push(Listener { name: GATEWAY_LISTENER.into(), ..Listener::plaintext(&own) });
+    }
+}
+
+/// `--in docker` or `--in host`: whether it is the first.
+pub(super) fn is_in_docker(flag: Flag, cursor: &mut Cursor<'_>) -> Result<bool, Error> {
+    let word = flag.value(cursor, "`docker` or `host`")?;
+    match word.text.as_str() {
+        "docker" => Ok(true),
+        "host" => Ok(false),
+        other => Err(word.error(format!("`{other}` where `docker` or `host` belongs"))),
+    }
+}
+
+fn port(text: &str) -> Option<u16> {
+    text.parse().ok().filter(|port| *port > 0)
+}
+
+fn listed(word: Word) -> Result<Listed, Error> {
+    let entry = |text: &str| {
+        let (name, address) = text.trim().split_once("://")?;
+        let (host, number) = address.rsplit_once(':')?;
+        let name = name.to_ascii_uppercase();
+        let is_free = !name.is_empty() && name != GATEWAY_LISTENER;
+        is_free.then_some((name.into(), Endpoint { host: host.into(), port: port(number)? }))
+    };
+    match word.text.split(',').map(entry).collect() {
+        Some(entries) => Ok((word, entries)),
+        None => Err(word.error(format!("`{}` where {LISTENERS} belong; {GATEWAY_LISTENER} is taken", word.text))),
+    }
+}
