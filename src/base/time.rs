@@ -55,12 +55,18 @@ impl SimDuration {
 
     /// A span of whole milliseconds, the unit of Kafka's `*.ms` settings.
     pub const fn from_millis(ms: u64) -> Self {
-        Self(ms * 1_000)
+        Self::of(ms, 1_000)
     }
 
     /// A span of whole seconds.
     pub const fn from_secs(s: u64) -> Self {
-        Self(s * 1_000_000)
+        Self::of(s, 1_000_000)
+    }
+
+    /// People set a time to `Long.MAX_VALUE` to mean "never". That is cut to 36,000 years, which leaves room to compute with.
+    const fn of(count: u64, unit_us: u64) -> Self {
+        let most = (1 << 60) / unit_us;
+        Self(unit_us * if count < most { count } else { most })
     }
 
     /// Whole microseconds.

@@ -14,6 +14,9 @@ use crate::storage::{Cleanable, Cleaning, Disk, IoWork, Log, LogId};
 /// Bytes that the cleaner takes to remember a key: a hash of 16 and its offset.
 const BYTES_PER_KEY: u64 = 24;
 
+/// Kafka accepts any number of threads, and each takes memory here.
+const MOST_THREADS: u64 = 256;
+
 /// The settings of a broker's log cleaner (`CleanerConfig`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct CleanerConfig {
@@ -31,7 +34,7 @@ pub struct CleanerConfig {
 impl CleanerConfig {
     /// The settings as these layers have them.
     pub fn new(layers: &ConfigLayers<'_>) -> Self {
-        let threads: u64 = layers.number("log.cleaner.threads");
+        let threads = layers.number::<u64>("log.cleaner.threads").min(MOST_THREADS);
         let buffer: u64 = layers.number("log.cleaner.dedupe.buffer.size");
         let slots = (buffer / threads.max(1)).min(i32::MAX as u64) / BYTES_PER_KEY;
         let load_factor: f64 = layers.number("log.cleaner.io.buffer.load.factor");

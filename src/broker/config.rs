@@ -144,7 +144,7 @@ impl<'a> ConfigLayers<'a> {
     }
 
     fn maybe_number<T: FromStr>(&self, name: &str) -> Option<T> {
-        self.text(name)?.parse().ok()
+        nearest_number(self.text(name)?)
     }
 
     /// The paths of the log directories: `log.dirs`, or else `log.dir`.
@@ -232,6 +232,13 @@ impl BrokerConfig {
     }
 }
 
+/// Reads a number that Kafka's check has accepted. That check lets through values that make no sense: a negative time or size,
+/// which counts as zero here, and a replication factor beyond 16 bits, which counts as the largest.
+fn nearest_number<T: FromStr>(text: &str) -> Option<T> {
+    let nearest = || if text.parse::<i64>().ok()? < 0 { "0".parse().ok() } else { i16::MAX.to_string().parse().ok() };
+    text.parse().ok().or_else(nearest)
+}
+
 fn throttle(layers: &ConfigLayers<'_>, name: &str) -> RateLimit {
     RateLimit { bytes_per_second: layers.maybe_number(name), windows: layers.windows("replication.quota") }
 }
@@ -278,7 +285,7 @@ impl TopicConfig {
             metadata.effective_topic_config(key, set).value
         };
         fn number<T: FromStr>(value: Option<Arc<str>>) -> T {
-            let parsed = value.as_ref().and_then(|value| value.trim().parse().ok());
+            let parsed = value.as_ref().and_then(|value| nearest_number(value.trim()));
             parsed.unwrap_or_else(|| panic!("{value:?} was checked"))
         }
         let throttled = |name: &str| {
@@ -306,7 +313,7 @@ impl TopicConfig {
             index_interval_bytes: number(text("index.interval.bytes")),
             segment_index_bytes: number(text("segment.index.bytes")),
             flush_messages: number(text("flush.messages")),
-            flush_after: (flush_ms < i64::MAX).then(|| SimDuration::from_millis(flush_ms as u64)),
+            flush_after: (flush_ms < i64::MAX).then(|| SimDuration::from_millis(flush_ms.max(0) as u64)),
             compaction: compacted.then(compaction),
             ..LogConfig::default()
         };

@@ -76,8 +76,7 @@ struct Skipped {
 struct Done {
     /// The first offset that there was when the group came to it.
     oldest: i64,
-    /// Where the group's work begins: where its first member began, or what there was before somebody told it to begin
-    /// further on.
+    /// Where the group's work begins: at the oldest record that there was when its first member began.
     start: Option<i64>,
     committed: i64,
     /// The last to commit was nobody of the group.
@@ -152,8 +151,9 @@ impl Done {
 
     /// A member begins at an offset; `deleted` says up to where old records are gone, and why.
     fn begin(&mut self, offset: i64, from: PositionFrom, member: &Arc<str>, deleted: Option<(i64, &'static str)>) {
-        let is_told = from == PositionFrom::Seek || from == PositionFrom::Committed && self.set_from_outside;
-        let start = self.start.unwrap_or(if is_told { self.oldest } else { offset }).min(offset);
+        // Before a commit of its own lies the work of members that nobody watched, such as real clients.
+        let goes_on = from == PositionFrom::Committed && !self.set_from_outside;
+        let start = self.start.unwrap_or(if goes_on { offset } else { self.oldest }).min(offset);
         self.start = Some(start);
         let worked = self.worked.last().map_or(0, |((_, last), _)| last + 1);
         let skipped = self.skipped.back().map_or(0, |skipped| skipped.span.1 + 1);
@@ -346,6 +346,12 @@ impl Groups {
     /// How many records before the committed offsets none of a group's applications worked on.
     pub(super) fn unprocessed(&self, group: &str) -> u64 {
         self.groups.get(group).map_or(0, |group| group.partitions.values().map(Done::unprocessed).sum())
+    }
+
+    /// How many of those a member passed over when it began behind them. The others were committed before their work.
+    pub(super) fn skipped(&self, group: &str) -> u64 {
+        let of = |done: &Done| done.skipped.iter().map(|skipped| done.unprocessed_in(skipped.span)).sum::<u64>();
+        self.groups.get(group).map_or(0, |group| group.partitions.values().map(of).sum())
     }
 
     /// Why records were worked on again, and which were never worked on.

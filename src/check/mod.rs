@@ -148,6 +148,11 @@ impl Laws {
         self.groups.unprocessed(group)
     }
 
+    /// How many of those its members passed over: by `auto.offset.reset`, a seek, or an offset that somebody set.
+    pub fn skipped(&self, group: &str) -> u64 {
+        self.groups.skipped(group)
+    }
+
     /// Why a group's applications worked on records again, or never, as sentences.
     pub fn causes(&self, group: &str) -> Vec<String> {
         self.groups.causes(group)

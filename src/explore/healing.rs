@@ -71,7 +71,7 @@ fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) 
     for look in 0..looks {
         start_what_is_down(explorer);
         explorer.pass(LOOK_EVERY);
-        explorer.runner.world_mut().take_trace();
+        explorer.take_trace();
         if look % 100 == 99 {
             // The broker that was asked may not have known of a quota yet.
             remove_quotas(explorer);

@@ -3,7 +3,8 @@
 //! A seed chooses a cluster with its topics and clients (`setting`), then lets go wrong what can go wrong, step by step,
 //! as the state of the world allows (`walk`): no broker is started that runs. Then all faults end, and the cluster has
 //! to heal (`healing`): every partition led, every ISR full, every record acknowledged or failed, every consumer at the
-//! end, all replicas alike. The laws hold all the while; records may be lost only where a setting allows it.
+//! end, all replicas alike. The laws hold all the while; records may be lost only where a setting allows it, and
+//! the laws must have counted just those that a reader misses in the end.
 //!
 //! What was done is written down as a script, so that a run can be looked at again like any other.
 //!
@@ -21,7 +22,7 @@ pub use sick::{Case, Clue, Sickness, Verdict};
 
 use crate::base::{HostId, Rng, SimDuration, SimTime, SortedSet};
 use crate::script::{Line, Runner, Script, Statement};
-use crate::sim::World;
+use crate::sim::{History, TraceEvent, World};
 use walk::Walk;
 
 /// What came of a seed.
@@ -43,6 +44,8 @@ pub struct Finding {
 pub(crate) struct Explorer<'a> {
     runner: Runner,
     script: &'a mut String,
+    /// What clients did and were told: a second opinion on what is lost.
+    history: History,
 }
 
 /// Explores the history that a seed stands for. `script` receives what was done as it is done, so that it is there even
@@ -53,17 +56,44 @@ pub fn explore(seed: u64, script: &mut String) -> Finding {
     let setting = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
     let mut runner = Runner::new(setting, seed);
     runner.finish();
-    let mut explorer = Explorer { runner, script };
+    let mut explorer = Explorer { runner, script, history: History::default() };
     let began = explorer.world().now();
     let walk = Walk::new(&mut rng, &mut explorer);
     walk.go();
-    let problems = healing::heal(&mut explorer);
+    let mut problems = healing::heal(&mut explorer);
+    if problems.is_empty() {
+        problems = explorer.miscounted_losses();
+    }
     explorer.end(began, problems)
 }
 
 impl Explorer<'_> {
     fn world(&self) -> &World {
         self.runner.world()
+    }
+
+    /// What has happened since the last call.
+    fn take_trace(&mut self) -> Vec<TraceEvent> {
+        let trace = self.runner.world_mut().take_trace();
+        trace.iter().for_each(|event| self.history.read(event));
+        trace
+    }
+
+    /// The topics in which `lost()` differs from what a reader misses, as `terrarium check` reads them.
+    fn miscounted_losses(&mut self) -> Vec<String> {
+        self.take_trace();
+        let world = self.runner.world();
+        let mut problems = Vec::new();
+        for topic in world.topics().iter().filter(|topic| !topic.name.starts_with("__")) {
+            let (name, counted) = (&topic.name, world.law_state().lost_in(&topic.name).unwrap_or(0));
+            match self.history.missing(world, name, topic.partitions) {
+                Some(missing) if !missing.contains(&counted) => {
+                    problems.push(format!("lost({name}) is {counted}, and a reader misses {missing:?}"));
+                }
+                _ => {}
+            }
+        }
+        problems
     }
 
     /// Lets time pass.

@@ -204,7 +204,7 @@ impl<'a, 'b> Walk<'a, 'b> {
     /// A message under way.
     fn message(&mut self) -> Option<EventId> {
         let now = self.explorer.world().now();
-        let trace = self.explorer.runner.world_mut().take_trace();
+        let trace = self.explorer.take_trace();
         let under_way: Vec<EventId> = trace
             .iter()
             .filter(|event| matches!(&event.kind, TraceKind::Sent { packet, .. } if packet.arrives > now))

@@ -266,7 +266,8 @@ impl Replica {
 
     /// When an election that begins now is over: `controller.quorum.election.timeout.ms` and up to as much again.
     pub(super) fn election_deadline(&self, turn: &mut Turn<'_>) -> SimTime {
-        let timeout = self.config.election_timeout;
+        // With no time at all, one election would follow another while the clock stands still.
+        let timeout = self.config.election_timeout.max(SimDuration::from_millis(1));
         turn.now + timeout + SimDuration(turn.rng.below(timeout.0))
     }
 

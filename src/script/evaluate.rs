@@ -272,6 +272,7 @@ impl<'a> Looker<'a> {
             },
             Query::Duplicates(group) => count(self.world.duplicates(group)),
             Query::Unprocessed(group) => count(self.world.unprocessed(group)),
+            Query::Skipped(group) => count(self.world.skipped(group)),
             Query::Lag(group, tp) => self.group(group, at, |world, info| lag(world, info, tp.as_ref())),
             Query::Committed(group, tp) => {
                 self.group(group, at, |_, info| committed(info, tp).map_or(Value::None, Value::Number))

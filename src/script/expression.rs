@@ -149,6 +149,8 @@ pub enum Query {
     Duplicates(String),
     /// `unprocessed(group)`: records before the committed offset that none of a group's applications worked on.
     Unprocessed(String),
+    /// `skipped(group)`: those of them that a member passed over when it began behind them.
+    Skipped(String),
     /// `lag(group[, tp])`: records that a group has yet to commit.
     Lag(String, Option<TopicPartition>),
     /// `committed(group, tp)`: the committed offset.

@@ -15,7 +15,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
 }
 
 /// Every function. `tp` is a partition such as `orders-0`.
-pub const FUNCTIONS: [Function; 40] = [
+pub const FUNCTIONS: [Function; 41] = [
     function("leader", "tp", "the broker that leads it"),
     function("isr", "tp", "the brokers whose copies are in sync"),
     function("elr", "tp", "the brokers that may lead although they are out of sync"),
@@ -48,7 +48,8 @@ pub const FUNCTIONS: [Function; 40] = [
     function("lag", "group[, tp]", "how far it is behind"),
     function("committed", "group, tp", "its committed offset"),
     function("duplicates", "group", "how often it worked on a record again"),
-    function("unprocessed", "group", "records that it passed over"),
+    function("unprocessed", "group", "records that it committed and never worked on"),
+    function("skipped", "group", "those of them that it passed over"),
     function("members", "group", "its members"),
     function("generation", "group", "how often it was rebalanced"),
     function("coordinator", "group", "the broker that looks after it"),

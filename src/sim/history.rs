@@ -16,6 +16,7 @@ use crate::wire::messages::{FetchResponse, ProduceRequest};
 use crate::wire::records::{self, BatchHeader};
 use crate::wire::{Message, RequestKind, ResponseKind};
 use bytes::Bytes;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -301,6 +302,35 @@ impl History {
         }
     }
 
+    /// How many acknowledged records of a topic a reader does not find at their offsets: at least, and at most. The
+    /// difference lies before the start of the logs. There is no answer for a topic that is compacted, was created again or
+    /// cannot be read, nor for a history that was cut off.
+    pub fn missing(&mut self, world: &World, topic: &str, partitions: i32) -> Option<RangeInclusive<u64>> {
+        if self.known.len() > MOST || self.topics.get(topic).is_none_or(|ids| ids.len() > 1) {
+            return None;
+        }
+        let (mut missing, mut deleted) = (0, 0);
+        for tp in (0..partitions).map(|partition| TopicPartition::new(topic, partition)) {
+            let found: SortedMap<i64, String> = self.read_all(world, &tp)?.into_iter().collect();
+            let start = world.replica(world.partition(&tp)?.leader?, &tp)?.log_start_offset();
+            let name = self.key(&tp);
+            for op in self.ops.iter().filter(|op| op.outcome == Outcome::Ok) {
+                let Kind::Work(actions) = &op.kind else { continue };
+                for action in actions {
+                    match action {
+                        Action::Send { key, .. } if *key != name => {}
+                        Action::Send { offset: Some(offset), value, .. } if *offset >= start => {
+                            missing += u64::from(found.get(offset) != Some(value));
+                        }
+                        Action::Send { .. } => deleted += 1,
+                        Action::Poll(_) => {}
+                    }
+                }
+            }
+        }
+        Some(missing..=missing + deleted)
+    }
+
     /// Of a partition that was compacted nobody can say whether something was lost or has only been replaced.
     fn leave_out_compacted(&mut self, world: &World) {
         let topics = world.topics();
@@ -398,7 +428,8 @@ fn note(values: &mut SortedMap<BatchKey, Vec<String>>, header: &BatchHeader, bat
 /// A value as text, in short.
 fn shown(value: Option<&[u8]>) -> String {
     let text = String::from_utf8_lossy(value.unwrap_or(b"null"));
-    let text = text.trim_end_matches('.');
+    // A value may be any bytes, and this goes to a terminal.
+    let text = text.trim_end_matches('.').replace(char::is_control, "\u{fffd}");
     let end = text.char_indices().nth(SHOWN).map_or(text.len(), |(at, _)| at);
-    if end < text.len() { format!("{}…", &text[..end]) } else { text.to_owned() }
+    if end < text.len() { format!("{}…", &text[..end]) } else { text }
 }

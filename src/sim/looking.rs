@@ -363,6 +363,11 @@ impl World {
         self.law_state().unprocessed(group)
     }
 
+    /// How many of those its members passed over: by `auto.offset.reset`, a seek, or an offset that somebody set.
+    pub fn skipped(&self, group: &str) -> u64 {
+        self.law_state().skipped(group)
+    }
+
     /// Why a group's applications worked on records again, or never.
     pub fn duplicate_causes(&self, group: &str) -> Vec<String> {
         self.law_state().causes(group)

@@ -1,8 +1,10 @@
 //! What a broker advertises it serves, and what it does not serve is named in docs/GATEWAY.md.
 
 use super::Client;
+use kafka_terrarium::base::SimDuration;
+use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::wire::messages::ProduceRequest;
-use kafka_terrarium::wire::{ApiKey, BROKER_APIS, RequestKind, api_name};
+use kafka_terrarium::wire::{ApiKey, BROKER_APIS, Request, RequestKind, Response, api_name};
 use std::collections::BTreeSet;
 
 /// What a broker of Kafka 4.1.1 advertises with its default configs, as one answered: name, lowest and highest version.
@@ -180,6 +182,47 @@ fn every_version_that_is_advertised_is_answered() {
         let first = if range.api == ApiKey::Produce { 3 } else { range.min };
         for version in first..=range.max {
             Client::connect().ask(range.api, version, nothing(range.api));
+        }
+    }
+}
+
+/// What is done to a cluster of three brokers and three controllers before broker 1 is asked.
+const STATES: [&str; 8] = [
+    "crash controller 101\ncrash controller 102\ncrash controller 103\nrun 1s",
+    "crash controller 101\ncrash controller 102\nrun 5s",
+    "pause controller()",
+    "stop controller()\nrun 100ms",
+    "cut broker 1 controller 101\ncut broker 1 controller 102\ncut broker 1 controller 103\nrun 15s",
+    "crash broker 2\npause broker 3",
+    "stop broker 1",
+    "crash broker 1\nrun 1s\nstart broker 1\nrun 9s",
+];
+
+/// A broker that is on its way up or down may close the connection. Any other answers, if only with an error.
+#[test]
+fn every_api_is_answered_in_an_unhealthy_cluster() {
+    for state in STATES {
+        let script = format!("cluster --brokers 3 --controllers 3\n{state}");
+        let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
+        runner.finish();
+        assert_eq!(runner.stopped(), None);
+        let mut world = runner.world().clone();
+        let conns = BROKER_APIS.iter().map(|_| world.external_connect(1).expect("broker 1")).collect::<Vec<_>>();
+        world.run_until(world.now() + SimDuration::from_millis(100));
+        for (range, conn) in BROKER_APIS.iter().zip(&conns) {
+            let (api, version, body) = (range.api, range.max, nothing(range.api));
+            let request = Request { api, version, correlation_id: 1, client_id: "outside".into(), body };
+            world.external_send(*conn, request.frame().slice(4..));
+        }
+        // Forwarded requests wait for each other, each for up to `request.timeout.ms`.
+        world.run_until(world.now() + SimDuration::from_secs(120));
+        for (range, conn) in BROKER_APIS.iter().zip(conns) {
+            let may_close = state.contains("stop broker 1") || state.contains("start broker 1");
+            let is_closed = !world.external_is_open(conn);
+            match &world.external_take(conn)[..] {
+                [frame] => assert!(Response::decode(&frame.slice(4..), range.api, range.max).is_ok()),
+                _ => assert!(may_close && is_closed, "no answer to {:?} after {state:?}", range.api),
+            }
         }
     }
 }

@@ -2,6 +2,7 @@
 //! The modules test what people do with their own clusters: stop them, break them, and find what they have.
 
 mod breakpoints;
+mod extremes;
 mod search;
 mod sick;
 

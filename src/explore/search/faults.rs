@@ -148,8 +148,9 @@ impl Fault {
     /// timeouts: 15 a broker's session, 50 a follower's allowed lag and a consumer's session, 150 `delivery.timeout.ms`.
     pub(super) fn spans(&self, never: &Expression) -> &'static [u64] {
         let queries = never.queries();
-        let counts_records =
-            |query: &&Query| is_loss(query) || matches!(query, Query::Duplicates(_) | Query::Unprocessed(_));
+        let counts_records = |query: &&Query| {
+            is_loss(query) || matches!(query, Query::Duplicates(_) | Query::Unprocessed(_) | Query::Skipped(_))
+        };
         if !queries.iter().all(counts_records) {
             return &[15, 2, 50, 150];
         }

@@ -32,7 +32,10 @@ pub fn promises(world: &World) -> Vec<Promise> {
         let is_plain = group.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
         let name = if is_plain { group.to_owned() } else { format!("{group:?}") };
         add(format!("{group} works on no record twice"), format!("duplicates({name}) > 0"));
-        add(format!("{group} commits no record before its work is done"), format!("unprocessed({name}) > 0"));
+        add(
+            format!("{group} commits no record before its work is done"),
+            format!("unprocessed({name}) > skipped({name})"),
+        );
     }
     for name in world.producers().map(|(_, producer)| producer.name()) {
         add(format!("{name} gives up no record"), format!("failed({name}) > 0"));
@@ -85,7 +88,7 @@ pub(super) fn is_loss(query: &Query) -> bool {
 
 fn groups(never: &Expression) -> impl Iterator<Item = &String> {
     never.queries().into_iter().filter_map(|query| match query {
-        Query::Duplicates(group) | Query::Unprocessed(group) => Some(group),
+        Query::Duplicates(group) | Query::Unprocessed(group) | Query::Skipped(group) => Some(group),
         _ => None,
     })
 }
@@ -103,7 +106,7 @@ pub(super) fn check_names(never: &Expression, world: &World) -> Result<(), Strin
 
 /// Nor must a cluster in which nobody writes.
 pub(super) fn check_load(never: &Expression, world: &World) -> Result<(), String> {
-    use Query::{Duplicates, Failed, Lag, Lost, LostIn, SlowestAck, Unprocessed};
+    use Query::{Duplicates, Failed, Lag, Lost, LostIn, Skipped, SlowestAck, Unprocessed};
     let mut own = partitions(world);
     own.retain(|tp| !tp.topic.starts_with("__"));
     let queries = never.queries();
@@ -115,7 +118,10 @@ pub(super) fn check_load(never: &Expression, world: &World) -> Result<(), String
     let is_written =
         |tp| world.brokers().any(|(_, it)| world.replica(it.id(), tp).is_some_and(|log| log.log_end_offset() > 0));
     let needs_records = |query: &&Query| {
-        matches!(query, Lost(_) | LostIn(_) | Duplicates(_) | Unprocessed(_) | Lag(..) | Failed(_) | SlowestAck(_))
+        matches!(
+            query,
+            Lost(_) | LostIn(_) | Duplicates(_) | Unprocessed(_) | Skipped(_) | Lag(..) | Failed(_) | SlowestAck(_)
+        )
     };
     if own.iter().any(is_written) || !queries.iter().all(needs_records) {
         return Ok(());

@@ -314,6 +314,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         }
         "duplicates" => Query::Duplicates(group(cursor)?),
         "unprocessed" => Query::Unprocessed(group(cursor)?),
+        "skipped" => Query::Skipped(group(cursor)?),
         "lag" => {
             let group = group(cursor)?;
             let of = if cursor.take_sign(",") { Some(partition(cursor)?) } else { None };
