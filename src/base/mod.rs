@@ -9,6 +9,7 @@
 mod backoff;
 mod hash;
 mod id;
+mod json;
 mod kept_once;
 pub mod member_name;
 mod murmur2;
@@ -24,6 +25,7 @@ mod uuid;
 pub use backoff::exponential_backoff;
 pub use hash::TraceHasher;
 pub use id::{ConnId, Endpoint, EventId, HostId, TopicPartition, by_topic};
+pub use json::Json;
 pub use kept_once::KeptOnce;
 pub use murmur2::{murmur2, partition_for_key};
 pub use nearest::nearest;

@@ -105,7 +105,7 @@ impl Broker {
         }
         self.server.peek(conn).is_some_and(|message| match message {
             Message::Request(request) => request.api == ApiKey::SaslHandshake || self.logins.stages.contains_key(&conn),
-            Message::Frame(_) | Message::Response(_) => true,
+            _ => true,
         })
     }
 

@@ -66,6 +66,12 @@ impl WireLog {
                 let fields = inspect::response(&frame, response.api, response.version);
                 ("response", frame, response.api, response.version, response.correlation_id, fields)
             }
+            Message::HttpRequest(_) | Message::HttpResponse(_) => {
+                line.insert("kind".into(), "http".into());
+                line.insert("size".into(), message.size().into());
+                line.insert("text".into(), String::from_utf8_lossy(&message.frame()).into());
+                return;
+            }
             Message::Frame(frame) => {
                 // From outside: a request if it is one.
                 let Some((request, fields)) = request(frame) else {

@@ -10,6 +10,7 @@ mod config;
 mod consumer;
 mod copier;
 mod find_coordinator;
+mod http;
 mod metadata;
 mod network;
 mod process;
@@ -21,6 +22,7 @@ pub use consumer::{
     OffsetReset, Reads, SeekTo, compile_pattern,
 };
 pub use copier::{Copier, CopierChanges, CopierConfig};
+pub use http::{HttpCall, HttpError};
 pub use producer::{
     Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Producer, ProducerChanges, ProducerConfig,
     ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,

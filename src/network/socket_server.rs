@@ -195,6 +195,10 @@ impl SocketServer {
             let decoded = match message {
                 Message::Request(request) => Ok(request),
                 Message::Frame(frame) => Request::decode_for(&frame, self.apis).map(Arc::new),
+                Message::HttpRequest(_) | Message::HttpResponse(_) => {
+                    self.hang_up(conn, "HTTP where Kafka's protocol belongs".into(), ctx);
+                    return Err(HungUp);
+                }
                 Message::Response(_) => {
                     self.hang_up(conn, "a response where requests belong".into(), ctx);
                     return Err(HungUp);

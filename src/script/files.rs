@@ -43,9 +43,12 @@ impl Files {
         self.0.keys().map(|path| &**path)
     }
 
-    /// The files that words name, as `FILE` or `--option=FILE`, each under the name that the word has for it.
+    /// The files that words name, as `FILE`, `--option=FILE` or curl's `@FILE`, each under the name that the word has for it.
     pub(super) fn named_by(&self, words: &[String]) -> Vec<(String, String)> {
-        let names = words.iter().flat_map(|word| [Some(word.as_str()), word.split_once('=').map(|(_, value)| value)]);
+        let names = words.iter().flat_map(|word| {
+            let behind = |sign: char| word.split_once(sign).map(|(_, value)| value);
+            [Some(word.as_str()), behind('='), behind('@')]
+        });
         names.flatten().filter_map(|name| Some((name.to_owned(), self.0.get(plain(name))?.to_string()))).collect()
     }
 }

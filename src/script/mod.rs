@@ -31,6 +31,7 @@ mod expression;
 mod files;
 mod functions;
 mod grammar;
+mod jq;
 mod output;
 mod pasted;
 mod programs;

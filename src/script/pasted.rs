@@ -58,7 +58,8 @@ pub(super) fn sets_up(line: &str) -> bool {
     if STARTING.contains(&without_ending(file_name(first))) || first.starts_with("KAFKA_CLUSTER_ID=") {
         return true;
     }
-    let is_other = way_to_tool(line).is_none() && SETTING_UP.contains(first);
+    let downloads = *first == "curl" && line.contains("https://") && !line.contains("localhost");
+    let is_other = (way_to_tool(line).is_none() || downloads) && SETTING_UP.contains(first);
     let starts_containers = matches!(words[..], ["docker", "compose", "up", ..] | ["docker-compose", "up", ..]);
     let opens_shell = words.contains(&"exec") && matches!(file_name(words[words.len() - 1]), "bash" | "sh");
     is_other

@@ -4,12 +4,14 @@ use super::ast::Pattern;
 use super::cursor::Word;
 use super::error::Error;
 use super::files::Files;
+use super::jq::Jq;
 use crate::base::Sort;
 use crate::tools::ToolOutput;
 
 /// Their names.
-pub(super) const NAMES: [&str; 14] =
-    ["cat", "echo", "egrep", "fgrep", "grep", "head", "less", "ls", "more", "printf", "seq", "sort", "tail", "wc"];
+pub(super) const NAMES: [&str; 15] = [
+    "cat", "echo", "egrep", "fgrep", "grep", "head", "jq", "less", "ls", "more", "printf", "seq", "sort", "tail", "wc",
+];
 
 /// A small program with its arguments.
 #[derive(Clone, Debug, PartialEq)]
@@ -39,6 +41,8 @@ enum Work {
     Print(String),
     /// `ls`: the names of the files.
     List,
+    /// `jq`: parts of JSON.
+    Jq(Jq),
 }
 
 /// `head` and `tail` without a number.
@@ -56,6 +60,14 @@ impl Program {
     /// Reads a program's arguments; nothing when the word names none.
     pub(super) fn read(verb: &Word, words: &[Word]) -> Result<Option<Self>, Error> {
         let Some(name) = NAMES.into_iter().find(|name| *name == verb.text) else { return Ok(None) };
+        if name == "jq" {
+            let (jq, files) = Jq::read(words)?;
+            return Ok(Some(Self {
+                name,
+                work: Work::Jq(jq),
+                files: files.into_iter().map(|word| word.text).collect(),
+            }));
+        }
         let (work, files) = match name {
             "grep" | "egrep" | "fgrep" => grep(verb, words)?,
             "head" => count(words).map(|(n, files)| (Work::Head(n), files))?,
@@ -94,6 +106,10 @@ impl Program {
             (Work::Count, [path]) if exit == 0 => format!("{} {path}\n", read.lines().count()),
             (Work::Copy, _) => read.to_owned(),
             _ if exit != 0 => String::new(),
+            (Work::Jq(jq), _) => match jq.run(read) {
+                Ok(stdout) => stdout,
+                Err(why) => return ToolOutput { stdout: String::new(), stderr: format!("jq: {why}\n"), exit: 5 },
+            },
             (work, _) => work.apply(read),
         };
         ToolOutput { stdout, stderr, exit }
@@ -116,7 +132,7 @@ impl Work {
             Self::Sort { numeric, reverse, unique } => sorted(all, *numeric, *reverse, *unique),
             Self::Count => return format!("{}\n", all.len()),
             Self::Print(text) => return text.clone(),
-            Self::Copy | Self::List => all,
+            Self::Copy | Self::List | Self::Jq(_) => all,
         };
         lines.into_iter().map(|line| format!("{line}\n")).collect()
     }

@@ -13,7 +13,7 @@ pub(super) fn without_ending(name: &str) -> &str {
 /// The tool that a word names, with or without its ending.
 pub(super) fn name_of(word: &str) -> Option<&'static str> {
     let word = without_ending(word);
-    crate::tools::names().find(|tool| *tool == word)
+    crate::tools::names().chain(crate::tools::other_names()).find(|tool| *tool == word)
 }
 
 /// Reads a tool's arguments. What it cannot do here is refused before anything runs; what Kafka's tool refuses, it

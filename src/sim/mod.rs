@@ -15,6 +15,7 @@ mod faults;
 mod groups;
 mod history;
 mod host;
+mod http;
 mod looking;
 mod net;
 mod nodes;

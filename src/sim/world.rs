@@ -17,6 +17,7 @@ use crate::broker::BrokerProcess;
 use crate::check::{Allowance, Laws};
 use crate::machine::{Ctx, Effect, Fact, Input, Mutant};
 use crate::server::Server;
+use crate::wire::http::HTTP_API;
 use crate::wire::{Message, request_head};
 use std::sync::Arc;
 
@@ -401,7 +402,7 @@ impl World {
 
     /// The host that a client comes to by an address, and the socket there. The trace is told once why there is none.
     fn find_listener(&mut self, client: HostId, to: &Endpoint, cause: Option<EventId>) -> (Option<HostId>, Endpoint) {
-        let found = self.listeners.get(to).copied();
+        let found = self.listeners.get(to).copied().or_else(|| self.http_host(to));
         match found.is_none().then(|| self.route(client, to)).flatten() {
             Some(Ok((host, socket))) => return (Some(host), socket),
             Some(Err(why)) if self.unreachable.insert((client, to.clone())) => {
@@ -417,7 +418,7 @@ impl World {
         let to = &socket;
         let listens = |id: &HostId| {
             let host = self.host(*id);
-            host.running && matches!(&host.node, Node::Server(server) if server.listens(to))
+            host.running && host.node.listens(to)
         };
         let is_dark = host.is_some_and(|id| self.host(id).powered_off);
         let server = host.filter(listens);
@@ -559,7 +560,7 @@ impl World {
         let listener = connection.listener.clone();
         let running = {
             let host = &self.hosts[host.0 as usize];
-            host.running && matches!(&host.node, Node::Server(server) if server.listens(&listener))
+            host.running && host.node.listens(&listener)
         };
         connection.set_open(Side::Server, running);
         let is_own = connection.client == host;
@@ -607,6 +608,8 @@ fn describe(message: &Message, conn: ConnId, from: HostId, to: HostId, arrives: 
             Some((api, version, correlation_id)) => (api, version, correlation_id, false),
             None => (-1, -1, -1, false),
         },
+        Message::HttpRequest(_) => (HTTP_API, HTTP_API, 0, false),
+        Message::HttpResponse(_) => (HTTP_API, HTTP_API, 0, true),
     };
     Packet { conn, from, to, api, version, correlation_id, response, arrives }
 }

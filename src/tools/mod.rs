@@ -20,6 +20,7 @@ mod configs;
 mod console;
 mod consumer_groups;
 mod consuming;
+mod curl;
 mod delete_records;
 mod dump_log;
 mod features;
@@ -50,6 +51,7 @@ use crate::machine::{Ctx, Input};
 use asking::Asking;
 use bytes::Bytes;
 use consuming::{Consuming, Reader};
+use curl::{Curl, Curling};
 use dump_log::DumpLog;
 use files::Files;
 use out::Out;
@@ -119,6 +121,9 @@ const ALL: [(&str, Arguments); 31] = [
     ("kafka-e2e-latency", Arguments::Nothing),
 ];
 
+/// The tools that are not Kafka's own. Their names have no `.sh`.
+const OTHERS: [(&str, Arguments); 1] = [("curl", Arguments::Curl)];
+
 /// What an admin client says that cannot be made.
 const NO_CLIENT: &str = "Failed to create new KafkaAdminClient";
 
@@ -141,6 +146,7 @@ enum Arguments {
     Writer(ReadsClient<dyn Writer>),
     Reader(ReadsClient<dyn Reader>),
     Disk(fn(&[String]) -> Read<DumpLog>),
+    Curl,
     /// This build lacks the tool.
     Nothing,
 }
@@ -151,11 +157,17 @@ enum Job {
     Writes(Box<dyn Writer>),
     Reads(Box<dyn Reader>),
     Dumps(DumpLog),
+    Curls(Curl),
 }
 
 /// The names of the tools that Kafka has, without `.sh`.
 pub fn names() -> impl Iterator<Item = &'static str> {
     ALL.iter().map(|(name, _)| *name)
+}
+
+/// The names of the tools that are not Kafka's own.
+pub fn other_names() -> impl Iterator<Item = &'static str> {
+    OTHERS.iter().map(|(name, _)| *name)
 }
 
 /// Why a tool does not run.
@@ -229,7 +241,8 @@ impl Invocation {
     }
 
     fn job(&self) -> Result<Job, Refusal> {
-        let arguments = ALL.iter().find(|(name, _)| *name == self.tool).map_or(Arguments::Nothing, |(_, it)| *it);
+        let arguments = ALL.iter().chain(&OTHERS).find(|(name, _)| *name == self.tool);
+        let arguments = arguments.map_or(Arguments::Nothing, |(_, it)| *it);
         let files = Files::new(self.stdin.clone()).with(&self.files);
         match arguments {
             Arguments::Admin(read) => read(&self.args, &files).map(Job::Asks),
@@ -242,6 +255,7 @@ impl Invocation {
                 self.check_built(reader.plan(&[], 0)).map(|()| Job::Reads(reader))
             }
             Arguments::Disk(read) => read(&self.args).map(Job::Dumps),
+            Arguments::Curl => curl::read(&self.args, &files).map(Job::Curls),
             Arguments::Nothing => {
                 Err(Refusal::NotBuilt(NotBuilt { argument: None, what: format!("`{}.sh`", self.tool) }))
             }
@@ -314,6 +328,7 @@ enum Process {
     Asks(Box<Asking>),
     Writes(Box<Producing>),
     Reads(Box<Consuming>),
+    Curls(Box<Curling>),
 }
 
 /// The exit status of a process that Ctrl+C has ended.
@@ -391,6 +406,7 @@ impl Tool {
             Process::Asks(asking) => asking.handle(input, ctx, &mut out),
             Process::Writes(producing) => producing.handle(input, ctx, &mut out),
             Process::Reads(consuming) => consuming.handle(input, ctx, &mut out),
+            Process::Curls(curling) => curling.handle(&input, ctx, &mut out),
         };
         self.go_on(exit, out, ctx);
     }
@@ -405,6 +421,7 @@ impl Tool {
                 asking.close(ctx);
                 Some(INTERRUPTED)
             }
+            (Process::Curls(_), ToolInput::Interrupt) => Some(INTERRUPTED),
             (Process::Writes(producing), ToolInput::Line(line)) => producing.typed(Some(line), ctx, &mut out),
             (Process::Writes(producing), ToolInput::End) => producing.typed(None, ctx, &mut out),
             // The others read nothing that is typed.
@@ -432,6 +449,7 @@ impl Tool {
                 Some(consuming) => Process::Reads(Box::new(consuming)),
                 None => return Some(1),
             },
+            Ok(Job::Curls(curl)) => Process::Curls(Box::new(Curling::start(curl, ctx))),
             Ok(Job::Dumps(dump)) => return Some(dump.run(&self.segments, out)),
             Err(Refusal::Ends(output)) => {
                 *out = Out { stdout: output.stdout, stderr: output.stderr };
@@ -453,7 +471,7 @@ impl Tool {
             self.printed.exit = exit;
             self.has_ended = true;
             // The client's own end is the process's.
-            if matches!(self.process, Process::None | Process::Asks(_)) {
+            if matches!(self.process, Process::None | Process::Asks(_) | Process::Curls(_)) {
                 ctx.exit();
             }
         }
@@ -467,6 +485,7 @@ impl Tool {
             Process::Asks(asking) => asking.next_deadline(),
             Process::Writes(producing) => producing.next_deadline(),
             Process::Reads(consuming) => consuming.next_deadline(),
+            Process::Curls(curling) => Some(curling.deadline()),
         }
     }
 }

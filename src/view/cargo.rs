@@ -26,7 +26,8 @@ pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (Cargo,
             ResponseKind::Fetch(body) => fetched(body, names),
             _ => (Cargo::Metadata, None),
         },
-        Message::Frame(_) => (Cargo::Metadata, None),
+        Message::HttpResponse(response) if response.status >= 400 => (Cargo::Metadata, Some(response.summary())),
+        _ => (Cargo::Metadata, None),
     }
 }
 
@@ -42,7 +43,7 @@ pub(super) fn is_metadata(api: Option<ApiKey>, message: &Message) -> bool {
             ResponseKind::Fetch(body) => body.responses.iter().any(|t| named(&t.topic.0, t.topic_id)),
             _ => api.is_some_and(|api| OF_CONTROLLERS.contains(&api)),
         },
-        Message::Frame(_) => false,
+        _ => false,
     }
 }
 

@@ -173,7 +173,7 @@ pub fn is_command(line: &str) -> bool {
 fn tool_of(word: &str) -> Option<&'static str> {
     let name = word.rsplit(['/', '\\']).next()?;
     let name = name.strip_suffix(".sh").or_else(|| name.strip_suffix(".bat")).unwrap_or(name);
-    tools::names().find(|tool| *tool == name)
+    tools::names().chain(tools::other_names()).find(|tool| *tool == name)
 }
 
 fn item(text: impl Into<String>, about: impl Into<String>) -> Completion {
@@ -189,7 +189,8 @@ fn fitting(mut all: Vec<Completion>, word: &str) -> Vec<Completion> {
 
 /// The tools that can be used, with what each says of itself.
 fn tools() -> impl Iterator<Item = (String, String)> {
-    tools::names().filter_map(|name| Some((format!("{name}.sh"), Help::of(name, None)?.about)))
+    let names = tools::names().map(|name| (name, ".sh")).chain(tools::other_names().map(|name| (name, "")));
+    names.filter_map(|(name, ending)| Some((format!("{name}{ending}"), Help::of(name, None)?.about)))
 }
 
 fn first(word: &str, only_tools: bool) -> Vec<Completion> {

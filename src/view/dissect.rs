@@ -55,7 +55,12 @@ impl Dissection {
             matches!(&other.kind, TraceKind::Sent { packet: p, .. } if p.conn == packet.conn
                 && p.correlation_id == packet.correlation_id && p.response != packet.response && p.from == packet.to)
         };
-        let other = events.into_iter().find(half).map(|other| other.id);
+        // HTTP has no correlation ids: a response is to the last request before it.
+        let halves = events.into_iter().filter(half).map(|other| other.id);
+        let other = match packet.response {
+            true => halves.filter(|id| *id < event.id).max(),
+            false => halves.filter(|id| *id > event.id).min(),
+        };
         Some(Self { id: event.id.0, other, ..Self::of_message(message) })
     }
 
@@ -76,6 +81,8 @@ impl Dissection {
                 let parts = inspect::request(bytes);
                 (whole.into(), parts)
             }
+            Message::HttpRequest(request) => return Self::of_http(&request.bytes(), request.body.len()),
+            Message::HttpResponse(response) => return Self::of_http(&response.bytes(), response.body.len()),
         };
         let mut rows = Rows { rows: Vec::new(), frame: &frame };
         rows.add(0, "Size", (frame.len() - PREFIX).to_string(), 0..PREFIX);
@@ -99,6 +106,27 @@ impl Dissection {
             bytes: frame[..frame.len().min(SHOWN)].to_vec(),
             ..Self::default()
         }
+    }
+
+    /// An HTTP message, whose last bytes are its body.
+    fn of_http(frame: &[u8], body: usize) -> Self {
+        let (head, body) = frame.split_at(frame.len() - body);
+        let (mut rows, mut at) = (Rows { rows: Vec::new(), frame }, 0);
+        for line in String::from_utf8_lossy(head).split_terminator("\r\n").filter(|line| !line.is_empty()) {
+            let (name, value) = line.split_once(": ").filter(|_| at > 0).unwrap_or(("Start line", line));
+            rows.add(0, name, value.to_owned(), at..at + line.len());
+            at += line.len() + 2;
+        }
+        if !body.is_empty() {
+            rows.add(
+                0,
+                "Body",
+                String::from_utf8_lossy(&body[..body.len().min(SHOWN)]).into(),
+                head.len()..frame.len(),
+            );
+        }
+        let bytes = frame[..frame.len().min(SHOWN)].to_vec();
+        Self { rows: rows.rows, size: frame.len() as u32, bytes, ..Self::default() }
     }
 
     /// The innermost field that holds a byte.

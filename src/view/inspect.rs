@@ -462,13 +462,19 @@ fn link(scene: &Scene, a: u32, b: u32) -> Sheet {
 fn packet(scene: &Scene, packet: &PacketView) -> Sheet {
     let kind = if packet.response { "response" } else { "request" };
     let mut out = Sheet { title: format!("{} {kind}", packet.api), ..Sheet::default() };
+    if packet.is_http() {
+        out.title = format!("HTTP {kind}");
+        out.row(if packet.response { "Status" } else { "Asks" }, &packet.api);
+    }
     if let Some(error) = &packet.error {
         out.state = Some(("Refused".into(), Tone::Bad));
         out.toned("Error", error, Tone::Bad);
     }
     out.lead = format!("{} to {}. {}", scene.host_name(packet.from), scene.host_name(packet.to), packet.summary());
-    out.row("Version", packet.version);
-    out.row("Correlation id", packet.correlation_id);
+    if !packet.is_http() {
+        out.row("Version", packet.version);
+        out.row("Correlation id", packet.correlation_id);
+    }
     out.row("Bytes", packet.size);
     out.row("Sent at", format!("{:.3} s", packet.sent.0 as f64 / 1e6));
     let until = packet.until.map_or("waits".into(), |at| format!("{:.3} s", at.0 as f64 / 1e6));

@@ -3,11 +3,15 @@
 use super::layout::Station;
 use super::scene::{Role, Scene, acks_label};
 use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
+use crate::wire::http::HTTP_API;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// How many records are drawn riding on an envelope; the rest is a count.
 pub const RIDERS: usize = 3;
+
+/// How many characters of a request's path are written on its envelope.
+const LONGEST_LABEL: usize = 32;
 
 /// What brokers ask of a controller, as brokers.
 const OF_BROKERS: [&str; 6] = [
@@ -43,7 +47,7 @@ pub struct PacketView {
     pub from: u32,
     /// The receiving host.
     pub to: u32,
-    /// The API's name: `Produce`.
+    /// The API's name: `Produce`. Of HTTP, the first line: `GET /subjects`, `200 OK`.
     pub api: Arc<str>,
     /// The API's version.
     pub version: i16,
@@ -155,6 +159,11 @@ impl PacketView {
         OF_GROUPS.contains(&&*self.api)
     }
 
+    /// Whether it is HTTP, which has neither API versions nor correlation ids.
+    pub fn is_http(&self) -> bool {
+        self.version == HTTP_API
+    }
+
     /// Whether it carries an error that refuses something.
     pub fn is_refusal(&self) -> bool {
         self.error.as_ref().is_some_and(|error| !SIGNALS.contains(&error.as_str()))
@@ -167,7 +176,10 @@ impl PacketView {
             Some("MEMBER_ID_REQUIRED") => "member id".into(),
             _ => match &self.cargo {
                 Cargo::Data { text: Some(text), .. } => format!("“{text}”").into(),
-                _ => (&*self.api).into(),
+                _ => match self.api.char_indices().nth(LONGEST_LABEL) {
+                    Some((end, _)) => format!("{}…", &self.api[..end]).into(),
+                    None => (&*self.api).into(),
+                },
             },
         }
     }

@@ -125,7 +125,7 @@ impl GroupNotes {
                 }
                 (group, (code != 0).then(|| Arc::from(error)))
             }
-            Message::Frame(_) => return,
+            _ => return,
         };
         self.keep(group, event, What::Message { from, to, api, response, error, is_last_word });
     }

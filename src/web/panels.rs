@@ -41,11 +41,12 @@ pub(super) fn messages(app: &App, ctx: &Context<App>) -> Html {
         let id = p.id;
         let see = ctx.link().callback(move |_| Choose::This(Selection::Packet(id)));
         let kind = if p.response { "response" } else { "request" };
+        let protocol = if p.is_http() { "HTTP".to_owned() } else { format!("v{}", p.version) };
         html! {
             <tr key={p.id.0} class={p.error.as_ref().map(|_| "alarm")}>
                 <td class="mono">{ seconds(p.sent.0) }</td>
                 <td>{ scene.host_name(p.from).to_string() }{ " to " }{ scene.host_name(p.to).to_string() }</td>
-                <td><button class="link" onclick={see}><b>{ &*p.api }</b>{ format!(" v{} {kind}", p.version) }</button></td>
+                <td><button class="link" onclick={see}><b>{ &*p.api }</b>{ format!(" {protocol} {kind}") }</button></td>
                 <td>{ p.summary() }</td>
                 <td class="r">{ p.size }</td>
                 <td class="r">{ format!("{:.1}", p.travel().0 as f64 / 1e3) }</td>

@@ -3,6 +3,7 @@
 use super::api::{ApiRange, BROKER_APIS, range_in};
 use super::bodies::{RequestKind, ResponseKind};
 use super::codec::{Reader, Writer};
+use super::http::{HttpRequest, HttpResponse};
 use super::schema::{Direction, REQUEST_HEADER, RESPONSE_HEADER};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use kafka_protocol::messages::{ApiKey, RequestHeader, ResponseHeader};
@@ -19,6 +20,10 @@ pub enum Message {
     Response(Arc<Response>),
     /// One frame without its length prefix: bytes from outside the world, not yet looked at, or a bare SASL token for there.
     Frame(Bytes),
+    /// A request to a service beside the cluster.
+    HttpRequest(Arc<HttpRequest>),
+    /// Its answer.
+    HttpResponse(Arc<HttpResponse>),
 }
 
 /// A request at a version.
@@ -173,6 +178,8 @@ impl Message {
             Self::Request(request) => request.frame(),
             Self::Response(response) => response.frame(),
             Self::Frame(bytes) => [&(bytes.len() as u32).to_be_bytes()[..], bytes].concat().into(),
+            Self::HttpRequest(request) => request.bytes(),
+            Self::HttpResponse(response) => response.bytes(),
         }
     }
 
@@ -182,6 +189,16 @@ impl Message {
             Self::Request(request) => request.size(),
             Self::Response(response) => response.size(),
             Self::Frame(bytes) => bytes.len() + 4,
+            Self::HttpRequest(_) | Self::HttpResponse(_) => self.frame().len(),
+        }
+    }
+
+    /// The first line of an HTTP message, without the protocol: `GET /subjects`, `200 OK`.
+    pub fn http_summary(&self) -> Option<String> {
+        match self {
+            Self::HttpRequest(request) => Some(request.summary()),
+            Self::HttpResponse(response) => Some(response.summary()),
+            _ => None,
         }
     }
 }

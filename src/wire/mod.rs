@@ -25,6 +25,7 @@ mod fields;
 mod group_log;
 #[rustfmt::skip]
 pub mod group_records;
+pub mod http;
 pub mod inspect;
 mod message;
 mod metadata_log;

@@ -2,12 +2,11 @@
 //! dates and durations, property files, regular expressions.
 
 mod hash;
-mod json;
 mod properties;
 mod time;
 
+pub(super) use crate::base::Json;
 pub(super) use hash::{JavaHash, hash_order, hash_order_sized, string_hash};
-pub(super) use json::Json;
 pub(super) use properties::properties;
 pub(super) use time::{log_time, parse_date_time, parse_duration_ms};
 

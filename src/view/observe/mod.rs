@@ -201,7 +201,7 @@ impl Observer {
             id: event.id,
             from: packet.from.0,
             to: packet.to.0,
-            api: api.map_or_else(|| "bytes".into(), |api| api_name(api).into()),
+            api: api.map(api_name).or_else(|| message.http_summary()).map_or_else(|| "bytes".into(), Into::into),
             version: packet.version,
             correlation_id: packet.correlation_id,
             response: packet.response,

@@ -5,6 +5,7 @@ use crate::base::{EventId, HostId, SimDuration, SimTime, Vector};
 use crate::sim::{TraceEvent, TraceKind};
 use crate::view::cargo::is_metadata;
 use crate::view::narrate::capital;
+use crate::wire::http::HTTP_API;
 use crate::wire::{ApiKey, api_name};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -178,6 +179,10 @@ impl Event {
     fn text(&self, name: impl Fn(HostId) -> String) -> Option<String> {
         let who = || capital(&self.host.map_or_else(|| "someone".into(), &name));
         Some(match &self.what {
+            What::Sent { api: HTTP_API, response, to, .. } => match response {
+                true => format!("{} answers {}’s HTTP request.", who(), name(*to)),
+                false => format!("{} sends {} an HTTP request.", who(), name(*to)),
+            },
             What::Sent { api, response, to, .. } => {
                 let api = ApiKey::try_from(*api).map_or_else(|_| "bytes".into(), api_name);
                 let (who, whom) = (who(), name(*to));

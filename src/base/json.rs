@@ -1,16 +1,21 @@
-//! JSON as Jackson writes it, and enough of reading it for the files that tools are given.
+//! JSON as Jackson writes and reads it: the files that tools are given, and the bodies of HTTP.
 
 use std::fmt;
 
 /// A JSON value.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::tools) enum Json {
+pub enum Json {
+    /// `null`.
     Null,
+    /// `true` or `false`.
     Bool(bool),
+    /// A whole number.
     Number(i64),
     /// A number that is none of Java's whole ones, as it is written.
     Decimal(String),
+    /// A string.
     Text(String),
+    /// An array.
     Array(Vec<Json>),
     /// Fields in the order in which they are written.
     Object(Vec<(String, Json)>),
@@ -21,15 +26,78 @@ impl Json {
     ///
     /// # Errors
     /// Where it does not parse.
-    pub(in crate::tools) fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(text: &str) -> Result<Self, String> {
         let mut reader = Reader { text, at: 0, depth: 0 };
         let value = reader.value()?;
         reader.blanks();
         if reader.at < text.len() { Err(reader.unexpected()) } else { Ok(value) }
     }
 
+    /// Reads values that follow each other, as in a file with one on each line.
+    ///
+    /// # Errors
+    /// Where one does not parse.
+    pub fn parse_all(text: &str) -> Result<Vec<Self>, String> {
+        let (mut reader, mut values) = (Reader { text, at: 0, depth: 0 }, Vec::new());
+        while !text[reader.at..].trim_start().is_empty() {
+            values.push(reader.value()?);
+        }
+        Ok(values)
+    }
+
+    /// An object with these fields.
+    pub fn object<'a>(fields: impl IntoIterator<Item = (&'a str, Self)>) -> Self {
+        Self::Object(fields.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+    }
+
+    /// An array of these.
+    pub fn array(elements: impl IntoIterator<Item = impl Into<Self>>) -> Self {
+        Self::Array(elements.into_iter().map(Into::into).collect())
+    }
+
+    /// What kind of value it is: `string`, `object` …
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::Null => "null",
+            Self::Bool(_) => "boolean",
+            Self::Number(_) | Self::Decimal(_) => "number",
+            Self::Text(_) => "string",
+            Self::Array(_) => "array",
+            Self::Object(_) => "object",
+        }
+    }
+
+    /// A string's text.
+    pub fn text(&self) -> Option<&str> {
+        match self {
+            Self::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// A whole number's value.
+    pub fn integer(&self) -> Option<i64> {
+        match self {
+            Self::Number(number) => Some(*number),
+            _ => None,
+        }
+    }
+
+    /// The value in lines, indented by two blanks.
+    pub fn pretty(&self) -> String {
+        let (open, close, parts): (_, _, Vec<String>) = match self {
+            Self::Array(elements) if !elements.is_empty() => ('[', ']', elements.iter().map(Self::pretty).collect()),
+            Self::Object(fields) if !fields.is_empty() => {
+                let field = |(name, value): &(String, Self)| format!("{}: {}", Self::from(&**name), value.pretty());
+                ('{', '}', fields.iter().map(field).collect())
+            }
+            plain => return plain.to_string(),
+        };
+        format!("{open}\n  {}\n{close}", parts.join(",\n").replace('\n', "\n  "))
+    }
+
     /// An object's field.
-    pub(in crate::tools) fn field(&self, name: &str) -> Option<&Self> {
+    pub fn field(&self, name: &str) -> Option<&Self> {
         match self {
             Self::Object(fields) => fields.iter().find(|(field, _)| field == name).map(|(_, value)| value),
             _ => None,
@@ -37,7 +105,7 @@ impl Json {
     }
 
     /// An object's field, to change it.
-    pub(in crate::tools) fn field_mut(&mut self, name: &str) -> Option<&mut Self> {
+    pub fn field_mut(&mut self, name: &str) -> Option<&mut Self> {
         match self {
             Self::Object(fields) => fields.iter_mut().find(|(field, _)| field == name).map(|(_, value)| value),
             _ => None,
@@ -45,7 +113,7 @@ impl Json {
     }
 
     /// An array's elements.
-    pub(in crate::tools) fn elements(&self) -> Option<&[Self]> {
+    pub fn elements(&self) -> Option<&[Self]> {
         match self {
             Self::Array(elements) => Some(elements),
             _ => None,
@@ -56,6 +124,30 @@ impl Json {
 impl From<&str> for Json {
     fn from(text: &str) -> Self {
         Self::Text(text.to_owned())
+    }
+}
+
+impl From<String> for Json {
+    fn from(text: String) -> Self {
+        Self::Text(text)
+    }
+}
+
+impl From<i64> for Json {
+    fn from(number: i64) -> Self {
+        Self::Number(number)
+    }
+}
+
+impl From<i32> for Json {
+    fn from(number: i32) -> Self {
+        Self::Number(number.into())
+    }
+}
+
+impl From<bool> for Json {
+    fn from(value: bool) -> Self {
+        Self::Bool(value)
     }
 }
 
@@ -224,9 +316,16 @@ impl Reader<'_> {
                     Some('n') => text.push('\n'),
                     Some('t') => text.push('\t'),
                     Some('r') => text.push('\r'),
+                    Some('b') => text.push('\u{8}'),
+                    Some('f') => text.push('\u{c}'),
                     Some('u') => {
-                        let code: String = chars.by_ref().take(4).map(|(_, c)| c).collect();
-                        text.extend(u32::from_str_radix(&code, 16).ok().and_then(char::from_u32));
+                        let mut units = vec![unit(&mut chars)?];
+                        // A character beyond the first plane is written as two.
+                        if (0xd800..0xdc00).contains(&units[0]) && chars.as_str().starts_with("\\u") {
+                            chars.nth(1);
+                            units.push(unit(&mut chars)?);
+                        }
+                        text += &String::from_utf16_lossy(&units);
                     }
                     Some(other) => text.push(other),
                     None => break,
@@ -236,6 +335,12 @@ impl Reader<'_> {
         }
         Err("Unexpected end-of-input".into())
     }
+}
+
+/// The four digits behind `\u`.
+fn unit(chars: &mut std::str::CharIndices<'_>) -> Result<u16, String> {
+    let digits: String = chars.take(4).map(|(_, c)| c).collect();
+    u16::from_str_radix(&digits, 16).map_err(|_| format!("Unexpected escape sequence (\\u{digits})"))
 }
 
 #[cfg(test)]

@@ -1,0 +1,249 @@
+//! `jq`, as far as tutorials use it behind `curl`: paths, `|`, `,`, objects, arrays and a few functions.
+
+use super::cursor::Word;
+use super::error::Error;
+use crate::base::{Json, Sort};
+
+/// What it has, for whoever asks for more.
+const HAS: &str = "here it has ., .name, .[0], .[], |, commas, {name: …}, […], keys, length, tojson and fromjson";
+
+const FUNCTIONS: [&str; 5] = ["keys", "length", "tojson", "tostring", "fromjson"];
+
+/// How deep brackets may lie in each other.
+const MAX_DEPTH: usize = 16;
+
+/// How many values a filter may give: commas behind pipes multiply them.
+const MAX_VALUES: usize = 100_000;
+
+/// `jq` with its arguments.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Jq {
+    filter: Filter,
+    /// `-r`: texts without their quotes.
+    raw: bool,
+    /// `-c`: each value on one line.
+    compact: bool,
+}
+
+/// What makes values of a value.
+#[derive(Clone, Debug, PartialEq)]
+enum Filter {
+    /// Each takes what the one before gave; none at all is `.`.
+    Pipe(Vec<Filter>),
+    /// Each takes the same.
+    Comma(Vec<Filter>),
+    Field(String),
+    Index(i64),
+    Each,
+    Array(Box<Filter>),
+    Object(Vec<(String, Filter)>),
+    Text(String),
+    Function(&'static str),
+}
+
+impl Jq {
+    /// Reads its arguments; the words behind them name files.
+    pub(super) fn read(words: &[Word]) -> Result<(Self, Vec<Word>), Error> {
+        let (flags, mut others): (Vec<Word>, Vec<Word>) =
+            words.iter().cloned().partition(|word| word.text.len() > 1 && word.text.starts_with('-'));
+        let mut jq = Self { filter: Filter::Pipe(Vec::new()), raw: false, compact: false };
+        for flag in &flags {
+            let letters = match flag.text.as_str() {
+                "--raw-output" => "r",
+                "--compact-output" => "c",
+                other => &other[1..],
+            };
+            if !letters.chars().all(|letter| "rcMC".contains(letter)) {
+                return Err(flag.error(format!("`jq {}`; here it has -r and -c", flag.text)));
+            }
+            jq.raw |= letters.contains('r');
+            jq.compact |= letters.contains('c');
+        }
+        if !others.is_empty() {
+            let word = others.remove(0);
+            let mut reader = Reader { rest: &word.text, depth: 0 };
+            let filter = if word.text.trim().is_empty() { Some(jq.filter) } else { reader.pipe() };
+            let filter = filter.filter(|_| reader.rest.trim().is_empty());
+            jq.filter = filter.ok_or_else(|| word.error(format!("`jq '{}'`; {HAS}", word.text)))?;
+        }
+        Ok((jq, others))
+    }
+
+    /// What it prints for a text with any number of values.
+    pub(super) fn run(&self, text: &str) -> Result<String, String> {
+        let mut out = String::new();
+        for value in Json::parse_all(text).map_err(|why| format!("parse error: {why}"))? {
+            for value in self.filter.apply(&value).map_err(|why| format!("error: {why}"))? {
+                out += &match value {
+                    Json::Text(text) if self.raw => text,
+                    value if self.compact => value.to_string(),
+                    value => value.pretty(),
+                };
+                out.push('\n');
+            }
+        }
+        Ok(out)
+    }
+}
+
+impl Filter {
+    fn apply(&self, value: &Json) -> Result<Vec<Json>, String> {
+        let values = match (self, value) {
+            (Self::Pipe(filters), _) => {
+                return filters.iter().try_fold(vec![value.clone()], |values, filter| {
+                    joined(&mut values.iter().map(|value| filter.apply(value)))
+                });
+            }
+            (Self::Comma(filters), _) => return joined(&mut filters.iter().map(|filter| filter.apply(value))),
+            (Self::Field(_) | Self::Index(_), Json::Null) => vec![Json::Null],
+            (Self::Field(name), Json::Object(_)) => vec![value.field(name).cloned().unwrap_or(Json::Null)],
+            (Self::Field(name), _) => return Err(format!("Cannot index {} with \"{name}\"", value.kind())),
+            (Self::Index(index), Json::Array(all)) => {
+                let index = if *index < 0 { index + all.len() as i64 } else { *index };
+                vec![usize::try_from(index).ok().and_then(|index| all.get(index)).cloned().unwrap_or(Json::Null)]
+            }
+            (Self::Index(_), _) => return Err(format!("Cannot index {} with number", value.kind())),
+            (Self::Each, Json::Array(all)) => all.clone(),
+            (Self::Each, Json::Object(fields)) => fields.iter().map(|(_, value)| value.clone()).collect(),
+            (Self::Each, _) => return Err(format!("Cannot iterate over {}", value.kind())),
+            (Self::Array(filter), _) => vec![Json::Array(filter.apply(value)?)],
+            (Self::Object(fields), _) => {
+                let mut object = Vec::new();
+                for (name, filter) in fields {
+                    let one = <[Json; 1]>::try_from(filter.apply(value)?);
+                    let [one] = one.map_err(|_| format!("the field {name} needs exactly one value here"))?;
+                    object.push((name.clone(), one));
+                }
+                vec![Json::Object(object)]
+            }
+            (Self::Text(text), _) => vec![text.as_str().into()],
+            (Self::Function(name), _) => vec![call(name, value)?],
+        };
+        Ok(values)
+    }
+}
+
+fn joined(parts: &mut dyn Iterator<Item = Result<Vec<Json>, String>>) -> Result<Vec<Json>, String> {
+    let mut all = Vec::new();
+    for part in parts {
+        all.extend(part?);
+        if all.len() > MAX_VALUES {
+            return Err(format!("more than {MAX_VALUES} values"));
+        }
+    }
+    Ok(all)
+}
+
+fn call(function: &str, value: &Json) -> Result<Json, String> {
+    let count = |n: usize| Json::Number(n as i64);
+    Ok(match (function, value) {
+        ("keys", Json::Object(fields)) => {
+            let mut names: Vec<&str> = fields.iter().map(|(name, _)| name.as_str()).collect();
+            names.order();
+            Json::array(names)
+        }
+        ("keys", Json::Array(all)) => Json::array((0..all.len()).map(count)),
+        ("length", Json::Object(fields)) => count(fields.len()),
+        ("length", Json::Array(all)) => count(all.len()),
+        ("length", Json::Text(text)) => count(text.chars().count()),
+        ("length", Json::Null) => count(0),
+        ("tostring", Json::Text(_)) => value.clone(),
+        ("tojson" | "tostring", _) => value.to_string().into(),
+        ("fromjson", Json::Text(text)) => Json::parse(text)?,
+        _ => return Err(format!("{function} cannot take {} ({value})", value.kind())),
+    })
+}
+
+/// Reads a filter; each method gives none for what it does not understand.
+struct Reader<'a> {
+    rest: &'a str,
+    depth: usize,
+}
+
+impl<'a> Reader<'a> {
+    fn take(&mut self, sign: char) -> bool {
+        self.rest.trim_start().strip_prefix(sign).map(|rest| self.rest = rest).is_some()
+    }
+
+    fn word(&mut self) -> &'a str {
+        let end = self.rest.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(self.rest.len());
+        let (word, rest) = self.rest.split_at(end);
+        self.rest = rest;
+        word
+    }
+
+    /// A name, bare or in quotes, that begins right here.
+    fn name(&mut self) -> Option<String> {
+        let Some(quoted) = self.rest.strip_prefix('"') else {
+            return Some(self.word().to_owned()).filter(|word| !word.is_empty());
+        };
+        let (name, rest) = quoted.split_once('"').filter(|(name, _)| !name.contains('\\'))?;
+        self.rest = rest;
+        Some(name.to_owned())
+    }
+
+    fn list(&mut self, sign: char, read: fn(&mut Self) -> Option<Filter>) -> Option<Vec<Filter>> {
+        let mut all = vec![read(self)?];
+        while self.take(sign) {
+            all.push(read(self)?);
+        }
+        Some(all)
+    }
+
+    fn pipe(&mut self) -> Option<Filter> {
+        self.list('|', |reader| reader.list(',', Self::path).map(Filter::Comma)).map(Filter::Pipe)
+    }
+
+    /// A term, and the fields and indexes behind it.
+    fn path(&mut self) -> Option<Filter> {
+        self.rest = self.rest.trim_start();
+        self.depth += 1;
+        let mut steps = if self.rest.starts_with('.') { Vec::new() } else { vec![self.term()?] };
+        self.depth -= 1;
+        loop {
+            if let Some(rest) = self.rest.strip_prefix('.').filter(|rest| !rest.starts_with('.')) {
+                self.rest = rest;
+                steps.extend(self.name().map(Filter::Field));
+            } else if let Some(rest) = self.rest.strip_prefix('[') {
+                let (inner, rest) = rest.split_once(']')?;
+                self.rest = rest;
+                steps.push(match Json::parse(inner) {
+                    Ok(Json::Number(index)) => Filter::Index(index),
+                    Ok(Json::Text(name)) => Filter::Field(name),
+                    _ => inner.trim().is_empty().then_some(Filter::Each)?,
+                });
+            } else {
+                return Some(Filter::Pipe(steps));
+            }
+        }
+    }
+
+    fn term(&mut self) -> Option<Filter> {
+        if self.depth > MAX_DEPTH {
+            None
+        } else if self.take('(') {
+            self.pipe().filter(|_| self.take(')'))
+        } else if self.take('[') {
+            self.pipe().filter(|_| self.take(']')).map(|filter| Filter::Array(Box::new(filter)))
+        } else if self.take('{') {
+            self.object()
+        } else if self.rest.starts_with('"') {
+            self.name().map(Filter::Text)
+        } else {
+            let word = self.word();
+            FUNCTIONS.into_iter().find(|name| *name == word).map(Filter::Function)
+        }
+    }
+
+    fn object(&mut self) -> Option<Filter> {
+        let mut fields = Vec::new();
+        while fields.is_empty() || self.take(',') {
+            self.rest = self.rest.trim_start();
+            let name = self.name()?;
+            let value =
+                if self.take(':') { Filter::Pipe(self.list('|', Self::path)?) } else { Filter::Field(name.clone()) };
+            fields.push((name, value));
+        }
+        self.take('}').then_some(Filter::Object(fields))
+    }
+}

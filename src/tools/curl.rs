@@ -1,0 +1,233 @@
+//! `curl`, with the options that tutorials use. It reaches the HTTP servers of its world, and nothing else.
+
+use super::files::Files;
+use super::out::Out;
+use super::{NotBuilt, Read, Refusal, ToolOutput};
+use crate::base::{Endpoint, SimDuration, SimTime};
+use crate::client::{HttpCall, HttpError};
+use crate::machine::{Ctx, Input};
+use crate::wire::http::{HttpRequest, HttpResponse, Url, is_local};
+
+/// Its options: the letter, the name, the value that it takes, and what it does.
+const OPTIONS: [(&str, &str, &str, &str); 21] = [
+    ("-X", "--request", "<method>", "The request's method"),
+    ("-H", "--header", "<header>", "A header, as in 'Content-Type: application/json'"),
+    ("-d", "--data", "<data>", "The body; @FILE reads a file, @- the standard input"),
+    ("", "--data-raw", "<data>", "The body, in which @ means nothing"),
+    ("", "--data-binary", "<data>", "The body; a file keeps its line ends"),
+    ("", "--json", "<data>", "The body, with the headers for JSON"),
+    ("", "--url", "<url>", "Where the request goes"),
+    ("-i", "--include", "", "Print the response's headers too"),
+    ("-v", "--verbose", "", "Print the headers of request and response as errors"),
+    ("-s", "--silent", "", "Print no errors"),
+    ("-S", "--show-error", "", "Print errors even with -s"),
+    ("-f", "--fail", "", "Fail on a status of 400 or more"),
+    ("-o", "--output", "<file>", "Only /dev/null; > FILE writes a file"),
+    ("-w", "--write-out", "<format>", "Print this at the end; %{http_code} is the status"),
+    ("-m", "--max-time", "<seconds>", "Give up after so long; 300 unless it is given"),
+    ("-u", "--user", "<user:password>", "Changes nothing: no server here asks for a login"),
+    ("-L", "--location", "", "Changes nothing: no server here redirects"),
+    ("-k", "--insecure", "", "Changes nothing: there is no TLS"),
+    ("-g", "--globoff", "", "Changes nothing: a URL is never a pattern"),
+    ("", "--no-progress-meter", "", "Changes nothing: there is no progress meter"),
+    ("-h", "--help", "", "Print this"),
+];
+
+/// A real curl waits forever; a script must go on.
+const DEFAULT_MAX_TIME: SimDuration = SimDuration::from_secs(300);
+
+/// What curl is told to do.
+#[derive(Clone, Debug)]
+pub(super) struct Curl {
+    server: Endpoint,
+    request: HttpRequest,
+    max_time: SimDuration,
+    given: Given,
+}
+
+/// Options under their names, with their values.
+#[derive(Clone, Debug, Default)]
+struct Given(Vec<(&'static str, String)>);
+
+impl Given {
+    fn last(&self, name: &str) -> Option<&str> {
+        self.0.iter().rfind(|(option, _)| *option == name).map(|(_, value)| value.as_str())
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.last(name).is_some()
+    }
+
+    /// What curl says of a failure, unless it is to be silent.
+    fn failure(&self, exit: i32, text: &str) -> ToolOutput {
+        let is_silent = self.has("--silent") && !self.has("--show-error");
+        let stderr = if is_silent { String::new() } else { format!("curl: ({exit}) {text}\n") };
+        ToolOutput { stdout: String::new(), stderr, exit }
+    }
+}
+
+fn misused(text: &str) -> Refusal {
+    let stderr = format!("curl: {text}\ncurl: try 'curl --help' for more information\n");
+    ToolOutput { stdout: String::new(), stderr, exit: 2 }.into()
+}
+
+fn not_built(argument: Option<usize>, what: &str) -> Refusal {
+    Refusal::NotBuilt(NotBuilt { argument, what: format!("`curl {what}`") })
+}
+
+fn options(args: &[String]) -> Read<Given> {
+    let (mut given, mut words) = (Given::default(), args.iter().enumerate());
+    while let Some((at, word)) = words.next() {
+        if !word.starts_with('-') {
+            given.0.push(("--url", word.clone()));
+            continue;
+        }
+        // Letters may stand together, and the last may have its value with it: `-sXPOST`.
+        let is_long = word.starts_with("--");
+        let mut rest = &word[1..];
+        while let Some(letter) = rest.chars().next() {
+            let flag = if is_long { word.clone() } else { format!("-{letter}") };
+            rest = if is_long { "" } else { &rest[letter.len_utf8()..] };
+            let found = OPTIONS.iter().find(|(short, long, ..)| *short == flag || *long == flag);
+            let (_, name, takes, _) = found.ok_or_else(|| not_built(Some(at), &flag))?;
+            let value = match (takes.is_empty(), rest.is_empty()) {
+                (true, _) => "",
+                (false, false) => std::mem::take(&mut rest),
+                (false, true) => words.next().ok_or_else(|| misused(&format!("option {flag}: requires parameter")))?.1,
+            };
+            if *name == "--output" && value != "/dev/null" {
+                return Err(not_built(Some(at), &format!("{flag} FILE")));
+            }
+            given.0.push((name, value.to_owned()));
+        }
+    }
+    Ok(given)
+}
+
+fn help() -> String {
+    let mut text = String::from("Send an HTTP request to a service of this cluster.\nUsage: curl [options...] <url>\n");
+    for (short, long, takes, about) in OPTIONS {
+        let title = format!("{short}{} {long} {takes}", if short.is_empty() { "   " } else { "," });
+        text += &format!(" {title:<30}  {about}\n");
+    }
+    text
+}
+
+/// The body that the options bring; none if they bring none.
+fn body(given: &Given, files: &Files) -> Read<Option<String>> {
+    let mut parts = Vec::new();
+    for (name, value) in given.0.iter().filter(|(name, _)| name.starts_with("--data") || *name == "--json") {
+        let Some(path) = value.strip_prefix('@').filter(|_| *name != "--data-raw") else {
+            parts.push(value.clone());
+            continue;
+        };
+        let text = files.read(if path == "-" { "/dev/stdin" } else { path });
+        let text = text.map_err(|_| given.failure(26, &format!("Failed to open {path}")))?;
+        parts.push(if *name == "--data" { text.replace(['\r', '\n'], "") } else { text.to_owned() });
+    }
+    Ok((!parts.is_empty()).then(|| parts.join("&")))
+}
+
+/// Reads its arguments.
+pub(super) fn read(args: &[String], files: &Files) -> Read<Curl> {
+    let given = options(args)?;
+    if given.has("--help") {
+        return Err(ToolOutput { stdout: help(), ..ToolOutput::default() }.into());
+    }
+    if given.0.iter().filter(|(name, _)| *name == "--url").count() > 1 {
+        return Err(not_built(None, "URL URL"));
+    }
+    let url = given.last("--url").ok_or_else(|| misused("(2) no URL specified"))?;
+    let url = Url::parse(url).map_err(|why| match why.starts_with("Protocol") {
+        true => given.failure(1, &why),
+        false => given.failure(3, &format!("URL rejected: {why}")),
+    })?;
+    if !is_local(&url.endpoint.host) {
+        let text = format!("Could not resolve host: {} (only the hosts of this cluster are here)", url.endpoint.host);
+        return Err(given.failure(6, &text).into());
+    }
+    let body = body(&given, files)?;
+    let method = given.last("--request").unwrap_or(if body.is_some() { "POST" } else { "GET" });
+    let mut request = HttpRequest::new(method, &url.target).with_header("Host", &url.endpoint.to_string());
+    request = request.with_header("User-Agent", "curl").with_header("Accept", "*/*");
+    if given.has("--json") {
+        request = request.with_header("Content-Type", "application/json").with_header("Accept", "application/json");
+    } else if body.is_some() {
+        request = request.with_header("Content-Type", "application/x-www-form-urlencoded");
+    }
+    let headers = given.0.iter().filter(|(name, _)| *name == "--header");
+    for (name, value) in headers.filter_map(|(_, header)| header.split_once(':')) {
+        request = request.with_header(name.trim(), value.trim());
+    }
+    let max_time = match given.last("--max-time").filter(|seconds| *seconds != "0") {
+        Some(seconds) => format!("{seconds}s")
+            .parse()
+            .map_err(|_| misused("option --max-time: expected a proper numerical parameter"))?,
+        None => DEFAULT_MAX_TIME,
+    };
+    Ok(Curl { server: url.endpoint, request: request.with_body(body.unwrap_or_default()), max_time, given })
+}
+
+/// A curl that waits for its answer.
+#[derive(Clone, Debug)]
+pub(super) struct Curling {
+    curl: Curl,
+    call: HttpCall,
+    since: SimTime,
+}
+
+impl Curling {
+    pub(super) fn start(curl: Curl, ctx: &mut Ctx<'_>) -> Self {
+        let call = HttpCall::start(&curl.server, curl.request.clone(), curl.max_time, ctx);
+        Self { curl, call, since: ctx.now() }
+    }
+
+    /// Takes an input; its exit status once it has ended.
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
+        let outcome = self.call.handle(input, ctx)?;
+        let Curl { server: Endpoint { host, port }, given, .. } = &self.curl;
+        let ms = ctx.now().since(self.since).0 / 1_000;
+        let failure = match &outcome {
+            Ok(response) if response.status >= 400 && given.has("--fail") => {
+                given.failure(22, &format!("The requested URL returned error: {}", response.status))
+            }
+            Ok(response) => {
+                self.print(response, out);
+                ToolOutput::default()
+            }
+            Err(HttpError::Refused) => {
+                given.failure(7, &format!("Failed to connect to {host} port {port} after {ms} ms: Connection refused"))
+            }
+            Err(HttpError::Closed) => given.failure(52, "Empty reply from server"),
+            Err(HttpError::TimedOut) => {
+                given.failure(28, &format!("Operation timed out after {ms} milliseconds with 0 bytes received"))
+            }
+        };
+        let status = format!("{:03}", outcome.map_or(0, |response| response.status));
+        let format = given.last("--write-out").unwrap_or_default();
+        out.print(format.replace("\\n", "\n").replace("%{http_code}", &status).replace("%{response_code}", &status));
+        out.error(failure.stderr);
+        Some(failure.exit)
+    }
+
+    fn print(&self, response: &HttpResponse, out: &mut Out) {
+        let given = &self.curl.given;
+        if given.has("--verbose") {
+            let request = self.curl.request.bytes();
+            let request = String::from_utf8_lossy(&request[..request.len() - self.curl.request.body.len()]);
+            request.lines().for_each(|line| out.error_line(format_args!("> {line}")));
+            response.head().lines().for_each(|line| out.error_line(format_args!("< {line}")));
+        }
+        if given.has("--output") {
+            return;
+        }
+        if given.has("--include") {
+            response.head().lines().for_each(|line| out.line(line));
+        }
+        out.print(response.text());
+    }
+
+    pub(super) fn deadline(&self) -> SimTime {
+        self.call.deadline()
+    }
+}
