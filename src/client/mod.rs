@@ -13,7 +13,7 @@ mod find_coordinator;
 mod http;
 mod metadata;
 mod network;
-mod process;
+pub mod process;
 mod producer;
 
 pub use config::{CommonClientConfigs, ConfigError};

@@ -3,12 +3,13 @@
 //! A process is an application that holds clients. Most hold one: then its end is the process's. One that reads, works and
 //! writes holds more. Each has connections and deadlines of its own, and what belongs to which goes by connection.
 
+use super::admin::AdminClient;
 use super::{Consumer, Producer, earlier};
 use crate::base::{ConnId, SimTime};
 use crate::machine::{Ctx, Input};
 
 /// A client, as the process sees it that holds it beside others.
-pub(super) trait Client {
+pub trait Client {
     /// Whether a connection is one of its own.
     fn owns(&self, conn: ConnId) -> bool;
 
@@ -47,9 +48,23 @@ impl Client for Consumer {
     }
 }
 
+impl Client for AdminClient {
+    fn owns(&self, conn: ConnId) -> bool {
+        self.owns(conn)
+    }
+
+    fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
+        self.handle(input, ctx);
+    }
+
+    fn next_deadline(&self) -> Option<SimTime> {
+        self.next_deadline()
+    }
+}
+
 /// Gives an input to the clients that it concerns: the start to all, the alarm to those whose time has come, and what
 /// happens on a connection to the one whose it is. The process does not end with one of them.
-pub(super) fn give(clients: &mut [&mut dyn Client], input: &Input, ctx: &mut Ctx<'_>) {
+pub fn give(clients: &mut [&mut dyn Client], input: &Input, ctx: &mut Ctx<'_>) {
     for client in clients {
         let concerns = match input {
             Input::Started => true,
@@ -67,6 +82,6 @@ pub(super) fn give(clients: &mut [&mut dyn Client], input: &Input, ctx: &mut Ctx
 }
 
 /// When the first of them wants to be woken.
-pub(super) fn next_deadline(clients: &[&dyn Client]) -> Option<SimTime> {
+pub fn next_deadline(clients: &[&dyn Client]) -> Option<SimTime> {
     clients.iter().map(|client| client.next_deadline()).fold(None, earlier)
 }

@@ -8,7 +8,7 @@ use super::call::{Call, CallState, Pause, Place, Route};
 use super::nodes::Nodes;
 use super::throwable::{DISCONNECT, Throwable};
 use super::{Admin, AdminConfig};
-use crate::base::{SimDuration, SimTime, SortedMap, earlier, exponential_backoff};
+use crate::base::{ConnId, SimDuration, SimTime, SortedMap, earlier, exponential_backoff};
 use crate::machine::{Ctx, Input};
 use crate::network::{Limits, NetEvent, NetworkClient, NetworkConfig, NodeId};
 use crate::wire::messages::MetadataRequest;
@@ -110,6 +110,19 @@ impl AdminClient {
         let result = run(&mut Admin { client: self, ctx, next: 0, leaders: SortedMap::new() });
         self.pump(ctx);
         result
+    }
+
+    /// Forgets the calls of a program that has ended, so that the next one can begin. The connections stay.
+    pub fn finish(&mut self) {
+        self.steps.clear();
+        self.repeats.clear();
+        self.ready_deadlines.clear();
+        self.has_news = true;
+    }
+
+    /// Whether a connection is one of its own.
+    pub fn owns(&self, conn: ConnId) -> bool {
+        self.net.owns(conn)
     }
 
     /// Closes every connection and forgets every call.

@@ -283,7 +283,7 @@ impl Consumer {
     }
 
     /// Whether a connection is one of its own.
-    pub(in crate::client) fn owns(&self, conn: ConnId) -> bool {
+    pub fn owns(&self, conn: ConnId) -> bool {
         self.net.owns(conn)
     }
 

@@ -287,7 +287,7 @@ impl Producer {
     }
 
     /// Whether a connection is one of its own.
-    pub(in crate::client) fn owns(&self, conn: ConnId) -> bool {
+    pub fn owns(&self, conn: ConnId) -> bool {
         self.net.owns(conn)
     }
 
