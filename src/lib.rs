@@ -23,6 +23,7 @@
 //! | [`tools`] | Kafka's command-line tools: programs over the admin client, and applications around a client of records |
 //! | [`sim`] | the world: scheduler, network, commands, trace, snapshots |
 //! | [`script`] | the command language: scenario files, tests, the page's terminal |
+//! | [`import`] | the cluster of a compose file or a `server.properties`, and what will go wrong with it |
 //! | [`explore`] | random clusters, loads and faults under all laws |
 //! | [`session`] | one run as a person uses it, and its save format |
 //! | [`view`] | what the page shows, as plain values |
@@ -44,6 +45,7 @@ pub mod controller;
 pub mod explore;
 #[cfg(feature = "cli")]
 pub mod gateway;
+pub mod import;
 pub mod lesson;
 pub mod link;
 pub mod machine;

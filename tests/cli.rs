@@ -344,7 +344,7 @@ fn a_wrong_command_line_is_status_2() {
         ),
         (
             &["run", "-", "--fast"],
-            "invalid option '--fast'; run takes --seed, --until, --show, --trace, --wire and --json",
+            "invalid option '--fast'; run takes --seed, --until, --show, --client, --trace, --wire and --json",
         ),
         (&["run", "no such file"], "no such file cannot be read: No such file or directory (os error 2)"),
         (

@@ -134,6 +134,8 @@ pub struct GatewayArguments {
     pub record: Option<PathBuf>,
     /// The folder that gets scripts named like Kafka's tools.
     pub tools: Option<PathBuf>,
+    /// Clients' properties to check against the cluster.
+    pub clients: Vec<PathBuf>,
     /// Whether it ends when the standard input does.
     pub until_eof: bool,
     /// Whether it tells nothing of what happens.
@@ -166,6 +168,8 @@ pub struct RunArguments {
     pub show: Vec<String>,
     /// Whether to print one JSON object.
     pub json: bool,
+    /// Clients' properties to check against the cluster.
+    pub clients: Vec<PathBuf>,
     /// Whether the history of its clients is judged.
     pub judged: bool,
 }
@@ -411,12 +415,14 @@ fn run(parser: &mut Parser, judged: bool) -> Result<Call, String> {
         wire: None,
         show: Vec::new(),
         json: false,
+        clients: Vec::new(),
         judged,
     };
     while let Some(argument) = parser.next().map_err(wrong)? {
         match argument {
             Arg::Long("help") | Arg::Short('h') => return Ok(Call::Print(text::HELP_RUN)),
             Arg::Long("seed") => arguments.seed = Some(seed(parser)?),
+            Arg::Long("client") => arguments.clients.push(parser.value().map_err(wrong)?.into()),
             Arg::Long("show") => arguments.show.push(value_text(parser)?),
             Arg::Long("until") => {
                 let value = value_text(parser)?;
@@ -430,7 +436,9 @@ fn run(parser: &mut Parser, judged: bool) -> Result<Call, String> {
             Arg::Value(value) => return Err(format!("`{}` after the script; run takes one", value.to_string_lossy())),
             other => {
                 let problem = wrong(other.unexpected());
-                return Err(format!("{problem}; run takes --seed, --until, --show, --trace, --wire and --json"));
+                return Err(format!(
+                    "{problem}; run takes --seed, --until, --show, --client, --trace, --wire and --json"
+                ));
             }
         }
     }
@@ -439,7 +447,7 @@ fn run(parser: &mut Parser, judged: bool) -> Result<Call, String> {
 }
 
 /// The default of `--listen`: where clients look for Kafka.
-const LISTEN: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9092);
+pub(super) const LISTEN: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9092);
 /// The default of `--control`: any free port.
 const CONTROL: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
 
@@ -453,6 +461,7 @@ fn gateway(parser: &mut Parser) -> Result<Call, String> {
         wire: None,
         record: None,
         tools: None,
+        clients: Vec::new(),
         until_eof: false,
         quiet: false,
     };
@@ -466,6 +475,7 @@ fn gateway(parser: &mut Parser) -> Result<Call, String> {
             Arg::Long("wire") => arguments.wire = Some(parser.value().map_err(wrong)?.into()),
             Arg::Long("record") => arguments.record = Some(parser.value().map_err(wrong)?.into()),
             Arg::Long("tools") => arguments.tools = Some(parser.value().map_err(wrong)?.into()),
+            Arg::Long("client") => arguments.clients.push(parser.value().map_err(wrong)?.into()),
             Arg::Long("until-eof") => arguments.until_eof = true,
             Arg::Long("quiet") => arguments.quiet = true,
             Arg::Value(value) if arguments.file.is_none() => arguments.file = Some(PathBuf::from(value)),
@@ -476,7 +486,7 @@ fn gateway(parser: &mut Parser) -> Result<Call, String> {
                 let problem = wrong(other.unexpected());
                 return Err(format!(
                     "{problem}; gateway takes --seed, --listen, --advertised-host, --control, --wire, --record, \
-                     --tools, --until-eof and --quiet"
+                     --tools, --client, --until-eof and --quiet"
                 ));
             }
         }

@@ -1,6 +1,7 @@
 //! `terrarium gateway`.
 
-use super::arguments::GatewayArguments;
+use super::arguments::{GatewayArguments, LISTEN};
+use super::import::Reports;
 use super::lines::JsonLines;
 use super::narrator::Narrator;
 use super::run::{json, name_of, read};
@@ -22,7 +23,12 @@ pub(super) fn gateway(arguments: &GatewayArguments, console: &mut Console<'_>) -
 
 fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<Status, String> {
     let name = arguments.file.as_deref().map_or("script".into(), name_of);
-    let script = arguments.file.as_deref().map(read).transpose()?.unwrap_or_default();
+    let mut reports = Reports::default();
+    let on_host = arguments.listen == LISTEN && arguments.advertised_host.is_none();
+    let script = arguments.file.as_deref().map(|file| reports.script_of(file, read(file)?, on_host));
+    let script = script.transpose()?.unwrap_or_default();
+    reports.check_clients(&arguments.clients, &script)?;
+    reports.print(console, arguments.quiet);
     let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?;
     let spec = GatewaySpec {
         script,
@@ -53,7 +59,11 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
             console.err(&format!("Kafka's tools are in {}: they run in this cluster.\n", folder.display()));
         }
     }
-    let ready = serde_json::to_string(gateway.ready()).expect("addresses can be written as JSON");
+    let mut ready = serde_json::to_string(gateway.ready()).expect("addresses can be written as JSON");
+    for (name, list) in reports.fields() {
+        // As text, so that the addresses stay in front.
+        ready.insert_str(ready.len() - 1, &format!(",\"{name}\":{list}"));
+    }
     console.out(&format!("{{\"ready\":{ready}}}\n"));
     let reads_stdin = arguments.file.as_deref().and_then(Path::to_str) != Some("-");
     if reads_stdin {

@@ -8,6 +8,7 @@ mod compare;
 mod explore;
 mod gateway;
 mod http;
+mod import;
 mod keyboard;
 mod lesson;
 mod lines;

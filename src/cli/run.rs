@@ -1,6 +1,7 @@
 //! `terrarium run` and `terrarium check`, of a script or of a saved session.
 
 use super::arguments::{DEFAULT_SEED, RunArguments};
+use super::import::Reports;
 use super::lines::JsonLines;
 use super::trace;
 use super::wire::WireLog;
@@ -36,6 +37,7 @@ struct Run<'a, 'b> {
     trace: Option<JsonLines>,
     wire: Option<(JsonLines, WireLog)>,
     history: Option<History>,
+    reports: Reports,
     printed: usize,
     quiet: bool,
     console: &'a mut Console<'b>,
@@ -48,21 +50,25 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
             .map_err(|error| format!("terrarium: --show `{expression}`: {}", error.message))?;
     }
     let bytes = read_bytes(&arguments.file)?;
+    let mut reports = Reports::default();
     let (session, saved) = match is_save(&bytes) {
         true => open(&bytes, arguments).map_err(|error| format!("terrarium: {name}: {error}"))?,
         false => {
-            let script = text_of(&arguments.file, bytes)?;
+            let script = reports.script_of(&arguments.file, text_of(&arguments.file, bytes)?, false)?;
             let seed = arguments.seed.unwrap_or(DEFAULT_SEED);
             (Session::start(&script, seed).map_err(|error| error.in_file(&name))?, None)
         }
     };
+    reports.check_clients(&arguments.clients, session.source())?;
+    reports.print(console, arguments.json);
     let trace = arguments.trace.as_deref().map(JsonLines::create).transpose()?;
     let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?.map(|file| (file, WireLog::default()));
     if session.source().trim().is_empty() {
         console.err(&format!("{name} is empty: there is nothing to run\n"));
     }
     let history = arguments.judged.then(History::default);
-    let mut run = Run { name, session, saved, trace, wire, history, printed: 0, quiet: arguments.json, console };
+    let mut run =
+        Run { name, session, saved, trace, wire, history, reports, printed: 0, quiet: arguments.json, console };
     run.drive(arguments.until)?;
     run.end(&arguments.show)
 }
@@ -169,6 +175,7 @@ impl Run<'_, '_> {
             if !show.is_empty() {
                 object["show"] = show.iter().cloned().zip(values.iter().map(value_json)).collect();
             }
+            self.reports.fields().into_iter().for_each(|(name, list)| object[name] = list);
             if let Some(difference) = difference {
                 object["difference"] = difference.into();
             }

@@ -33,7 +33,10 @@ fn open(arguments: &SearchArguments, console: &mut Console<'_>) -> Result<Search
     let session = match is_save(&bytes) {
         true if seed.is_some() => return Err("terrarium: a saved session has its seed; `--seed` is for scripts".into()),
         true => Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?,
-        false => Session::start(&text_of(file, bytes)?, seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?,
+        false => {
+            let script = super::import::script_of(file, text_of(file, bytes)?, console)?;
+            Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?
+        }
     };
     if session.world().host_named("outside").is_some() {
         console.err("What real clients sent through the gateway is left out: they cannot react to other faults.\n");

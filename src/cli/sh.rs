@@ -70,7 +70,8 @@ pub(super) fn sh(arguments: &ShArguments, console: &mut Console<'_>) -> Status {
 /// Runs the script, if one was given, and takes the keyboard.
 fn open<'a, 'b>(arguments: &ShArguments, console: &'a mut Console<'b>) -> Result<Shell<'a, 'b>, String> {
     let name = arguments.file.as_deref().map_or("script".into(), name_of);
-    let script = arguments.file.as_deref().map(read).transpose()?.unwrap_or_default();
+    let script = arguments.file.as_deref().map(|file| super::import::script_of(file, read(file)?, console));
+    let script = script.transpose()?.unwrap_or_default();
     let session = Session::start(&script, arguments.seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?;
     let mut shell = Shell::new(session, console)?;
     while !shell.session.run_lines(TURNS) {

@@ -36,7 +36,9 @@ Usage:
   terrarium check FILE [the same]
 
   FILE               the script or the saved session; - reads it from the standard input. The address of a link that the
-                     page's \"Share\" gave stands for its session
+                     page's \"Share\" gave stands for its session. A docker-compose.yml or a server.properties (any name
+                     that ends in .yml, .yaml or .properties) stands for its cluster; what will go wrong is printed
+  --client FILE      checks a client's properties against the cluster; may be given again
   --seed N           a script's seed, a whole number; 1 when left out
   --until T          ends the run at this moment (such as 90s) even if the script goes on,
                      and lets the world go on until then if the script is over before
@@ -121,7 +123,11 @@ one line of JSON; `run 9s` lets nine seconds of the world pass at once, `quit` e
 Ctrl+C and SIGTERM do. Its last line on the standard output is {\"stopped\":{...}}.
 
   FILE                    the script; - reads it from the standard input; three brokers and three
-                          controllers when left out
+                          controllers when left out. A docker-compose.yml or a server.properties (any
+                          name that ends in .yml, .yaml or .properties) gives its cluster, at the ports
+                          that it has on the host unless --listen says otherwise; what will go wrong is
+                          on the standard error, and in the ready line under \"warnings\"
+  --client FILE           checks a client's properties against the cluster; may be given again
   --listen ADDRESS        where the first broker listens, 127.0.0.1:9092 when left out; further brokers
                           count up from its port, unless the script has `broker N --port P`; port 0 takes
                           any free ports

@@ -6,6 +6,7 @@
 use super::arguments::ToolArguments;
 use super::keyboard::{self, Key};
 use super::{Console, Status};
+use crate::script::quoted;
 use serde_json::Value;
 use std::fmt::Write as _;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -106,14 +107,6 @@ fn files(words: &[String]) -> impl Iterator<Item = &str> {
     let names = words[1..].iter().flat_map(|word| [Some(word.as_str()), word.split_once('=').map(|(_, value)| value)]);
     let is_file = |name: &&str| std::fs::metadata(name).is_ok_and(|file| file.is_file() && file.len() <= LARGEST);
     names.flatten().filter(is_file)
-}
-
-/// A word as a shell has to see it to read this.
-fn quoted(word: &str) -> String {
-    if !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "_-./:=,".contains(c)) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\n', " ").replace('\'', r"'\''"))
 }
 
 /// A command with its standard input.

@@ -53,4 +53,4 @@ pub use output::{Origin, Output, Said, Summary};
 pub use programs::Program;
 pub use runner::{Chosen, Reply, Runner, Seen, Turn};
 pub use shell::Pipeline;
-pub use source::{MAX_SCRIPT_BYTES, goes_on, text_of_file};
+pub use source::{MAX_SCRIPT_BYTES, goes_on, quoted, text_of_file};

@@ -35,6 +35,14 @@ pub(super) struct Source {
     pub(super) stdin: Option<(Position, String)>,
 }
 
+/// A word as a script or a shell must have it to read this, on one line.
+pub fn quoted(word: &str) -> String {
+    if !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "_-./:=,".contains(c)) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\n', " ").replace('\'', r"'\''"))
+}
+
 /// A file's bytes as text: UTF-8, or UTF-16 with its mark, as some editors on Windows write it. None: it is no text.
 pub fn text_of_file(bytes: Vec<u8>) -> Option<String> {
     let utf_16 = |read: fn([u8; 2]) -> u16| {

@@ -42,6 +42,7 @@ mod topics;
 mod transactions;
 mod verifiable;
 
+pub use java::numbered_properties;
 pub use out::ToolOutput;
 
 use crate::base::{Endpoint, SimTime};

@@ -40,7 +40,7 @@ const PARTS: [Part; 13] = [
 const OUTSIDE: &str = "xtask/fixtures/outside.rs";
 
 /// Every direct dependency that the library may have without features: nothing of the web, nothing native-only.
-const CORE_DEPENDENCIES: [&str; 19] = [
+const CORE_DEPENDENCIES: [&str; 20] = [
     "base64",
     "bytes",
     "crc32c",
@@ -55,6 +55,7 @@ const CORE_DEPENDENCIES: [&str; 19] = [
     "rand_xoshiro",
     "regex-lite",
     "ruzstd",
+    "saphyr-parser",
     "serde",
     "sha2",
     "snap",

@@ -3,8 +3,18 @@
 /// The properties of a file, the last of a key being the one that counts.
 pub(in crate::tools) fn properties(text: &str) -> Vec<(String, String)> {
     let mut found: Vec<(String, String)> = Vec::new();
-    let mut lines = text.lines();
-    while let Some(line) = lines.next() {
+    for (_, key, value) in numbered_properties(text) {
+        found.retain(|(known, _)| *known != key);
+        found.push((key, value));
+    }
+    found
+}
+
+/// Every property of a file in order: its line from 1, its key and its value.
+pub fn numbered_properties(text: &str) -> Vec<(u32, String, String)> {
+    let mut found = Vec::new();
+    let mut lines = (1..).zip(text.lines());
+    while let Some((number, line)) = lines.next() {
         let start = line.trim_start();
         if start.is_empty() || start.starts_with(['#', '!']) {
             continue;
@@ -13,13 +23,12 @@ pub(in crate::tools) fn properties(text: &str) -> Vec<(String, String)> {
         while logical.chars().rev().take_while(|c| *c == '\\').count() % 2 == 1 {
             logical.pop();
             match lines.next() {
-                Some(next) => logical.push_str(next.trim_start()),
+                Some((_, next)) => logical.push_str(next.trim_start()),
                 None => break,
             }
         }
         let (key, value) = property(&logical);
-        found.retain(|(known, _)| *known != key);
-        found.push((key, value));
+        found.push((number, key, value));
     }
     found
 }

@@ -1,0 +1,302 @@
+//! What will go wrong in a cluster as a whole: too few brokers for its replicas, and addresses that lead nowhere.
+//!
+//! Addresses are judged by the routes of the simulation itself, so a warning and the world cannot disagree.
+
+use super::images::FOR_ONE_BROKER;
+use super::node::{Described, Neighbour, Node};
+use super::{Report, count};
+use crate::base::Endpoint;
+use crate::broker::Listener;
+use crate::cluster::config_defs::file_config;
+use crate::sim::{BrokerSpec, ClusterSpec, Place, is_loopback};
+
+const ADDRESSES: Option<&str> = Some("11.2");
+
+/// The value that a config has on a cluster's first broker.
+pub(super) fn value<'a>(spec: &'a ClusterSpec, name: &str) -> &'a str {
+    let own = spec.brokers.first().map_or(&[][..], |broker| &broker.configs);
+    let given = spec.configs.iter().chain(own).rfind(|(key, _)| key == name).map(|(_, value)| value.trim());
+    let shipped = (spec.brokers.len() < 3 && FOR_ONE_BROKER.contains(&name)).then_some("1");
+    given.or(shipped).or_else(|| file_config(name)?.default).unwrap_or_default()
+}
+
+/// The same as a number.
+pub(super) fn number(spec: &ClusterSpec, name: &str) -> i64 {
+    value(spec, name).parse().unwrap_or_default()
+}
+
+/// Checks a cluster. `nodes` are what its brokers were made of, in their order.
+pub(super) fn check(spec: &ClusterSpec, nodes: &[&Node], described: &Described, report: &mut Report) {
+    replicas(spec, nodes[0], report);
+    topics(spec, described, report);
+    for node in &described.nodes {
+        quorum(node, described, report);
+    }
+    for (broker, node) in spec.brokers.iter().zip(nodes).filter(|(_, node)| node.port_offset == 0) {
+        let names = ["advertised.listeners", "advertised.host.name", "listeners"];
+        let line = names.into_iter().find_map(|name| node.get(name)).map_or(node.line, |setting| setting.line);
+        let addresses = Addresses { spec, broker, name: &node.name, line };
+        addresses.for_brokers(report);
+        addresses.for_host(!described.neighbours.is_empty(), report);
+        addresses.for_containers(described.neighbours.iter().any(|it| it.place == Place::Docker), report);
+    }
+    for neighbour in &described.neighbours {
+        bootstrap(spec, nodes, neighbour, report);
+    }
+}
+
+fn replicas(spec: &ClusterSpec, node: &Node, report: &mut Report) {
+    let brokers = spec.brokers.len();
+    let factors = [
+        ("offsets.topic.replication.factor", "__consumer_offsets, so consumers in a group get nothing"),
+        ("transaction.state.log.replication.factor", "__transaction_state, so no transaction begins"),
+        ("default.replication.factor", "a topic that names no replication factor of its own"),
+    ];
+    for (name, what) in factors {
+        let factor = number(spec, name);
+        if factor > brokers as i64 {
+            let by_default = if node.get(name).is_none() { " by default" } else { "" };
+            let message = format!("{name} is {factor}{by_default}, and the cluster has {}.", count(brokers, "broker"));
+            let reason = format!("Kafka cannot create {what}. Set it to {brokers}, or add brokers.");
+            // Most clusters never see a transaction, and their files do not speak of them.
+            let tell =
+                if name.starts_with("transaction") && !by_default.is_empty() { Report::note } else { Report::warn };
+            tell(report, node.line_of(name), message, &reason, Some("11.1"));
+        }
+    }
+    let pairs = [
+        ("min.insync.replicas", "default.replication.factor"),
+        ("min.insync.replicas", "offsets.topic.replication.factor"),
+        ("transaction.state.log.min.isr", "transaction.state.log.replication.factor"),
+    ];
+    for (least, factor) in pairs.into_iter().filter(|(least, _)| node.get(least).is_some()) {
+        in_sync((least, number(spec, least)), (factor, number(spec, factor)), node.line_of(least), report);
+    }
+    if value(spec, "unclean.leader.election.enable").eq_ignore_ascii_case("true") && brokers > 1 {
+        let reason = "A replica that is behind may then lead, and records that were acknowledged are lost.";
+        let line = node.line_of("unclean.leader.election.enable");
+        report.warn(line, "unclean.leader.election.enable is true.".into(), reason, Some("7.6"));
+    }
+}
+
+/// Whether so many replicas in sync leave room for one that is down.
+fn in_sync((least_name, least): (&str, i64), (factor_name, factor): (&str, i64), line: u32, report: &mut Report) {
+    if least > 1 && least >= factor {
+        let message = format!("{least_name} is {least}, and {factor_name} is {factor}.");
+        let reason = "No replica may be missing: one broker that stops or restarts ends all writes with acks=all. Keep it \
+                      below the replication factor, such as 2 of 3.";
+        let older = if least > factor { " Older versions of Kafka refuse all such writes from the start." } else { "" };
+        report.warn(line, message, &format!("{reason}{older}"), Some("7.2"));
+    }
+}
+
+fn topics(spec: &ClusterSpec, described: &Described, report: &mut Report) {
+    for topic in &described.topics {
+        let Some(factor) = topic.replication_factor else { continue };
+        let name = format!("the replication factor of {}", topic.name);
+        if factor as usize > spec.brokers.len() {
+            let brokers = count(spec.brokers.len(), "broker");
+            let message =
+                format!("The topic {} has replication factor {factor}, and the cluster has {brokers}.", topic.name);
+            report.warn(topic.line, message, "Kafka does not create it: each replica needs a broker.", Some("11.1"));
+            continue;
+        }
+        let own = topic.configs.iter().find_map(|config| config.strip_prefix("min.insync.replicas=")?.parse().ok());
+        let least = own.unwrap_or_else(|| number(spec, "min.insync.replicas"));
+        in_sync(("min.insync.replicas", least), (&name, i64::from(factor)), topic.line, report);
+    }
+}
+
+/// What a node says of its controllers, or of ZooKeeper.
+fn quorum(node: &Node, described: &Described, report: &mut Report) {
+    const NO_START: &str = "The node does not start so.";
+    if let Some(zookeeper) = node.get("zookeeper.connect").filter(|_| node.get("process.roles").is_none()) {
+        let reason = match node.is_kafka_4 {
+            true => {
+                "This image has Kafka 4, which has no ZooKeeper mode, so it does not start. Take an older tag, or KRaft."
+            }
+            false => "Kafka 4.0 removed ZooKeeper mode, so the file works only with older images.",
+        };
+        let message = "zookeeper.connect no longer exists: the file opens as a KRaft cluster here.".into();
+        return report.warn(zookeeper.line, message, reason, Some("8.3"));
+    }
+    if let Some(zookeeper) = node.get("zookeeper.connect") {
+        report.warn(
+            zookeeper.line,
+            "zookeeper.connect no longer exists.".into(),
+            "KRaft needs no ZooKeeper.",
+            Some("8.3"),
+        );
+    }
+    let needed = ["process.roles", "controller.listener.names"].into_iter().find(|name| node.value(name).is_empty());
+    if let Some(name) = needed.or(node.id_setting().is_none().then_some("node.id")) {
+        return report.warn(
+            node.line,
+            format!("{name} is missing."),
+            &format!("KRaft needs it. {NO_START}"),
+            Some("8.1"),
+        );
+    }
+    let (voters, line) = (node.voters(), node.line_of("controller.quorum.voters"));
+    if let Some(id) = node.id().filter(|id| node.is_controller() && !voters.is_empty() && !voters.contains(id)) {
+        report.warn(line, format!("controller.quorum.voters lacks the controller {id}."), NO_START, Some("8.1"));
+    }
+    let hosts =
+        node.value("controller.quorum.voters").split(',').filter_map(|it| it.split_once('@')?.1.rsplit_once(':'));
+    let containers = || described.nodes.iter().filter_map(|node| node.container.as_ref());
+    for (host, _) in hosts.filter(|_| node.container.is_some()) {
+        let is_known = containers().any(|container| container.names.iter().any(|name| name.eq_ignore_ascii_case(host)));
+        let is_own = (is_loopback(host) || host == "0.0.0.0") && described.nodes.len() == 1;
+        if !is_known && !is_own && (is_loopback(host) || !host.contains('.')) {
+            let reason = "The nodes cannot reach that controller. Name it by its service.";
+            report.warn(
+                line,
+                format!("controller.quorum.voters names {host}, which is no Kafka container."),
+                reason,
+                ADDRESSES,
+            );
+        }
+    }
+}
+
+/// Why a client in a place cannot follow what a broker's listener advertises, if it cannot.
+pub(super) fn dead_end(spec: &ClusterSpec, from: Place, broker: &BrokerSpec, listener: &Listener) -> Option<String> {
+    match spec.route(from, &listener.advertised) {
+        Ok((found, _)) if found.id == broker.id => None,
+        Ok((found, _)) => Some(format!("that leads to broker {}", found.id)),
+        Err(why) => Some(why.reason(&listener.advertised)),
+    }
+}
+
+/// What goes wrong for a client in a place that begins at an address, as a sentence, if anything does.
+pub(super) fn trouble_at(spec: &ClusterSpec, from: Place, address: &Endpoint) -> Option<String> {
+    let entered = match spec.route(from, address) {
+        Ok((_, listener)) => listener,
+        Err(why) => return Some(format!("It cannot connect: {}.", why.reason(address))),
+    };
+    spec.brokers.iter().find_map(|broker| {
+        let Some(listener) = broker.own_listeners().find(|listener| listener.name == entered.name) else {
+            return Some(format!("It comes in by the listener {}, which broker {} lacks.", entered.name, broker.id));
+        };
+        let why = dead_end(spec, from, broker, listener)?;
+        Some(format!("It connects, and is then told to go to {}: {why}.", listener.advertised))
+    })
+}
+
+/// The addresses of one broker.
+struct Addresses<'a> {
+    spec: &'a ClusterSpec,
+    broker: &'a BrokerSpec,
+    name: &'a str,
+    line: u32,
+}
+
+impl Addresses<'_> {
+    fn for_brokers(&self, report: &mut Report) {
+        let listener = &self.broker.listeners[0];
+        let is_alone = self.spec.brokers.len() == 1;
+        let others = self.spec.brokers.iter().filter(|other| is_alone || other.id != self.broker.id);
+        if let Some(why) =
+            others.into_iter().find_map(|other| dead_end(self.spec, other.place(), self.broker, listener))
+        {
+            let (who, harm) = if is_alone {
+                ("The broker itself", "Transactions do not end")
+            } else {
+                ("Other brokers", "Replicas fall out of sync")
+            };
+            let message = format!(
+                "{who} cannot reach {} at {}, which advertised.listeners gives.",
+                self.name, listener.advertised
+            );
+            let reason = format!("Brokers use the listener {}, and {why}. {harm}.", listener.name);
+            report.warn(self.line, message, &reason, ADDRESSES);
+        }
+    }
+
+    fn for_host(&self, has_neighbours: bool, report: &mut Report) {
+        let Self { spec, broker, name, line } = *self;
+        let entrance = |(port, _): (u16, u16)| {
+            let (found, listener) = spec.route(Place::Host, &Endpoint { host: "localhost".into(), port }).ok()?;
+            (found.id == broker.id).then(|| (port, listener, dead_end(spec, Place::Host, broker, listener)))
+        };
+        let entrances: Vec<_> = broker.host_ports().into_iter().filter_map(entrance).collect();
+        if entrances.is_empty() && broker.container.is_some() {
+            let is_meant = broker.own_listeners().any(|it| is_loopback(&it.advertised.host));
+            let tell = if has_neighbours && !is_meant { Report::note } else { Report::warn };
+            let reason = "No published port leads to a listener that takes connections from outside its container. Publish \
+                          one, bind it to 0.0.0.0, and give it localhost in advertised.listeners.";
+            tell(report, line, format!("Clients on the host cannot reach {name}."), reason, ADDRESSES);
+        }
+        let works = entrances.iter().find(|(_, _, why)| why.is_none()).map(|(port, ..)| port);
+        for (port, Listener { advertised, .. }, why) in &entrances {
+            let message =
+                format!("Clients on the host connect to localhost:{port}, and are then told to go to {advertised}.");
+            match (why, works) {
+                (Some(why), Some(works)) => {
+                    report.note(
+                        line,
+                        message,
+                        &format!("That fails: {why}. They must use localhost:{works}."),
+                        ADDRESSES,
+                    );
+                }
+                (Some(why), None) => {
+                    let reason =
+                        format!("That fails: {why}. In advertised.listeners, give this listener localhost:{port}.");
+                    report.warn(line, message, &reason, ADDRESSES);
+                }
+                (None, _) if is_loopback(&advertised.host) || broker.container.is_none() => {}
+                (None, _) => {
+                    let has_other = entrances.iter().any(|it| it.2.is_none() && is_loopback(&it.1.advertised.host));
+                    let reason =
+                        "That works only where this name in advertised.listeners leads to the host, as it does here.";
+                    (if has_other { Report::note } else { Report::warn })(report, line, message, reason, ADDRESSES);
+                }
+            }
+        }
+    }
+
+    fn for_containers(&self, has_neighbours: bool, report: &mut Report) {
+        let Self { spec, broker, name, line } = *self;
+        let whys: Option<Vec<String>> =
+            broker.own_listeners().map(|it| dead_end(spec, Place::Docker, broker, it)).collect();
+        if let (Some(whys), Some(container)) = (whys, &broker.container) {
+            let advertised = &broker.listeners[0].advertised;
+            let message =
+                format!("Other containers cannot use {name}: advertised.listeners sends them to {advertised}.");
+            let reason =
+                format!("That fails: {}. They need a listener that is advertised as {}.", whys[0], container.names[0]);
+            (if has_neighbours { Report::warn } else { Report::note })(report, line, message, &reason, ADDRESSES);
+        }
+    }
+}
+
+/// The addresses in a list such as `PLAINTEXT://kafka:9092,kafka-2:9092`.
+pub(super) fn endpoints(list: &str) -> impl Iterator<Item = Endpoint> {
+    list.split(',').filter_map(|entry| {
+        let (host, port) = entry.trim().rsplit("://").next()?.rsplit_once(':')?;
+        Some(Endpoint { host: host.into(), port: port.parse().ok()? })
+    })
+}
+
+/// What to use instead, as a sentence to follow another.
+pub(super) fn better_address(spec: &ClusterSpec, from: Place) -> String {
+    let works = spec.entrances(from).into_iter().find(|entrance| trouble_at(spec, from, entrance).is_none());
+    works.map(|entrance| format!(" Use {entrance}.")).unwrap_or_default()
+}
+
+/// Whether another service can use the brokers that its environment names.
+fn bootstrap(spec: &ClusterSpec, nodes: &[&Node], neighbour: &Neighbour, report: &mut Report) {
+    let Neighbour { name, place, networks, .. } = neighbour;
+    for variable in &neighbour.bootstrap {
+        // A name with dots may be that of another cluster.
+        for address in endpoints(&variable.value).filter(|it| is_loopback(&it.host) || !it.host.contains('.')) {
+            let shares = nodes.iter().any(|node| node.networks.iter().any(|network| networks.contains(network)));
+            let apart = (*place == Place::Docker && !shares).then(|| "It is in no network with a broker.".to_owned());
+            let trouble = trouble_at(spec, *place, &address).map(|why| why + &better_address(spec, *place));
+            if let Some(reason) = apart.or(trouble) {
+                report.warn(variable.line, format!("{name} cannot use Kafka at {address}."), &reason, ADDRESSES);
+            }
+        }
+    }
+}

@@ -1,0 +1,262 @@
+//! The services of a compose file: which of them are Kafka, and what each says of names, ports and environment.
+
+use super::images::{self, Image};
+use super::node::{Described, Neighbour, Node, Setting};
+use super::variables::{Variables, filled};
+use super::yaml::{self, Entry, Value, Yaml};
+use super::{Report, error, listed, topics};
+use crate::base::nearest;
+use crate::script::Error;
+use crate::sim::{Container, Place};
+
+/// More services than a machine runs.
+const MAX_SERVICES: usize = 100;
+
+/// The keys of a service that are read, and those that make no difference to Kafka.
+const KEYS: &str = "image build container_name hostname ports environment networks network_mode command entrypoint \
+    volumes extends depends_on restart healthcheck expose labels logging user ulimits mem_limit mem_reservation cpus \
+    cpu_shares platform links extra_hosts stop_grace_period stop_signal tty stdin_open privileged init working_dir \
+    pull_policy cap_add cap_drop security_opt read_only tmpfs shm_size dns sysctls deploy";
+
+/// The keys of a compose file itself.
+const TOP_KEYS: [&str; 7] = ["services", "version", "name", "networks", "volumes", "secrets", "configs"];
+
+/// Words of a command that starts a broker.
+const STARTS: [&str; 5] = ["docker/run", "kafka-server-start", "run.sh", "start-kafka", "docker/launch"];
+
+/// One service, with those that it extends behind it.
+struct Service<'a> {
+    entry: &'a Entry,
+    layers: Vec<&'a Yaml>,
+    variables: Variables<'a>,
+}
+
+pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) -> Result<Described, Error> {
+    let root = yaml::read(text, report)?;
+    // The first format had its services at the top.
+    let services = root.get("services").unwrap_or(&root);
+    if root.get("services").is_some() {
+        for Entry { key, line, .. } in root.entries() {
+            if !TOP_KEYS.contains(&key.as_str()) && !key.starts_with("x-") {
+                report.not_understood(*line, &format!("`{key}`"), "Only what stands under `services` is read.");
+            }
+        }
+    }
+    if services.entries().len() > MAX_SERVICES {
+        return Err(error(services.line, format!("more than {MAX_SERVICES} services")));
+    }
+    let mut described = Described::default();
+    for entry in services.entries().iter().filter(|entry| !entry.key.starts_with("x-") && entry.key != "version") {
+        Service::new(entry, services, variables, report).describe(&mut described, report);
+    }
+    if !described.nodes.iter().any(Node::is_broker) {
+        let names = listed(services.entries().iter().map(|entry| &entry.key));
+        let found =
+            if names.is_empty() { "there are no `services`".into() } else { format!("no broker is among {names}") };
+        let wanted =
+            "Kafka is known by the images of Apache, Confluent, Bitnami and wurstmeister, or by KAFKA_LISTENERS";
+        return Err(error(services.line, format!("{found}; {wanted}")));
+    }
+    Ok(described)
+}
+
+impl<'a> Service<'a> {
+    fn new(entry: &'a Entry, services: &'a Yaml, variables: Variables<'a>, report: &mut Report) -> Self {
+        let mut layers = vec![&*entry.value];
+        while let Some(extends) = layers[layers.len() - 1].get("extends") {
+            let name = extends.text().or_else(|| extends.get("service")?.text());
+            let base = name.and_then(|name| services.get(name)).filter(|_| extends.get("file").is_none());
+            match base.filter(|base| !layers.iter().any(|layer| std::ptr::eq(*layer, *base))) {
+                Some(base) => layers.push(base),
+                None => {
+                    report.not_understood(
+                        extends.line,
+                        "`extends`",
+                        "Only another service of this file can be extended.",
+                    );
+                    break;
+                }
+            }
+        }
+        Self { entry, layers, variables }
+    }
+
+    fn get(&self, key: &str) -> Option<&'a Yaml> {
+        self.layers.iter().find_map(|layer| layer.get(key))
+    }
+
+    /// The text of a scalar, or the words of a list, with their variables filled in.
+    fn text(&self, yaml: Option<&Yaml>, report: &mut Report) -> String {
+        let items = yaml.map(Yaml::items).unwrap_or_default();
+        let words = items.iter().filter_map(|item| Some(filled(item.text()?, item.line, self.variables, report)));
+        words.collect::<Vec<_>>().join(" ")
+    }
+
+    fn describe(&self, described: &mut Described, report: &mut Report) {
+        // What is wrong in another program's service is not ours to say.
+        let mut own = Report::default();
+        let (name, line) = (&self.entry.key, self.entry.line);
+        let image_name = self.text(self.get("image"), &mut Report::default());
+        let environment = self.environment(&mut own);
+        let command = ["entrypoint", "command"].map(|key| self.text(self.get(key), &mut Report::default())).join(" ");
+        let command_line = self.get("command").or(self.get("entrypoint")).map_or(line, |command| command.line);
+        topics::of_command(&command, command_line, &mut described.topics, report);
+        let is_zookeeper = image_name.contains("zookeeper") || command.contains("zookeeper-server-start");
+        let starts_kafka = STARTS.iter().any(|start| command.contains(start));
+        let is_tool = !command.trim().is_empty() && !starts_kafka && !images::configures_listeners(&environment);
+        match Image::of(&image_name, &environment).filter(|_| !is_tool && !is_zookeeper) {
+            Some(image) => {
+                own.warnings.into_iter().for_each(|warning| super::add(&mut report.warnings, warning));
+                let mut node = self.node(report);
+                image.configure(&mut node, &image_name, &environment, report);
+                topics::of_environment(&environment, &mut described.topics, report);
+                if !command.trim().is_empty() {
+                    let reason = "The broker starts here as its image would start it.";
+                    report.not_understood(command_line, &format!("The command of {name}"), reason);
+                }
+                described.nodes.push(node);
+            }
+            None if is_zookeeper => described.zookeepers += 1,
+            None => {
+                let reason = "Only Kafka is simulated. The brokers' addresses in its environment are checked.";
+                report.note(line, format!("The service {name} does not run here."), reason, None);
+                let names_brokers =
+                    |it: &Setting| ["BOOTSTRAP", "BROKER"].iter().any(|word| it.name.to_uppercase().contains(word));
+                described.neighbours.push(Neighbour {
+                    name: name.clone(),
+                    place: if self.is_on_host() { Place::Host } else { Place::Docker },
+                    networks: self.networks(),
+                    bootstrap: environment.into_iter().filter(names_brokers).collect(),
+                });
+            }
+        }
+    }
+
+    fn is_on_host(&self) -> bool {
+        self.get("network_mode").and_then(Yaml::text) == Some("host")
+    }
+
+    fn networks(&self) -> Vec<String> {
+        let Some(networks) = self.get("networks") else { return vec!["default".into()] };
+        let of_list = networks.items().into_iter().filter_map(Yaml::text).map(str::to_owned);
+        of_list.chain(networks.entries().iter().map(|entry| entry.key.clone())).collect()
+    }
+
+    /// The service as a node, still without settings.
+    fn node(&self, report: &mut Report) -> Node {
+        let known: Vec<&str> = KEYS.split_whitespace().collect();
+        for Entry { key, line, .. } in self.layers.iter().flat_map(|layer| layer.entries()) {
+            if !known.contains(&key.as_str()) && !key.starts_with("x-") {
+                let reason = match nearest(key, &known) {
+                    _ if key == "env_file" => "Other files are not read: put its variables under `environment`.".into(),
+                    Some(near) => format!("Did you mean `{near}`?"),
+                    None => "Of a service, the image, the names, the ports and the environment are read.".into(),
+                };
+                report.not_understood(*line, &format!("`{key}`"), &reason);
+            }
+        }
+        if let Some(replicas) = self.get("deploy").and_then(|deploy| deploy.get("replicas")) {
+            report.not_understood(replicas.line, "`replicas`", "Each service is one node here.");
+        }
+        for volume in self.get("volumes").map(Yaml::items).unwrap_or_default() {
+            if volume.text().is_some_and(|it| it.contains(".properties") || it.contains("/mnt/shared/config")) {
+                report.not_understood(volume.line, "A mounted config", "Other files are not read: open it by itself.");
+            }
+        }
+        let container = Container { names: self.names(report), published: self.ports(report) };
+        Node {
+            name: self.entry.key.clone(),
+            line: self.entry.line,
+            container: (!self.is_on_host()).then_some(container),
+            networks: self.networks(),
+            ..Node::default()
+        }
+    }
+
+    /// The names by which other containers find it, its own host name first.
+    fn names(&self, report: &mut Report) -> Vec<std::sync::Arc<str>> {
+        let networks = self.get("networks").map_or(&[][..], Yaml::entries);
+        let aliases = networks.iter().flat_map(|it| [it.value.get("aliases"), it.value.get("ipv4_address")]);
+        let mut all = vec![self.text(self.get("hostname"), report), self.entry.key.clone()];
+        all.extend(aliases.chain([self.get("container_name")]).map(|names| self.text(names, report)));
+        let mut names = Vec::new();
+        for name in all.iter().flat_map(|names| names.split_whitespace()) {
+            let fits = name.len() <= 64
+                && name.starts_with(|c: char| c.is_ascii_alphanumeric())
+                && super::listeners::is_name(name);
+            if !fits {
+                report.not_understood(self.entry.line, &format!("The name `{name}`"), "It is no host name.");
+            } else if !names.contains(&name.into()) {
+                names.push(name.into());
+            }
+        }
+        if names.is_empty() { vec!["kafka".into()] } else { names }
+    }
+
+    fn ports(&self, report: &mut Report) -> Vec<(u16, u16)> {
+        let mut published = Vec::new();
+        for item in self.layers.iter().filter_map(|layer| layer.get("ports")).flat_map(Yaml::items) {
+            let text = match (item.get("published"), item.get("target")) {
+                (on_host, inner @ Some(_)) => format!("{}:{}", self.text(on_host, report), self.text(inner, report)),
+                _ => self.text(Some(item), report),
+            };
+            let mut parts = text.trim().trim_end_matches("/tcp").rsplit(':');
+            match (parts.next().and_then(range), parts.next().filter(|part| !part.is_empty()).map(range)) {
+                (Some(inner), Some(Some(on_host))) => published.extend(on_host.zip(inner)),
+                (Some(_), None) => {
+                    let message =
+                        format!("Docker publishes port {} at a port of its own choice.", text.trim_matches(':'));
+                    let reason = "That is another one at each start, so it counts as not published here.";
+                    report.note(item.line, message, reason, None);
+                }
+                _ if text.ends_with("/udp") => {}
+                _ => report.not_understood(item.line, &format!("The port `{text}`"), "Write it as \"9092:9092\"."),
+            }
+        }
+        published
+    }
+
+    /// Its variables, from a map or from a list of `NAME=value`; of two with one name the last.
+    fn environment(&self, report: &mut Report) -> Vec<Setting> {
+        let mut all: Vec<Setting> = Vec::new();
+        for environment in self.layers.iter().rev().filter_map(|layer| layer.get("environment")) {
+            let mut given: Vec<(u32, &str, Option<&str>)> = Vec::new();
+            for Entry { key, line, value } in environment.entries() {
+                match &value.value {
+                    Value::Text(_) | Value::Null => given.push((*line, key, value.text())),
+                    _ => report.not_understood(
+                        *line,
+                        key,
+                        "A variable's value is one text, with commas if it is a list.",
+                    ),
+                }
+            }
+            for item in if environment.entries().is_empty() { environment.items() } else { Vec::new() } {
+                match item.text().map(|text| (text, text.split_once('='))) {
+                    Some((_, Some((name, value)))) => given.push((item.line, name, Some(value))),
+                    Some((name, None)) => given.push((item.line, name, None)),
+                    None => report.not_understood(
+                        item.line,
+                        "A variable",
+                        "In a list it is `- NAME=value`, without a colon.",
+                    ),
+                }
+            }
+            for (line, name, value) in given {
+                // A name alone takes its value from whoever runs Compose.
+                let passed = format!("${{{}}}", name.trim());
+                let value = filled(value.unwrap_or(&passed), line, self.variables, report);
+                all.retain(|known| known.name != name.trim());
+                all.push(Setting { name: name.trim().to_owned(), value, line });
+            }
+        }
+        all
+    }
+}
+
+/// `9092` or `9092-9094`; of a long range, the first ports.
+fn range(text: &str) -> Option<std::ops::RangeInclusive<u16>> {
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    let (first, last): (u16, u16) = (first.trim().parse().ok()?, last.trim().parse().ok()?);
+    (0 < first && first <= last).then(|| first..=last.min(first.saturating_add(31)))
+}

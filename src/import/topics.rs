@@ -1,0 +1,80 @@
+//! The topics that a compose file creates: by wurstmeister's `KAFKA_CREATE_TOPICS`, or by `kafka-topics --create` in a command.
+
+use super::Report;
+use super::listeners::is_name;
+use super::node::Setting;
+
+/// More partitions than a tutorial makes, and than anybody looks at under glass.
+const MAX_PARTITIONS: u32 = 1_000;
+
+/// A topic to create.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Topic {
+    pub(super) line: u32,
+    pub(super) name: String,
+    pub(super) partitions: Option<u32>,
+    pub(super) replication_factor: Option<u32>,
+    /// Its configs as `NAME=VALUE`.
+    pub(super) configs: Vec<String>,
+}
+
+impl Topic {
+    /// The topic of these words, if they are what they should be.
+    fn new(line: u32, name: &str, numbers: [Option<&str>; 2], configs: Vec<String>) -> Option<Self> {
+        let number = |text: Option<&str>| match text {
+            None => Some(None),
+            Some(text) => text.trim().parse().ok().filter(|n| (1..=MAX_PARTITIONS).contains(n)).map(Some),
+        };
+        let (partitions, replication_factor) = (number(numbers[0])?, number(numbers[1])?);
+        let is_plain = |config: &String| config.contains('=') && is_name(&config.replace(['=', ','], ""));
+        let is_right = is_name(name) && !name.starts_with('-') && configs.iter().all(is_plain);
+        is_right.then(|| Self { line, name: name.to_owned(), partitions, replication_factor, configs })
+    }
+
+    /// The line that creates it.
+    pub(super) fn command(&self) -> String {
+        let mut line = format!("kafka-topics.sh --create --if-not-exists --topic {}", self.name);
+        line.extend(self.partitions.map(|n| format!(" --partitions {n}")));
+        line.extend(self.replication_factor.map(|n| format!(" --replication-factor {n}")));
+        line.extend(self.configs.iter().map(|config| format!(" --config {config}")));
+        line
+    }
+}
+
+/// `KAFKA_CREATE_TOPICS: "orders:3:1,prices:1:1:compact"`.
+pub(super) fn of_environment(environment: &[Setting], topics: &mut Vec<Topic>, report: &mut Report) {
+    let get = |name: &str| environment.iter().find(|variable| variable.name == name);
+    let Some(Setting { value, line, .. }) = get("KAFKA_CREATE_TOPICS") else { return };
+    let separator = get("KAFKA_CREATE_TOPICS_SEPARATOR").map_or(",", |variable| &variable.value);
+    for text in value.split(|c| c == '\n' || separator.contains(c)).map(str::trim).filter(|text| !text.is_empty()) {
+        let mut parts = text.split(':');
+        let (name, numbers) = (parts.next().unwrap_or_default(), [parts.next(), parts.next()]);
+        match Topic::new(*line, name, numbers, parts.map(|policy| format!("cleanup.policy={policy}")).collect()) {
+            Some(topic) => topics.push(topic),
+            None => report.not_understood(*line, &format!("The topic `{text}`"), "It is NAME:PARTITIONS:REPLICAS."),
+        }
+    }
+}
+
+/// The calls of `kafka-topics --create` in a shell's command.
+pub(super) fn of_command(command: &str, line: u32, topics: &mut Vec<Topic>, report: &mut Report) {
+    let command = command.replace("\\\n", " ");
+    for call in command.split("kafka-topics").skip(1) {
+        let call = call.split(['\n', ';', '&', '|']).next().unwrap_or(call);
+        let words = call.split_whitespace().flat_map(|word| match word.split_once('=') {
+            Some((flag, value)) if flag.starts_with("--") => vec![flag, value],
+            _ => vec![word],
+        });
+        let words: Vec<&str> = words.map(|word| word.trim_matches(['"', '\'', ')'])).collect();
+        if !words.contains(&"--create") {
+            continue;
+        }
+        let values = |flag: &'static str| words.windows(2).filter(move |pair| pair[0] == flag).map(|pair| pair[1]);
+        let numbers = [values("--partitions").next(), values("--replication-factor").next()];
+        let configs = values("--config").map(str::to_owned).collect();
+        match Topic::new(line, values("--topic").next().unwrap_or_default(), numbers, configs) {
+            Some(topic) => topics.push(topic),
+            None => report.not_understood(line, "A call of kafka-topics", "No shell runs here: write its values out."),
+        }
+    }
+}
