@@ -334,7 +334,7 @@ fn replicas(world: &World) -> Vec<String> {
         let may_differ = leaders.config().compaction.is_some() && world.law_state().may_have_lost(&tp.topic);
         let differs = |log: &Log| match may_differ {
             true => log.log_end_offset() != leaders.log_end_offset(),
-            false => content(log) != content(leaders),
+            false => content(log) != content(leaders) && !missed_a_tombstone(log, leaders),
         };
         for replica in info.replicas {
             let log = world.replica(replica, &tp);
@@ -345,6 +345,15 @@ fn replicas(world: &World) -> Vec<String> {
         }
     }
     problems
+}
+
+/// A replica that is away for longer than `delete.retention.ms` never gets the tombstones of that time. It keeps keys that the
+/// others have deleted, as in Kafka.
+fn missed_a_tombstone(one: &Log, other: &Log) -> bool {
+    let is_brief = one.config().compaction.is_some_and(|config| config.delete_retention_ms < 60_000);
+    let (ones, others) = (newest_committed(one, i64::MAX), newest_committed(other, i64::MAX));
+    let (few, more) = if ones.len() < others.len() { (ones, others) } else { (others, ones) };
+    is_brief && one.log_end_offset() == other.log_end_offset() && few.iter().all(|record| more.contains(record))
 }
 
 /// Without the high watermark: a follower learns it with records or when it moves, so in a partition to which nobody

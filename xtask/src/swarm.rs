@@ -16,7 +16,7 @@ const PROFILE: &str = "swarm";
 const SEEDS_AT_ONCE: u64 = 20;
 
 /// How many seeds the tests explore.
-const SEEDS_IN_TESTS: u64 = 150;
+const SEEDS_IN_TESTS: u64 = 300;
 
 /// The command's flags.
 pub struct Options {
@@ -48,7 +48,10 @@ impl Options {
 
 /// Explores the seeds; `false` when one of them failed.
 pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
-    let terrarium = step("building the native program", || build(project))?;
+    explore_all(project, &step("building the native program", || build(project))?, options)
+}
+
+fn explore_all(project: &Project, terrarium: &Path, options: &Options) -> Result<bool> {
     let commit = output(project.command("git").args(["describe", "--always", "--dirty"])).unwrap_or_default();
     let ranges = ranges(options.from, options.seeds);
     let (next, failed) = (Mutex::new(ranges.into_iter()), Mutex::new(0));
@@ -56,7 +59,7 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
         let work = || -> Result<()> {
             loop {
                 let Some((from, seeds)) = next.lock().expect("no job panics").next() else { return Ok(()) };
-                if !explore(&terrarium, from, seeds)? {
+                if !explore(terrarium, from, seeds)? {
                     *failed.lock().expect("no job panics") += 1;
                 }
             }
@@ -72,9 +75,11 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
     Ok(failed == 0)
 }
 
-/// The part of the tests.
+/// The part of the tests. It takes the program that the other parts have built: a faster one would take longer to build
+/// than all these seeds take, and this one checks more assertions.
 pub fn part(project: &Project) -> Result<Outcome> {
-    if !run_all(project, &Options::new(SEEDS_IN_TESTS))? {
+    run(&mut project.cargo(&["build", "--bin=terrarium"]))?;
+    if !explore_all(project, &project.terrarium("debug"), &Options::new(SEEDS_IN_TESTS))? {
         bail!("a seed of {SEEDS_IN_TESTS} failed; its script is above");
     }
     Ok(Outcome::Passed(format!("{SEEDS_IN_TESTS} seeds")))
