@@ -17,6 +17,8 @@ pub struct Project {
     pub root: PathBuf,
     /// Cargo's target folder, wherever the user's settings put it.
     pub target: PathBuf,
+    /// Its commands run beside others, on what those leave of the processors.
+    is_in_background: bool,
 }
 
 impl Project {
@@ -27,7 +29,12 @@ impl Project {
         // This program is TARGET/debug/xtask: that holds under every setting of the target folder.
         let program = env::current_exe().context("finding the target folder")?;
         let target = program.ancestors().nth(2).context("finding the target folder")?.to_owned();
-        Ok(Self { root, target })
+        Ok(Self { root, target, is_in_background: false })
+    }
+
+    /// The same project for work in the background. That has a target folder of its own, because cargo locks it.
+    pub fn in_background(&self) -> Self {
+        Self { root: self.root.clone(), target: self.target.join("background"), is_in_background: true }
     }
 
     /// Where cargo puts the command line when it builds it with the profile of this folder.
@@ -37,7 +44,14 @@ impl Project {
 
     /// A program that runs in the project's folder.
     pub fn command(&self, program: &str) -> Command {
-        let mut command = Command::new(program);
+        let is_nice = self.is_in_background && cfg!(unix);
+        let mut command = Command::new(if is_nice { "nice" } else { program });
+        if is_nice {
+            command.args(["-n", "19", program]);
+        }
+        if self.is_in_background {
+            command.env("CARGO_TARGET_DIR", &self.target).env("CARGO_TERM_QUIET", "true");
+        }
         command.current_dir(&self.root);
         command
     }

@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Kept in step with deny.toml, whose format follows the program's.
-const CARGO_DENY: &str = "cargo-deny@0.20.2";
+const CARGO_DENY: &str = "cargo-deny@0.19.0";
 
 /// The standard library for WebAssembly.
 pub fn wasm_target(project: &Project) -> Result<()> {
@@ -39,8 +39,12 @@ pub fn npm_packages(project: &Project) -> Result<()> {
     fs::write(&stamp, lock).with_context(|| format!("writing {}", stamp.display()))
 }
 
-/// cargo-deny, built into the target folder.
+/// cargo-deny: the one on the PATH if it has the right version, or else built into the target folder, which takes minutes.
 pub fn cargo_deny(project: &Project) -> Result<PathBuf> {
+    let version = project.command("cargo-deny").arg("--version").output();
+    if version.is_ok_and(|version| version.stdout.trim_ascii() == CARGO_DENY.replace('@', " ").as_bytes()) {
+        return Ok("cargo-deny".into());
+    }
     let root = project.target.join("tools");
     let program = root.join("bin").join(if cfg!(windows) { "cargo-deny.exe" } else { "cargo-deny" });
     let stamp = root.join("cargo-deny.version");

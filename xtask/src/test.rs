@@ -1,4 +1,4 @@
-//! `cargo xtask test`: every check of the project, one after the other, and one table of what they came to.
+//! `cargo xtask test`: every check of the project, and one table of what they came to.
 
 use crate::browser;
 use crate::clients;
@@ -19,7 +19,7 @@ use std::time::Instant;
 /// A check by its name. An error is a failure.
 type Part = (&'static str, fn(&Project) -> Result<Outcome>);
 
-/// In the order they run: what is quick and fails often comes first.
+/// In the order they begin.
 const PARTS: [Part; 13] = [
     ("format", format),
     ("clippy", clippy),
@@ -35,6 +35,10 @@ const PARTS: [Part; 13] = [
     ("install", install::part),
     ("deny", deny),
 ];
+
+/// The parts that only read the sources. In a whole run they go on in the background, while the others wait for clients
+/// and the browser.
+const IN_BACKGROUND: [&str; 5] = ["clippy", "clippy-wasm", "core", "docs", "deny"];
 
 /// What the core must not use, line by line.
 const OUTSIDE: &str = "xtask/fixtures/outside.rs";
@@ -96,7 +100,18 @@ impl Options {
 pub fn run_all(project: &Project, options: &Options) -> bool {
     let chosen = |name: &str| options.only.as_deref().is_none_or(|only| only == name);
     let parts = PARTS.into_iter().filter(|(name, _)| chosen(name));
-    let rows: Vec<Row> = parts.map(|(name, part)| run_part(project, name, part)).collect();
+    let (background, others): (Vec<Part>, Vec<Part>) =
+        parts.partition(|(name, _)| options.only.is_none() && IN_BACKGROUND.contains(name));
+    let run_each = |project: &Project, parts: Vec<Part>| -> Vec<Row> {
+        parts.into_iter().map(|(name, part)| run_part(project, name, part)).collect()
+    };
+    let mut rows = std::thread::scope(|scope| {
+        let beside = scope.spawn(|| run_each(&project.in_background(), background));
+        let mut rows = run_each(project, others);
+        rows.extend(beside.join().expect("no part panics"));
+        rows
+    });
+    rows.sort_by_key(|row| PARTS.iter().position(|(name, _)| *name == row.part));
     print!("{}", report::table(&rows));
     report::is_well(&rows, options.require_all)
 }
