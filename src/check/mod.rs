@@ -30,7 +30,7 @@
 //! What compaction takes out is not lost: below the offset up to which a replica was cleaned, copies of a partition may
 //! differ, and only `newest-kept` says what must be there.
 //!
-//! What the laws remember is bounded: of each partition the batches that can still be lost (see `window`), of the
+//! What the laws remember is bounded: of each partition a summary of the batches in its log (see `window`), of the
 //! metadata log the latest hour.
 
 mod compaction;

@@ -230,7 +230,7 @@ impl PartitionLaw {
             let acked = self.acked.remove(&(batch.base_offset, batch.crc));
             self.window.push(Span { epoch: batch.leader_epoch, ..acked.unwrap_or_else(|| Span::of(batch)) });
             if self.window.is_full() {
-                self.window.shrink(look.tp, &self.known.replicas, look.evidence);
+                self.window.shrink(look.tp, &self.known.replicas, self.cleaned, look.evidence);
             }
         }
         if self.missing.get_min().is_some_and(|((base, _), _)| *base < to) {

@@ -1,16 +1,17 @@
-//! What is committed in a partition and can still go wrong, in a few numbers.
+//! What is committed in a partition, in a few numbers.
 //!
 //! Every batch that a leader's high watermark passes is noted: where it lies, and a digest of its place and checksum. A
-//! batch is forgotten when every replica knows it to be committed and has it on its disk: nothing takes it away then.
-//! Where that does not come (a replica is down for long), old batches are noted together, a span of them with the sum
-//! of their digests, so that the window never holds more than [`MAX_SPANS`].
+//! batch is forgotten only when every replica has deleted it: one that is on every disk is still lost if a broker with
+//! a new disk is elected. Old batches are noted together, a span of them with the sum of their digests. Acknowledged
+//! records and others, such as markers, stay apart, so that a loss in the middle of a span is counted exactly. The window
+//! has [`MAX_SPANS`] then, or as many as its log has changes between the two.
 
 use super::evidence::Evidence;
 use super::writers::Writers;
-use crate::base::{HostId, SimTime, TopicPartition, Vector};
+use crate::base::{HostId, TopicPartition, Vector};
 use crate::storage::{Log, StoredBatch};
 
-/// How many spans a window holds at most.
+/// How many spans a window holds before it notes old ones together.
 const MAX_SPANS: usize = 256;
 
 /// Consecutive batches of a log.
@@ -51,6 +52,14 @@ impl Span {
         self.acked = self.acked.and(&Writers::One(producer, records));
         self.acks_one |= acks == 1;
         self.isr = self.isr.min(u8::try_from(isr).unwrap_or(u8::MAX));
+    }
+
+    /// Whether all of its records were acknowledged, or none; no answer if some were.
+    fn is_acknowledged(&self) -> Option<bool> {
+        match i64::from(self.acked.records()) {
+            0 => Some(false),
+            records => (records == self.last + 1 - self.base).then_some(true),
+        }
     }
 
     /// Both, which lie side by side.
@@ -101,12 +110,14 @@ pub(super) fn mark(base_offset: i64, crc: u32) -> u64 {
     mark ^ (mark >> 27)
 }
 
-/// The committed batches of a partition that can still go wrong.
+/// The committed batches of a partition.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Window {
     spans: Vector<Span>,
     /// Offset after the last committed record.
     end: i64,
+    /// How many spans were left when it last shrank.
+    left: usize,
 }
 
 impl Window {
@@ -123,25 +134,24 @@ impl Window {
 
     /// Whether it is time to forget something.
     pub(super) fn is_full(&self) -> bool {
-        self.spans.len() >= MAX_SPANS
+        self.spans.len() >= MAX_SPANS.max(self.left + self.left / 4)
     }
 
-    /// Forgets what every replica has safe, and if that is too little, notes old batches together.
-    pub(super) fn shrink(&mut self, tp: &TopicPartition, replicas: &[i32], evidence: &dyn Evidence) {
-        let now: SimTime = evidence.now();
-        let safe = |replica: &i32| evidence.log(*replica, tp).map_or(0, |log| safe_offset(log, now));
-        let floor = replicas.iter().map(safe).min().unwrap_or(0);
+    /// Forgets what every replica has deleted, and notes old batches together: any that lie below `cleaned`, where
+    /// compaction has been.
+    pub(super) fn shrink(&mut self, tp: &TopicPartition, replicas: &[i32], cleaned: i64, evidence: &dyn Evidence) {
+        let start = |replica: &i32| evidence.log(*replica, tp).map_or(0, Log::log_start_offset);
+        let floor = replicas.iter().map(start).min().unwrap_or(0);
         let gone = self.spans.iter().take_while(|span| span.last < floor).count();
         self.spans = self.spans.split_off(gone);
-        if self.spans.len() <= MAX_SPANS / 2 {
-            return;
-        }
-        let young = self.spans.split_off(MAX_SPANS / 2);
-        let mut old = std::mem::take(&mut self.spans).into_iter();
+        let young = self.spans.split_off(self.spans.len().saturating_sub(MAX_SPANS / 2));
+        let mut old = std::mem::take(&mut self.spans).into_iter().peekable();
         while let Some(span) = old.next() {
-            self.spans.push_back(old.next().map_or_else(|| span.clone(), |next| span.and(&next)));
+            let is_alike = |next: &Span| next.last < cleaned || next.is_acknowledged() == span.is_acknowledged();
+            self.spans.push_back(old.next_if(is_alike).map_or_else(|| span.clone(), |next| span.and(&next)));
         }
         self.spans.append(young);
+        self.left = self.spans.len();
     }
 
     /// Takes out the first span that a log does not hold, and all behind it.
@@ -166,14 +176,10 @@ impl Window {
     }
 }
 
-/// Offset below which a replica knows everything to be committed, and has it on its disk.
-fn safe_offset(log: &Log, now: SimTime) -> i64 {
-    log.high_watermark().min(log.durable_offset(now))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::SimTime;
     use crate::wire::records::{self, Record};
 
     fn log(values: &[&str]) -> Log {
@@ -227,7 +233,7 @@ mod tests {
         for batch in all.batches_from(0) {
             window.push(Span::of(batch));
             if window.is_full() {
-                window.shrink(&TopicPartition::new("t", 0), &[1], &Nothing);
+                window.shrink(&TopicPartition::new("t", 0), &[1], 0, &Nothing);
             }
             assert!(window.spans.len() <= MAX_SPANS);
         }

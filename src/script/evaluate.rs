@@ -277,7 +277,8 @@ impl<'a> Looker<'a> {
             Query::Committed(group, tp) => {
                 self.group(group, at, |_, info| committed(info, tp).map_or(Value::None, Value::Number))
             }
-            Query::Members(group) => self.group(group, at, |_, info| {
+            Query::Members(group) => self.group(group, at, |world, _| {
+                let info = world.group(group).expect("it was just found");
                 Value::Set(info.members.iter().map(|member| Value::Name(member.client.to_string())).collect())
             }),
             Query::Generation(group) => self.group(group, at, |_, info| number(info.generation)),
@@ -313,7 +314,7 @@ impl<'a> Looker<'a> {
     }
 
     fn group(&mut self, name: &str, at: Position, look: impl FnOnce(&World, &GroupInfo) -> Value) -> Value {
-        match self.world.group(name) {
+        match self.world.group_without_members(name) {
             Some(info) => look(self.world, &info),
             None => self.miss(at, no_group(self.world, name)),
         }

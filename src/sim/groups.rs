@@ -82,6 +82,15 @@ fn classic_member(member: &ClassicMember, session: Option<Countdown>) -> MemberI
 impl World {
     /// A group, as its coordinator has it.
     pub fn group(&self, group: &str) -> Option<GroupInfo> {
+        self.group_with(group, usize::MAX)
+    }
+
+    /// The same without its members. `run until` asks after every event, and a large group's members take long to list.
+    pub fn group_without_members(&self, group: &str) -> Option<GroupInfo> {
+        self.group_with(group, 0)
+    }
+
+    fn group_with(&self, group: &str, most_members: usize) -> Option<GroupInfo> {
         let shard = self.group_shard(group)?;
         let id = StrBytes::from_string(group.to_owned());
         let offset = |(topic, partition, offset): (&StrBytes, i32, i64)| {
@@ -89,8 +98,8 @@ impl World {
         };
         let committed = shard.committed_offsets(&id).map(offset).collect();
         match shard.consumer_group(&id) {
-            Some(known) => Some(self.consumer_group(shard, known, committed)),
-            None => Some(classic_group(shard, shard.group(&id)?, committed)),
+            Some(known) => Some(self.consumer_group(shard, known, committed, most_members)),
+            None => Some(classic_group(shard, shard.group(&id)?, committed, most_members)),
         }
     }
 
@@ -99,6 +108,7 @@ impl World {
         shard: &GroupShard,
         group: &ConsumerGroup,
         committed: Vec<(TopicPartition, i64)>,
+        most_members: usize,
     ) -> GroupInfo {
         let member = |member: &ConsumerMember| MemberInfo {
             id: text(&member.member_id),
@@ -111,17 +121,16 @@ impl World {
             awaits_sync: false,
             session: shard.session(group.group_id(), &member.member_id),
         };
-        let members: Vec<MemberInfo> = group.members().map(member).collect();
         GroupInfo {
             id: text(group.group_id()),
             state: group.state().name(),
             generation: group.epoch(),
             is_of_consumers: true,
-            protocol: (!members.is_empty()).then(|| shard.assignor_of(group).name.into()),
+            protocol: group.members().next().map(|_| shard.assignor_of(group).name.into()),
             leader: None,
             rebalance: None,
             gathers: false,
-            members,
+            members: group.members().take(most_members).map(member).collect(),
             committed,
         }
     }
@@ -145,7 +154,12 @@ impl World {
     }
 }
 
-fn classic_group(shard: &GroupShard, group: &ClassicGroup, committed: Vec<(TopicPartition, i64)>) -> GroupInfo {
+fn classic_group(
+    shard: &GroupShard,
+    group: &ClassicGroup,
+    committed: Vec<(TopicPartition, i64)>,
+    most_members: usize,
+) -> GroupInfo {
     let id = group.group_id();
     let rebalance = shard.rebalance(id);
     let member = |member: &ClassicMember| classic_member(member, shard.session(id, member.member_id()));
@@ -158,7 +172,7 @@ fn classic_group(shard: &GroupShard, group: &ClassicGroup, committed: Vec<(Topic
         leader: group.leader().map(text),
         rebalance: rebalance.map(|(countdown, _)| countdown),
         gathers: rebalance.is_some_and(|(_, gathers)| gathers),
-        members: group.members().map(member).collect(),
+        members: group.members().take(most_members).map(member).collect(),
         committed,
     }
 }

@@ -187,12 +187,6 @@ impl Log {
         self.segments().map(|segment| segment.unflushed(now, &self.config)).sum()
     }
 
-    /// Offset of the first record that would go if the power went at `now`; the log's end when none would.
-    pub fn durable_offset(&self, now: SimTime) -> i64 {
-        let mut dirty = self.segments().filter(|segment| segment.is_dirty(now, &self.config));
-        dirty.next().map_or(self.log_end_offset, |segment| segment.durable_offset(now, &self.config))
-    }
-
     /// Id of its topic, which the file `partition.metadata` beside its segments holds; none before it was assigned.
     pub fn topic_id(&self) -> Option<Uuid> {
         self.topic_id

@@ -32,6 +32,15 @@ fn seeds_that_ended_the_program_are_well() {
     }
 }
 
+/// In 49 a broker with a new disk is elected, and records are lost that were on every disk. In 421 and 544 what is lost
+/// lies between records that were never acknowledged. In 1000948 a replica misses a tombstone.
+#[test]
+fn seeds_that_were_misjudged_are_well() {
+    for seed in [49, 421, 544, 1_000_948] {
+        assert_eq!(explored(seed).0.problems, [""; 0], "seed {seed}");
+    }
+}
+
 #[test]
 fn a_seed_is_one_history() {
     let (finding, script) = explored(3);
