@@ -2,4 +2,7 @@
 // page asks for in the address.
 const { default: init } = await import(`../web.js${location.search}`);
 
+// The runtime of the code lab's programs, for src/web/worker/programs.rs.
+globalThis.loadLab = async () => (await import(`../lab/host.js${location.search}`)).open();
+
 await init({ module_or_path: new URL(`../web_bg.wasm${location.search}`, location) });

@@ -195,6 +195,13 @@ pub enum ToWorker {
         /// The key under which it lies.
         key: String,
     },
+    /// Let programs with this source run: somebody has pressed Run. It is answered like a command.
+    Allow {
+        /// A number that the answer repeats.
+        id: u32,
+        /// The source.
+        source: String,
+    },
 }
 
 /// What a person does to a session. The page puts it down in its journal before it asks for it, because writing there takes

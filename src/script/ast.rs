@@ -147,6 +147,8 @@ pub enum Node {
     Consumer(String),
     /// `copier c1`.
     Copier(String),
+    /// The instance of a program with this name.
+    Program(String),
     /// `outside`: all clients that are not of this world, such as those of a gateway.
     Outside,
     /// A function that names one, such as `leader(orders-0)`.

@@ -354,6 +354,7 @@ impl<'a> Looker<'a> {
             Node::Producer(name) => (format!("producer {name}"), no_producer(self.world, name)),
             Node::Consumer(name) => (format!("consumer {name}"), no_consumer(self.world, name)),
             Node::Copier(name) => (format!("copier {name}"), format!("there is no copier {name}")),
+            Node::Program(name) => (format!("program {name}"), format!("there is no program {name}")),
             Node::Outside => ("outside".into(), "nobody has come from outside: that is what a gateway is for".into()),
             Node::Found(function) => match self.value(function) {
                 Value::Number(id) => {

@@ -376,7 +376,7 @@ impl SessionLoader {
     /// the saved number is given.
     fn translate(&self, what: &mut External, session: &Session) -> Option<Option<ConnId>> {
         match what {
-            External::Arrive | External::ScriptGoesOn { .. } => Some(None),
+            External::Arrive | External::ScriptGoesOn { .. } | External::Program { .. } => Some(None),
             External::Connect { conn, .. } => Some(Some(*conn)),
             External::Send { conn, .. } | External::Close { conn } => {
                 *conn = *self.conns.get(conn)?;

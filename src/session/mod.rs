@@ -16,6 +16,7 @@ mod load;
 mod older;
 mod outside;
 mod past;
+mod programs;
 mod save;
 mod side_by_side;
 mod tree;
@@ -39,6 +40,7 @@ use crate::tools::Invocation;
 use answers::Answers;
 use checkpoints::Checkpoints;
 use given::Given;
+use programs::Programs;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -57,6 +59,7 @@ pub struct Session {
     ahead: Vector<Given>,
     /// How its history differs from the one that was saved, if it was loaded and does.
     difference: Option<Arc<Difference>>,
+    programs: Programs,
 }
 
 /// A command that somebody typed, and its place in history: at this time, after so many steps of the world. Both are
@@ -92,6 +95,7 @@ impl Session {
             checkpoints: Checkpoints::default(),
             ahead: Vector::new(),
             difference: None,
+            programs: Programs::default(),
         })
     }
 
@@ -309,7 +313,9 @@ impl Session {
     }
 
     fn turn(&mut self, limit: SimTime) -> Turn {
-        let Some((steps, at)) = self.ahead.front().map(Given::place) else { return self.own_turn(limit) };
+        let Some((steps, at)) = self.ahead.front().map(Given::place) else {
+            return if self.run_program(limit) { Turn::Acted } else { self.own_turn(limit) };
+        };
         if self.world().steps() < steps || at > limit {
             let turn = self.own_turn(limit.min(at));
             assert!(turn != Turn::Rests || at > limit, "what was done after {steps} steps at {at} has its place");

@@ -4,8 +4,9 @@
 //! put down as what a person types is: a replay gives the same bytes to the same broker after the same step.
 
 use super::Session;
-use crate::base::{ConnId, SimTime, SortedSet};
+use crate::base::{ConnId, SimTime, SortedSet, Vector};
 use crate::sim::CommandError;
+use crate::sim::program::Reply;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -52,6 +53,13 @@ pub enum External {
         /// With so many lines done.
         done: u32,
     },
+    /// A program took a turn.
+    Program {
+        /// Its place among the world's programs.
+        nth: u32,
+        /// What it did; none if it was not allowed to run, and was paused.
+        reply: Option<Reply>,
+    },
 }
 
 impl Session {
@@ -69,6 +77,11 @@ impl Session {
     /// What came from outside so far; nothing when it is not kept.
     pub fn outside(&self) -> impl Iterator<Item = &FromOutside> {
         self.outside.iter().flatten()
+    }
+
+    /// How much came from outside so far.
+    pub(super) fn outside_count(&self) -> usize {
+        self.outside.as_ref().map_or(0, Vector::len)
     }
 
     /// Gives the world an outside: from then on faults can name it.
@@ -156,12 +169,13 @@ impl Session {
                 self.script_goes_on();
             }
             External::ScriptGoesOn { .. } => {}
+            External::Program { nth, reply } => self.program_turn(nth, reply)?,
         }
         Ok(made)
     }
 
     /// Puts down what came just now.
-    fn keep(&mut self, what: External) {
+    pub(super) fn keep(&mut self, what: External) {
         let (at, steps, typed) = (self.world().now(), self.world().steps(), self.log.len() as u32);
         if let Some(outside) = &mut self.outside {
             outside.push_back(FromOutside { at, steps, typed, what });

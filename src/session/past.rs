@@ -69,8 +69,9 @@ impl Session {
     /// each at its place, as time passes.
     pub fn follow(&mut self, whole: &Self) {
         let log = whole.log.iter().skip(self.log.len()).cloned();
-        let outside = whole.outside().skip(self.outside().count()).cloned();
+        let outside = whole.outside().skip(self.outside_count()).cloned();
         self.ahead = in_order(self.log.len(), log, outside).into();
+        self.programs.recorded_until = whole.world().steps();
         // Whose choices were those of a loaded save, a free choice may be another.
         let commands = whole.log.len() as u32;
         let chosen = whole.runner.chosen().iter().filter(|chosen| chosen.typed.is_none_or(|nth| nth < commands));
@@ -79,9 +80,13 @@ impl Session {
 
     /// As [`Session::follow`], but only as far as the command of `whole` with this index, which is not given any more.
     pub fn follow_until(&mut self, whole: &Self, command: usize) {
-        let earlier = Self { log: whole.log.iter().take(command).cloned().collect(), ..whole.clone() };
+        let log = whole.log.iter().take(command).cloned().collect();
+        // What came from outside after that command belongs to the history that it began.
+        let outside = Some(whole.outside().take_while(|came| came.typed as usize <= command).cloned().collect());
+        let earlier = Self { log, outside, ..whole.clone() };
         self.follow(&earlier);
         if let Some(undone) = whole.log.get(command) {
+            self.programs.recorded_until = undone.steps;
             let chosen = earlier.runner.chosen().iter().filter(|chosen| chosen.at <= undone.at);
             self.runner.choose_again(chosen.filter(|c| c.typed.is_none_or(|nth| nth < command as u32)).cloned());
         }
@@ -95,12 +100,13 @@ impl Session {
     /// From here on it goes its own way.
     pub fn leave(&mut self) {
         self.ahead.clear();
+        self.programs.recorded_until = 0;
         self.runner.choose_again([]);
     }
 
     /// Whether it stands at an earlier moment than `other`, of the same history.
     pub fn is_before(&self, other: &Self) -> bool {
-        let place = |s: &Self| (s.world().steps(), s.world().now(), s.log.len(), s.outside().count());
+        let place = |s: &Self| (s.world().steps(), s.world().now(), s.log.len(), s.outside_count());
         place(self) < place(other)
     }
 }

@@ -83,6 +83,7 @@ impl World {
             Command::Fault(fault) => self.carry_out_fault(line, fault),
             Command::Broker(broker) => self.join(line, broker),
             Command::Controller(controller) => self.join_controller(line, controller),
+            Command::Program(deployment) => self.deploy(line, deployment),
         }
     }
 
@@ -220,6 +221,7 @@ impl World {
             Node::Producer(producer) => producer.close(ctx),
             Node::Consumer(consumer) => consumer.close(ctx),
             Node::Copier(copier) => copier.close(ctx),
+            Node::Program(program) => program.terminate(ctx.now()),
             _ => {}
         });
     }
@@ -310,7 +312,8 @@ impl World {
     }
 
     fn check_new_client(&self, name: &str) -> Result<(), CommandError> {
-        if self.producer(name).is_some() || self.consumer(name).is_some() {
+        let is_program = self.programs().any(|(_, program)| program.name() == name);
+        if is_program || self.producer(name).is_some() || self.consumer(name).is_some() {
             return Err(CommandError(format!("there is a client {name} already")));
         }
         Ok(())

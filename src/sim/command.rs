@@ -1,5 +1,6 @@
 //! Commands: the only way in which anything outside changes a world.
 
+use super::program::Deployment;
 use super::{Fault, NewBroker, NewController};
 use crate::base::{HostId, TopicPartition};
 use crate::client::{
@@ -106,6 +107,8 @@ pub enum Command {
     },
     /// Starts a controller that joins the cluster, as an observer of the metadata quorum.
     Controller(NewController),
+    /// Starts somebody's own program, or replaces its instances.
+    Program(Deployment),
 }
 
 /// A client that is to be started again.

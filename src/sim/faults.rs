@@ -150,13 +150,18 @@ impl World {
         let refuse = |message: String| Err(CommandError(message));
         let name = |host: HostId| self.host_name(host);
         match *fault {
+            Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
+                if self.program(host).is_some() =>
+            {
+                refuse(format!("{} has no disk", name(host)))
+            }
             Fault::PowerLoss(host)
             | Fault::Stop(host)
             | Fault::Start(host)
             | Fault::Restart(host)
             | Fault::SlowDisk(host, _)
             | Fault::Disk(host, ..)
-                if !matches!(self.host(host).node, Node::Server(_)) =>
+                if !matches!(self.host(host).node, Node::Server(_) | Node::Program(_)) =>
             {
                 refuse(format!("{} is no node of the cluster: it has no disk and is closed, not stopped", name(host)))
             }
@@ -203,7 +208,8 @@ impl World {
     }
 
     /// A process ends without a word of its own.
-    fn end(&mut self, id: HostId, how: End, cause: EventId) {
+    pub(super) fn end(&mut self, id: HostId, how: End, cause: EventId) {
+        let now = self.now();
         let host = self.host_mut(id);
         host.crashed = true;
         host.next = None;
@@ -213,6 +219,9 @@ impl World {
         host.held.clear();
         host.busy_until = SimTime::ZERO;
         let Host { node, disk, rng, .. } = host;
+        if let Node::Program(program) = node {
+            program.killed(now, "SIGKILL");
+        }
         let mut cut = None;
         if let Node::Server(server) = node {
             let ends = |disk: &Disk| -> Vec<(TopicPartition, i64)> {
@@ -255,9 +264,12 @@ impl World {
     }
 
     /// A node's process is told to stop.
-    fn stop(&mut self, id: HostId, cause: EventId) {
+    pub(super) fn stop(&mut self, id: HostId, cause: EventId) {
         self.with_host(id, Some(cause), |host, ctx| {
             host.disk.set_clock(ctx.now());
+            if let Node::Program(program) = &mut host.node {
+                program.terminate(ctx.now());
+            }
             if let Node::Server(server) = &mut host.node
                 && server.stop(ctx, &mut host.disk)
             {

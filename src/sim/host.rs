@@ -2,6 +2,7 @@
 
 use super::net::Side;
 use super::outside::Outside;
+use super::program::Program;
 use crate::base::{ConnId, EventId, Rng, SimDuration, SimTime};
 use crate::client::{Consumer, Copier, Producer};
 use crate::machine::{Ctx, Input};
@@ -80,10 +81,11 @@ pub(super) enum Node {
     Copier(Box<Copier>),
     Tool(Box<Tool>),
     Outside(Outside),
+    Program(Box<Program>),
 }
 
 /// What a client's host is called before its name.
-const CLIENTS: [&str; 3] = ["producer", "consumer", "copier"];
+const CLIENTS: [&str; 4] = ["producer", "consumer", "copier", "program"];
 
 /// The client that a host's name tells of: what it is, and its own name.
 pub fn client_of(host: &str) -> Option<(&str, &str)> {
@@ -117,6 +119,7 @@ impl Node {
             Self::Producer(producer) => Some(producer.name()),
             Self::Consumer(consumer) => Some(consumer.name()),
             Self::Copier(copier) => Some(copier.name()),
+            Self::Program(program) => Some(program.name()),
             Self::Server(_) | Self::Tool(_) | Self::Outside(_) => None,
         }
     }
@@ -162,6 +165,10 @@ impl Host {
             Node::Copier(copier) => copier.handle(input, ctx),
             Node::Tool(tool) => tool.handle(input, ctx),
             Node::Outside(outside) => outside.handle(input),
+            Node::Program(program) => {
+                program.handle(&input, ctx);
+                self.crashed = program.has_failed();
+            }
         }
     }
 
@@ -186,6 +193,7 @@ impl Host {
             Node::Copier(copier) => copier.next_deadline(),
             Node::Tool(tool) => tool.next_deadline(),
             Node::Outside(_) => None,
+            Node::Program(program) => program.next_deadline(),
         }
     }
 }

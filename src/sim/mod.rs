@@ -21,6 +21,7 @@ mod net;
 mod nodes;
 mod outside;
 mod permission;
+pub mod program;
 mod requests;
 mod scheduler;
 mod spec;

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | nothing, or `course` | the course |
 //! | `sandbox` | the sandbox; so does any part below without a view |
+//! | `lab` | the code lab; `lab=avro` opens an example in it |
 //! | `lesson=6.1` | a lesson |
 //! | `handout=6` | a module of the course, to be printed |
 //! | `make=my-1` | a lesson that somebody makes |
@@ -40,6 +41,8 @@ pub enum View {
     Handout(u32),
     /// The form for a lesson of one's own, by its name in this browser.
     Make(String),
+    /// The code lab, with the example that it opens; that may be empty.
+    Lab(String),
 }
 
 impl View {
@@ -49,6 +52,7 @@ impl View {
             "class" => Some(Self::Class),
             "sandbox" => Some(Self::Sandbox),
             "lesson" if !value.is_empty() => Some(Self::Lesson(value.to_owned())),
+            "lab" => Some(Self::Lab(value.to_owned())),
             "handout" => value.parse().ok().map(Self::Handout),
             "make" if !value.is_empty() => Some(Self::Make(value.to_owned())),
             _ => None,
@@ -275,7 +279,9 @@ impl Address {
     pub fn of_session(before: &Self) -> Self {
         let Self { present, embed, rest, dialog, .. } = before.clone();
         let dialog = dialog.filter(|dialog| matches!(dialog, Dialog::Compare(Sides::Branches(_))));
-        Self { view: View::Sandbox, dialog, present, embed, rest, ..Self::default() }
+        // The code lab shows the same session, and a link that was made in it is about its programs.
+        let view = if matches!(before.view, View::Lab(_)) { View::Lab(String::new()) } else { View::Sandbox };
+        Self { view, dialog, present, embed, rest, ..Self::default() }
     }
 
     /// The address as it follows a URL's path: with its `?`, or nothing where all is as usual.
@@ -285,6 +291,8 @@ impl Address {
             View::Course => {}
             View::Class => parts.push("class".to_owned()),
             View::Sandbox => parts.push("sandbox".to_owned()),
+            View::Lab(example) if example.is_empty() => parts.push("lab".to_owned()),
+            View::Lab(example) => parts.push(format!("lab={}", encoded(example))),
             View::Lesson(id) => parts.push(format!("lesson={}", encoded(id))),
             View::Handout(number) => parts.push(format!("handout={number}")),
             View::Make(name) => parts.push(format!("make={}", encoded(name))),

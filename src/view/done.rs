@@ -20,7 +20,7 @@ pub fn done(line: &str, session: &Session) -> Option<String> {
 /// A host that the last command named, or chose by an expression.
 fn name(named: &Named, session: &Session) -> String {
     let id = match &named.node {
-        Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) => return name.clone(),
+        Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => return name.clone(),
         Node::Outside => return "outside".into(),
         Node::Broker(id) | Node::Controller(id) => Some(*id),
         Node::Found(_) => {

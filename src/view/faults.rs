@@ -122,6 +122,7 @@ fn add(out: &mut Vec<Offer>, tool: Option<Tool>, icon: &'static str, label: &str
 pub fn node_words(scene: &Scene, host: u32) -> Option<String> {
     let view = scene.hosts.get(&host)?;
     Some(match view.role {
+        _ if view.program.is_some() => format!("program {}", view.name),
         Role::Broker(id) => format!("broker {id}"),
         Role::Controller(id) => format!("controller {id}"),
         Role::Producer | Role::Consumer | Role::Copier => format!("{} {}", view.role.word(), view.name),

@@ -141,6 +141,7 @@ fn host(scene: &mut Scene, name: &str, role: Role) -> u32 {
             slow_disk: 1,
             slow_cpu: 1,
             dirs: Vec::new(),
+            program: None,
         },
     );
     id

@@ -406,6 +406,9 @@ fn client(scene: &Scene, host: u32) -> Sheet {
         out.state = Some((capital(word), Tone::Warn));
     }
     out.lead = match view.role {
+        _ if view.program.is_some() => {
+            "A program of the code lab. Its numbers are read from its requests and responses."
+        }
         Role::Producer => "A producer.",
         Role::Consumer => "A consumer.",
         Role::Copier => {

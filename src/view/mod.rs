@@ -33,6 +33,7 @@ mod observe;
 mod packet;
 mod playback;
 mod player;
+mod programs;
 mod rebalances;
 mod records;
 mod retention;
@@ -83,14 +84,15 @@ pub use observe::{Annals, Observer, position};
 pub use packet::{Cargo, PacketView, RIDERS, records_text};
 pub use playback::Playback;
 pub use player::{Frame, HOP_MS, Player, Position, Printed, Speed};
+pub use programs::{ConsoleEntry, Instance};
 pub use rebalances::{Note, Rebalances, Round};
 pub use ribbon::{Piece, Ribbon};
 pub use route::{Place, Route};
 pub use scenarios::{SCENARIOS, STORY_SEED, Scenario, beginning, picture};
 pub use scene::{
     BrokerPhase, BrokerView, Cell, ConsumerView, ControllerView, CutView, Election, GroupState, GroupView, Health,
-    Holding, HostView, LawView, LinkView, MemberInfo, PartitionView, Process, ProducerView, QuorumRecord, QuorumView,
-    RaftRole, ReplicaKey, ReplicaView, Role, Scene, SetConfig, Standing, TAIL, TopicView, TransactionPart,
+    Holding, HostView, LawView, LinkView, MemberInfo, PartitionView, Process, ProducerView, ProgramView, QuorumRecord,
+    QuorumView, RaftRole, ReplicaKey, ReplicaView, Role, Scene, SetConfig, Standing, TAIL, TopicView, TransactionPart,
     TransactionStage, acks_label,
 };
 pub use segments::SegmentView;

@@ -464,6 +464,7 @@ fn started(scene: &Scene, host: Option<HostId>, fallback: &str) -> String {
     let known = host.and_then(|host| Some((host, scene.hosts.get(&host.0)?)));
     let Some((host, view)) = known else { return fallback.to_string() };
     match view.role {
+        _ if view.program.is_some() => format!("Program {}", view.name),
         Role::Broker(id) => format!("Broker {id}"),
         Role::Controller(id) => format!("Controller {id}"),
         Role::Producer => {

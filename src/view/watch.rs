@@ -13,6 +13,7 @@ use super::writes::{Write, Writes};
 use crate::base::{EventId, SimDuration, SimTime, Vector};
 use crate::script::{Breakpoints, Error, Line, Reply, Statement};
 use crate::session::{Ladder, LoadError, Loading, Session, SessionLoader};
+use crate::sim::program::Runtime;
 use crate::sim::{TraceEvent, World};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
@@ -186,6 +187,11 @@ impl Watch {
         if let Some(tip) = &mut self.tip {
             tip.session.rename(Some(title.to_owned()));
         }
+    }
+
+    /// Has the session's programs run by this runtime wherever new history is made.
+    pub fn set_runtime(&mut self, runtime: Runtime) {
+        self.session.set_runtime(Some(runtime));
     }
 
     /// The scene.
@@ -401,6 +407,8 @@ impl Watch {
         let near = self.near.iter().cloned().chain([here]).filter(|moment| fits(&moment.session));
         let best = rung.into_iter().chain(near).max_by_key(|moment| moment.session.world().steps());
         let Some(mut moment) = best else { return };
+        // Going somewhere only replays.
+        moment.session.set_runtime(None);
         match goal {
             Goal::Undo => moment.session.follow_until(&whole.session, last),
             _ => moment.session.follow(&whole.session),
@@ -455,6 +463,7 @@ impl Watch {
         self.known = if undone.is_some() { end } else { self.known.max(end) };
         // A copy has the title of its time.
         session.rename(self.session.title().map(str::to_owned));
+        session.set_runtime(self.session.runtime());
         (self.session, self.events) = (session, events);
         self.told_at = self.session.world().now();
         self.observer.survey(self.session.world(), annals);

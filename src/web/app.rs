@@ -20,7 +20,7 @@ use super::terms::{Explain, Terms};
 use super::time::Time;
 use super::zoom::Zoom;
 use super::{
-    api, bottom, breakpoints, class, compare, course, dialog, groups, handout, lesson, maker, menu, navigation,
+    api, bottom, breakpoints, class, compare, course, dialog, groups, handout, lab, lesson, maker, menu, navigation,
     notices, present, sandbox, sessions, speech, stage, terminal, terms,
 };
 use crate::base::{SortedSet, TopicPartition};
@@ -284,6 +284,7 @@ impl Component for App {
             _ if self.address.present => self.part(Part::Stage, || present::hall(self, ctx)),
             View::Course => course::course(self, ctx),
             View::Class => class::class(self, ctx),
+            View::Lab(example) => lab::lab(self, ctx, example),
             View::Handout(number) => {
                 let back = ctx.link().callback(|_| Msg::Go(View::Course));
                 html! { <handout::Handout key={*number} number={*number} {back} /> }
@@ -550,6 +551,9 @@ impl App {
         self.refreshed += 1;
         let version = self.desk.with(Player::version);
         let is_first = self.asked.is_none();
+        if matches!(self.address.view, View::Lab(_)) && (!self.desk.playing() || self.refreshed.is_multiple_of(PARTS)) {
+            self.desk.ask_of_programs();
+        }
         if version == self.asked || !is_first && self.desk.playing() && !self.refreshed.is_multiple_of(6 * PARTS) {
             return;
         }
@@ -642,7 +646,7 @@ fn is_lesson(view: &View) -> bool {
     match view {
         View::Lesson(id) => crate::lesson::lesson(id).is_some() || own::text(id).is_some(),
         View::Make(name) => own::text(name).is_some(),
-        View::Course | View::Class | View::Handout(_) | View::Sandbox => false,
+        View::Course | View::Class | View::Handout(_) | View::Lab(_) | View::Sandbox => false,
     }
 }
 

@@ -31,6 +31,7 @@ pub(super) fn course(app: &App, ctx: &Context<App>) -> Html {
                         <div class="ways">
                             { start(app, ctx) }
                             <button class="btn big line" onclick={go(ctx, View::Sandbox)}>{ "Open the sandbox" }</button>
+                            <button class="btn big line" onclick={go(ctx, View::Lab(String::new()))}>{ "Run your own code" }</button>
                         </div>
                         <p class="free">{ "Free. No account, nothing to install." }</p>
                     </div>

@@ -10,6 +10,7 @@ mod lessons;
 mod life;
 mod lines;
 mod making;
+mod programs;
 mod prompt;
 mod travel;
 
@@ -57,6 +58,7 @@ pub(crate) struct Desk {
     /// Whether anybody sees the session: unseen, it stands still.
     watched: Cell<bool>,
     lines: lines::Lines,
+    programs: programs::Programs,
     prompt: prompt::Prompt,
     travel: travel::Travel,
     listeners: RefCell<Vec<Listener>>,
@@ -115,6 +117,7 @@ impl Desk {
             life: life::Life::default(),
             watched: Cell::new(true),
             lines: lines::Lines::default(),
+            programs: programs::Programs::default(),
             prompt: prompt::Prompt::default(),
             travel: travel::Travel::new(wants_play),
             listeners: RefCell::default(),

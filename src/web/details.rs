@@ -8,8 +8,8 @@ use super::terms::marked;
 use super::time::Time;
 use crate::base::{EventId, SimTime, TopicPartition};
 use crate::view::{
-    Cause, Cell, Dialog, Link, Mark, Offer, Owner, Player, Role, Scene, Selection, Sheet, Table, Token, Tone, Why,
-    offers, sheet,
+    Cause, Cell, Dialog, HostView, Link, Mark, Offer, Owner, Player, Role, Scene, Selection, Sheet, Table, Token, Tone,
+    View, Why, offers, sheet,
 };
 use yew::prelude::*;
 
@@ -85,10 +85,14 @@ fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
             html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Its lag and its rebalances" }</span></button> }
         }
         Selection::Client(host) => {
-            let found = app.desk.with(|p| p.scene().hosts.get(host).map(|view| (view.role, view.name.clone())));
-            let Some((role, name)) = found.flatten() else { return Html::default() };
+            let found = app.desk.with(|p| p.scene().hosts.get(host).cloned());
+            let Some(HostView { role, name, program, .. }) = found.flatten() else { return Html::default() };
             let (producer, consumer) = (Owner::Producer(name.clone()), Owner::Consumer(name.clone()));
             match role {
+                _ if program.is_some() => {
+                    let open = ctx.link().callback(|_| Msg::Go(View::Lab(String::new())));
+                    html! { <button class="btn line wide" onclick={open}>{ icon("code", 16) }<span>{ "Its code and console" }</span></button> }
+                }
                 Role::Producer => button(producer, format!("Configure {name}")),
                 Role::Consumer => button(consumer, format!("Configure {name}")),
                 Role::Copier => html! {

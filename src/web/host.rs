@@ -99,7 +99,7 @@ impl Host {
 }
 
 /// What a page that is built for a host writes behind the address of each of its files, so that no two versions are mixed.
-fn version() -> String {
+pub(super) fn version() -> String {
     let version = gloo::utils::document().query_selector("meta[name=version]").ok().flatten();
     version.and_then(|meta| meta.get_attribute("content")).map(|it| format!("?v={it}")).unwrap_or_default()
 }

@@ -32,6 +32,7 @@ mod host;
 mod icons;
 mod keep;
 mod keys;
+mod lab;
 mod laws;
 mod lesson;
 mod maker;

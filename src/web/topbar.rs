@@ -5,7 +5,7 @@ use super::icons::icon;
 use super::laws;
 use super::preferences::Preference;
 use crate::link::SaveStatus;
-use crate::view::Dialog;
+use crate::view::{Dialog, View};
 use yew::prelude::*;
 
 /// The top bar.
@@ -17,6 +17,11 @@ pub(super) fn topbar(app: &App, ctx: &Context<App>) -> Html {
     let share = ctx.link().callback(|_| Msg::Open(Dialog::Share));
     let terms = ctx.link().callback(|_| Msg::Open(Dialog::Terms));
     let help = ctx.link().callback(|_| Msg::Open(Dialog::Keys));
+    let (other, other_icon, other_name, other_title) = match app.address.view {
+        View::Lab(_) => (View::Sandbox, "left", "Sandbox", "The same cluster, with tools and inspector"),
+        _ => (View::Lab(String::new()), "code", "Code lab", "Run your own KafkaJS code against this cluster"),
+    };
+    let go = ctx.link().callback(move |_| Msg::Go(other.clone()));
     let dark = app.preferences.dark;
     html! {
         <header class="topbar">
@@ -26,6 +31,7 @@ pub(super) fn topbar(app: &App, ctx: &Context<App>) -> Html {
             { saved(app) }
             { laws::chip(app, ctx) }
             <span class="grow"></span>
+            <button class="btn to-lab" onclick={go} title={other_title}>{ icon(other_icon, 18) }<span>{ other_name }</span></button>
             <button class="btn" onclick={cluster} aria-haspopup="dialog" title="Begin with another cluster">
                 { icon("broker", 18) }<span>{ "New cluster" }</span>
             </button>

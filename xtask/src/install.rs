@@ -65,7 +65,10 @@ fn from_git(project: &Project, checkout: &Path, site: &Site) -> Result<()> {
     fs::remove_file(mark)?;
     // The program in the page is compiled once more; its other files are the same, but for its version in them.
     let is_same = |name: &str| name.starts_with("www/");
-    shows_its_page(&program, site, is_same)
+    // That build uses no Node.js, so it has no code lab.
+    let mut site = site.clone();
+    site.retain(|name, _| !name.starts_with(crate::lab::FOLDER));
+    shows_its_page(&program, &site, is_same)
 }
 
 fn from_package(project: &Project, checkout: &Path, site: &Site) -> Result<()> {

@@ -1,5 +1,5 @@
 //! The project's own commands: everything from a fresh clone to a page, a test report or a release, with
-//! nothing to install by hand but Rust (and Node.js for a release build and the browser's tests).
+//! nothing to install by hand but Rust (and Node.js for the code lab, a release build and the browser's tests).
 //!
 //! `main` reads the command line and hands over; one file holds each command, and the rest are their tools:
 //! `steps` prints what runs and for how long, `setup` installs what is missing, `pack` makes the page's files.
@@ -19,6 +19,7 @@ mod html;
 #[path = "../../src/cli/http.rs"]
 mod http;
 mod install;
+mod lab;
 mod offline;
 mod one_file;
 mod pack;
@@ -48,7 +49,7 @@ Usage: cargo xtask COMMAND
   build [--release] [--out FOLDER]        build the page into dist/ and print its sizes
                                           both: --gallery adds the hand-made scenes, such as ?scene=two-faults;
                                           --names keeps functions' names in a release, for a profiler;
-                                          build: --without-node leaves out what needs Node.js: wasm-opt, the sizes;
+                                          build: --without-node leaves out what needs Node.js: the code lab, wasm-opt, the sizes;
                                           --one-file adds the whole page as one file that needs no server;
                                           --scorm adds the course for a learning platform
   test [--require-all] [--only PART]      run every check and print one table; --require-all: a skip fails

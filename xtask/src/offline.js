@@ -10,13 +10,16 @@ const NAME = OURS + VERSION;
 
 const PAGE = [FOLDER, `${FOLDER}index.html`];
 const PATHS = new Set(FILES.map(([name]) => new URL(name, location).pathname));
+/** The code lab's files are fetched, and kept, only when somebody opens it. */
+const isOfLab = (name) => name.startsWith("./lab/");
+const fresh = ([name, integrity]) => new Request(name, { cache: "reload", integrity });
 
 /** Fetches all files of this version, past the browser's HTTP cache: all are kept or none. */
 async function install() {
   const cache = await caches.open(NAME);
   try {
     // The browser compares each with what was built: a server may be in the middle of its update.
-    await cache.addAll(FILES.map(([name, integrity]) => new Request(name, { cache: "reload", integrity })));
+    await cache.addAll(FILES.filter(([name]) => !isOfLab(name)).map(fresh));
     const page = await fetch("./", { cache: "reload" });
     const html = await page.text();
     if (!page.ok || !html.includes(VERSION)) throw new Error(`the server's page is not of version ${VERSION}`);
@@ -41,13 +44,17 @@ async function clean() {
 }
 
 async function answer(request, isPage) {
-  const { searchParams } = new URL(request.url);
+  const { pathname, searchParams } = new URL(request.url);
   // A tab that still shows another version asks for that one's files: these do not fit it.
   if (!isPage && (searchParams.get("v") ?? VERSION) !== VERSION) return Response.error();
   const cache = await caches.open(NAME);
   // The address may hold choices, such as ?embed; they are the page's own affair.
   const kept = await cache.match(isPage ? "./" : request, { ignoreSearch: true, ignoreVary: true });
-  return kept ?? fetch(request);
+  if (kept) return kept;
+  const ofLab = FILES.find(([name]) => isOfLab(name) && new URL(name, location).pathname === pathname);
+  if (!ofLab) return fetch(request);
+  await cache.add(fresh(ofLab));
+  return cache.match(ofLab[0], { ignoreVary: true });
 }
 
 self.addEventListener("install", (event) => event.waitUntil(install()));

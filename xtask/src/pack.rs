@@ -3,6 +3,7 @@
 use crate::bindgen::{For, Job};
 use crate::css;
 use crate::html::{self, Directive};
+use crate::lab;
 use crate::project::{Project, WASM_TARGET, WEB_FEATURES};
 use crate::setup;
 use crate::steps::{run, run_keeping_errors, step};
@@ -35,7 +36,7 @@ pub struct Kind {
     pub gallery: bool,
     /// With its functions' names, for a profiler.
     pub names: bool,
-    /// A release without the work of wasm-opt, which needs Node.js: larger and a little slower.
+    /// Without what needs Node.js: the code lab, and in a release the work of wasm-opt, so it is larger and a little slower.
     pub without_node: bool,
 }
 
@@ -48,7 +49,11 @@ pub fn pack(project: &Project, kind: Kind, cargo: Cargo) -> Result<Site> {
     }
     let built = compile(project, kind, cargo)?;
     let html = fs::read_to_string(project.root.join("index.html")).context("reading index.html")?;
-    step("putting the page together", || assemble(project, &html, &built, kind))
+    let mut site = step("putting the page together", || assemble(project, &html, &built, kind))?;
+    if !kind.without_node {
+        lab::add(project, &mut site)?;
+    }
+    Ok(site)
 }
 
 /// Compiles the program; returns the folder it is in.
@@ -97,7 +102,7 @@ fn assemble(project: &Project, html: &str, built: &Path, kind: Kind) -> Result<S
 }
 
 /// Adds every file below a folder under its path from there.
-fn add_folder(site: &mut Site, folder: &Path, prefix: &str) -> Result<()> {
+pub fn add_folder(site: &mut Site, folder: &Path, prefix: &str) -> Result<()> {
     for entry in fs::read_dir(folder).with_context(|| format!("reading {}", folder.display()))? {
         let entry = entry?;
         let name = format!("{prefix}{}", entry.file_name().to_string_lossy());

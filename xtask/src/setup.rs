@@ -26,16 +26,22 @@ pub fn wasm_target(project: &Project) -> Result<()> {
 
 /// The npm packages of package-lock.json: wasm-opt and the driver of the browser's tests.
 pub fn npm_packages(project: &Project) -> Result<()> {
-    let lock = fs::read(project.root.join("package-lock.json")).context("reading package-lock.json")?;
+    npm_packages_in(project, ".")
+}
+
+/// The npm packages of the package-lock.json in a folder of the project.
+pub fn npm_packages_in(project: &Project, folder: &str) -> Result<()> {
+    let folder = project.root.join(folder);
+    let lock = fs::read(folder.join("package-lock.json")).context("reading package-lock.json")?;
     // npm writes the folder; the copy of the lock file beside it says what it was written from.
-    let stamp = project.root.join("node_modules/.installed-from");
+    let stamp = folder.join("node_modules/.installed-from");
     if fs::read(&stamp).is_ok_and(|installed| installed == lock) {
         return Ok(());
     }
     if !is_there(project.npm(&["--version"]).env_remove("npm_config_cache")) {
         bail!("npm is not on the PATH: install Node.js 20 or later (Debian: nodejs and npm)");
     }
-    step("npm ci", || run(&mut project.npm(&["ci", "--no-audit", "--no-fund"])))?;
+    step("npm ci", || run(project.npm(&["ci", "--no-audit", "--no-fund"]).current_dir(&folder)))?;
     fs::write(&stamp, lock).with_context(|| format!("writing {}", stamp.display()))
 }
 

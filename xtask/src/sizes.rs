@@ -1,5 +1,6 @@
 //! What the page costs to load, and how much it may.
 
+use crate::lab;
 use crate::pack::Site;
 use anyhow::{Context, Result, bail};
 use std::io::Write;
@@ -11,31 +12,40 @@ const zlib = require('node:zlib'), bytes = require('node:fs').readFileSync(0);
 console.log(zlib.gzipSync(bytes, { level: 9 }).length, zlib.brotliCompressSync(bytes).length);
 ";
 
-/// What a release may be at most, all files together, as brotli.
+/// What a release may be at most, all files together but the code lab's, as brotli.
 const RELEASE: usize = 2_350_000;
+
+/// What the code lab may be at most, as brotli, without the file that only programs with Avro load.
+const LAB: (usize, &str) = (450_000, "lab/avro.js");
 
 /// The program, and what it may be at most in a build for development, as it is. A release takes minutes to build, so it is
 /// here that the tests see when it has come to hold what it did not before.
 const DEVELOPMENT: (&str, usize) = ("web_bg.wasm", 19_500_000);
 
-/// Prints the size of each wasm and JavaScript file as it is, with gzip and with brotli, and of all files together.
+/// Prints the size of each wasm and JavaScript file as it is, with gzip and with brotli, and of the page and the code lab.
 ///
 /// # Errors
 /// When a release is larger than it may be.
 pub fn print(site: &Site, release: bool) -> Result<()> {
     println!("{:<24} {:>10} {:>10} {:>10}", "bytes", "raw", "gzip", "brotli");
-    let mut all = [0, 0, 0];
+    let (mut page, mut lab) = ([0, 0, 0], [0, 0, 0]);
     for (name, bytes) in site {
         let (gzip, brotli) = compressed(bytes)?;
         let sizes = [bytes.len(), gzip, brotli];
-        all.iter_mut().zip(sizes).for_each(|(sum, size)| *sum += size);
+        if name != LAB.1 {
+            let all = if name.starts_with(lab::FOLDER) { &mut lab } else { &mut page };
+            all.iter_mut().zip(sizes).for_each(|(sum, size)| *sum += size);
+        }
         if name.ends_with(".wasm") || name.ends_with(".js") {
             line(name, sizes);
         }
     }
-    line("all files", all);
-    if release && all[2] > RELEASE {
-        bail!("as brotli the page is {} bytes, and may be {RELEASE} (xtask/src/sizes.rs)", all[2]);
+    line("the page", page);
+    line("the lab, without Avro", lab);
+    for (what, size, most) in [("page", page[2], RELEASE), ("code lab", lab[2], LAB.0)] {
+        if release && size > most {
+            bail!("as brotli the {what} is {size} bytes, and may be {most} (xtask/src/sizes.rs)");
+        }
     }
     Ok(())
 }

@@ -9,7 +9,9 @@ use std::time::Duration;
 /// An editor writes a file in several steps, and a branch switch writes many: quiet for so long ends a change.
 const QUIET: Duration = Duration::from_millis(150);
 
-/// What the page is made of, besides the folders `src` and `www`.
+/// The folders that the page is made of.
+const FOLDERS: [&str; 6] = ["src", "www", "lab/examples", "lab/host", "lab/panel", "lab/realm"];
+/// What it is made of besides.
 const FILES: [&str; 2] = ["index.html", "Cargo.toml"];
 
 /// Changes of the sources from the moment it is made.
@@ -30,7 +32,7 @@ impl Sources {
                 let _ended = sender.send(());
             }
         })?;
-        for folder in ["src", "www"] {
+        for folder in FOLDERS {
             watcher
                 .watch(&root.join(folder), RecursiveMode::Recursive)
                 .with_context(|| format!("watching {folder}"))?;
@@ -52,7 +54,7 @@ impl Sources {
 fn is_change(event: &Event, root: &Path) -> bool {
     let ours = |path: &Path| {
         path.strip_prefix(root).is_ok_and(|path| {
-            path.starts_with("src") || path.starts_with("www") || FILES.iter().any(|file| path == Path::new(file))
+            FOLDERS.iter().any(|folder| path.starts_with(folder)) || FILES.iter().any(|file| path == Path::new(file))
         })
     };
     !matches!(event.kind, EventKind::Access(_)) && event.paths.iter().any(|path| ours(path))

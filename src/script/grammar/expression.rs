@@ -403,7 +403,7 @@ fn replica(cursor: &mut Cursor<'_>) -> Result<Option<i32>, Error> {
 fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
     let mut ahead = *cursor;
     if let (Token::Word(word), _) = ahead.token()? {
-        let is_kind = ["broker", "controller", "producer", "consumer", "copier"].contains(&word.as_str());
+        let is_kind = ["broker", "controller", "producer", "consumer", "copier", "program"].contains(&word.as_str());
         let follows = ahead.peek_token()?.0;
         if follows == Token::Sign("(") || is_kind && matches!(follows, Token::Word(_) | Token::Quoted(_)) {
             return node(cursor).map(|named| Query::NodeState(Box::new(named.node)));
@@ -413,7 +413,7 @@ fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
 }
 
 const NODES: &str = "a host is `broker 2`, `controller 101`, `producer p1`, `consumer c1`, `copier c1`, \
-                     `outside`, `leader(orders-0)`, `coordinator(g)` or `controller()`";
+                     `program app`, `outside`, `leader(orders-0)`, `coordinator(g)` or `controller()`";
 
 /// Reads a host: its kind and its name, or a function that names one.
 pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
@@ -434,6 +434,7 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
         "producer" => with_place(argument(cursor, "a producer's name")?, Node::Producer),
         "consumer" => with_place(argument(cursor, "a consumer's name")?, Node::Consumer),
         "copier" => with_place(argument(cursor, "a copier's name")?, Node::Copier),
+        "program" => with_place(argument(cursor, "a program's name")?, Node::Program),
         "outside" => (Node::Outside, at),
         _ => return Err(Error::new(at, format!("`{word}` where a host belongs; {NODES}"))),
     };

@@ -9,6 +9,7 @@ mod faults;
 mod flags;
 mod listeners;
 mod looking;
+mod programs;
 mod setup;
 mod workload;
 
@@ -18,15 +19,17 @@ use super::error::{Error, nearest};
 use super::source::{self, Item, Source};
 use super::{Breakpoint, Expression, pasted, shell};
 use crate::base::{SimDuration, SimTime};
+use crate::sim::Command;
 use crate::tools::ToolInput;
 
 /// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 44] = [
+const VERBS: [&str; 45] = [
     "cluster",
     "broker",
     "producer",
     "consumer",
     "copier",
+    "program",
     "send",
     "begin",
     "abort",
@@ -131,9 +134,12 @@ fn alone<T>(text: &str, what: &str, read: fn(&mut Cursor<'_>) -> Result<T, Error
 /// Reads a line's command; `setup` is there while a script is read.
 fn command(source: &Source, setup: Option<&mut setup::SetUp>) -> Result<Line, Error> {
     let line = statement(&mut Cursor::new(source), setup, false)?;
+    let has_input = |kind: &Statement| {
+        matches!(kind, Statement::Tool(_) | Statement::Shell(_) | Statement::Change(Command::Program(_)))
+    };
     let reads = match &line.kind {
-        Statement::At { then, .. } => matches!(then.kind, Statement::Tool(_) | Statement::Shell(_)),
-        kind => matches!(kind, Statement::Tool(_) | Statement::Shell(_) | Statement::ExpectOutput(_)),
+        Statement::At { then, .. } => has_input(&then.kind),
+        kind => has_input(kind) || matches!(kind, Statement::ExpectOutput(_)),
     };
     match &source.stdin {
         Some((at, _)) if !reads => Err(Error::new(*at, "`<<` after a command that reads no standard input")),
@@ -183,6 +189,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "producer" => clients::producer(verb, cursor),
         "consumer" => consumers::consumer(verb, cursor),
         "copier" => copiers::copier(verb, cursor),
+        "program" => programs::program(cursor),
         "send" => clients::send(cursor),
         "begin" => clients::begin(cursor),
         "abort" => clients::abort(cursor),

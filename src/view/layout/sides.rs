@@ -212,7 +212,9 @@ fn consumers(scene: &Scene) -> Vec<Cluster> {
     for client in crashed(scene, Role::reads) {
         // Its group has it until its session ends.
         let member = |group: &GroupView| group.members.iter().any(|member| member.client == client.1);
-        match scene.groups.iter().find(|(_, group)| member(group)) {
+        // A program chooses its own client id.
+        let own = scene.hosts.get(&client.0).and_then(|host| host.program.as_ref()?.group.as_ref());
+        match scene.groups.iter().find(|(id, group)| member(group) || own == Some(*id)) {
             Some((id, _)) => groups.entry(id).or_default().push(client),
             None => alone.push(Cluster { group: None, clients: vec![client] }),
         }

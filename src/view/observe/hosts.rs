@@ -10,8 +10,8 @@ use crate::sim::{ControllerInfo, World, client_of};
 use crate::view::delta::Delta;
 use crate::view::records::record_words;
 use crate::view::scene::{
-    BrokerPhase, BrokerView, ConsumerView, ControllerView, HostView, LinkView, Process, ProducerView, QuorumRecord,
-    QuorumView, RaftRole, Role, TransactionStage,
+    BrokerPhase, BrokerView, ConsumerView, ControllerView, HostView, LinkView, Process, ProducerView, ProgramView,
+    QuorumRecord, QuorumView, RaftRole, Role, TransactionStage,
 };
 use crate::view::tempo::News;
 use crate::wire::{ErrorCode, MetadataRecord};
@@ -32,6 +32,8 @@ impl Observer {
             (None, Some(("producer", name))) => (Role::Producer, name),
             (None, Some(("consumer", name))) => (Role::Consumer, name),
             (None, Some(("copier", name))) => (Role::Copier, name),
+            // What it is follows from the clients that it makes.
+            (None, Some(("program", name))) => (Role::Producer, name),
             _ => (Role::Tool, &*started),
         };
         let view = HostView {
@@ -43,6 +45,7 @@ impl Observer {
             slow_disk: 1,
             slow_cpu: 1,
             dirs: Vec::new(),
+            program: world.program(host).map(|_| ProgramView::default()),
         };
         delta.hosts.put(&mut self.scene.hosts, host.0, impaired(world, host, view));
         self.server(world, host, delta);
@@ -214,6 +217,7 @@ impl Observer {
             delta.consumers.put(&mut self.scene.consumers, c.name().into(), view);
             there.insert(host.0);
         }
+        came |= self.programs(world, &mut there, delta);
         let gone = |host: u32| !there.contains(&host);
         let producers: Vec<Arc<str>> = self.scene.producers.iter().filter(|(_, p)| gone(p.host)).map(first).collect();
         for name in &producers {

@@ -4,6 +4,7 @@ mod annals;
 mod data;
 mod groups;
 mod hosts;
+mod programs;
 
 pub use annals::Annals;
 

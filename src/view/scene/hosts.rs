@@ -25,6 +25,17 @@ pub struct HostView {
     pub slow_cpu: u32,
     /// Its log directories. Their free room is as it was at the last command or failure.
     pub dirs: Vec<DirInfo>,
+    /// What is special of it, if it runs a program of the code lab.
+    pub program: Option<ProgramView>,
+}
+
+/// A program of the code lab, as its last process was.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProgramView {
+    /// The line of its source that made its consumer, or else its producer.
+    pub line: Option<u32>,
+    /// Its consumer's group.
+    pub group: Option<Arc<str>>,
 }
 
 impl HostView {

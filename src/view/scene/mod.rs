@@ -15,7 +15,8 @@ pub use data::{
 };
 pub use groups::{GroupState, GroupView, Holding};
 pub use hosts::{
-    BrokerPhase, BrokerView, ControllerView, HostView, LinkView, Process, QuorumRecord, QuorumView, RaftRole, Role,
+    BrokerPhase, BrokerView, ControllerView, HostView, LinkView, Process, ProgramView, QuorumRecord, QuorumView,
+    RaftRole, Role,
 };
 
 use crate::base::{SortedMap, TopicPartition};

@@ -6,6 +6,7 @@ use crate::script::{Line, Statement};
 use crate::view::browse::{Query, Records, browse};
 use crate::view::catalogue::{Catalogue, Verdict};
 use crate::view::dissect::Dissection;
+use crate::view::programs::Instance;
 use crate::view::rebalances::Rebalances;
 use crate::view::settings::{Owner, Settings};
 use crate::view::stored::RecordView;
@@ -38,6 +39,8 @@ pub enum Question {
     Message(EventId),
     /// Which of these predicates of the script language hold.
     Holds(Vec<String>),
+    /// The instances of programs.
+    Programs,
     /// The same, asked of an earlier moment: where the picture is.
     At(SimTime, Box<Question>),
 }
@@ -65,6 +68,8 @@ pub enum Answer {
     Message(Option<Box<Dissection>>),
     /// Predicates, and whether each holds.
     Holds(Vec<(String, bool)>),
+    /// The instances of programs.
+    Programs(Vec<Instance>),
 }
 
 impl Watch {
@@ -115,6 +120,7 @@ impl Watch {
                 };
                 Answer::Holds(all.iter().map(|text| (text.clone(), holds(text))).collect())
             }
+            Question::Programs => Answer::Programs(Instance::all(world)),
             Question::At(..) => self.answer(question),
         }
     }

@@ -57,7 +57,7 @@ impl Past<'_> {
             Node::Controller(controller) => {
                 self.host_named(&format!("controller {controller}")).or_else(|| self.broker(*controller))
             }
-            Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) => self.client(name),
+            Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client(name),
             Node::Outside => self.host_named("outside"),
             Node::Found(function) => match &function.kind {
                 ExpressionKind::Query(Query::Leader(tp)) => self.broker(self.partition(tp, id)?.leader?),
@@ -139,6 +139,7 @@ pub(in crate::view) fn command_words(command: &Command) -> Option<String> {
         Command::Producer { name, .. } | Command::Consumer { name, .. } | Command::Copier { name, .. } => {
             format!("started {name}")
         }
+        Command::Program(deployment) => format!("deployed {}", deployment.name),
         Command::Close { client } => format!("closed {client}"),
         Command::Restart(restart) => format!("restarted {}", restart.client()),
         Command::Send { producer, .. } => format!("sent a record with {producer}"),

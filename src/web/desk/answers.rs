@@ -55,6 +55,7 @@ impl Desk {
             Answer::Record(record) => drop(self.answers.record.replace(Some(Rc::new(record)))),
             Answer::Records(records) => drop(self.answers.records.replace(Some(Rc::new(records)))),
             Answer::Message(message) => drop(self.answers.dissection.replace(message.map(|it| Rc::new(*it)))),
+            Answer::Programs(instances) => self.programs.set(instances),
             Answer::Holds(all) => self.whether(all),
             Answer::Rebalances(rebalances) => drop(self.answers.rebalances.replace(Some(Rc::new(rebalances)))),
         }

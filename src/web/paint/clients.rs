@@ -3,7 +3,7 @@
 use super::brush::{Anchor, Brush, FLAT, Face, NAME, NUMBER, PAUSE, SMALL, SMALL_BOLD, Type};
 use super::groups;
 use super::marks::{chip, seal};
-use crate::view::{ClientBox, ConsumerView, Density, Process, ProducerView, Rect, Role, Scene};
+use crate::view::{ClientBox, ConsumerView, Density, Process, ProducerView, ProgramView, Rect, Role, Scene};
 
 /// So many records that wait fill a tile's bar.
 const FULL: u64 = 20;
@@ -30,7 +30,15 @@ pub(crate) fn client(b: &Brush, scene: &Scene, c: &ClientBox) {
         b.card(c.card, 5.0, &p.shelf, if c.role == Role::Tool { &p.line3 } else { &p.line2 }, 1.0);
     }
     let name = b.fitted(&c.name, NAME, c.card.w - 18.0);
+    let program = scene.hosts.get(&c.host).and_then(|host| host.program.as_ref());
+    if let Some(program) = program {
+        badge(b, c, program);
+    }
     match c.role {
+        // It has made no client, or none that the stage shows.
+        Role::Producer if program.is_some_and(|program| program.line.is_none()) => {
+            b.left(&name, c.card.x + 9.0, c.card.y + c.card.h.min(32.0) / 2.0 + 4.0, NAME, &p.ink);
+        }
         Role::Producer => {
             if let Some(view) = scene.producers.get(&c.name) {
                 producer(b, c, &name, view);
@@ -46,6 +54,19 @@ pub(crate) fn client(b: &Brush, scene: &Scene, c: &ClientBox) {
             b.left(&text, c.card.x + 9.0, c.card.middle() + 4.0, SMALL_BOLD, &p.ink);
         }
     }
+}
+
+/// The mark of somebody's own program: the line that made its client, on the upper edge of its box.
+fn badge(b: &Brush, c: &ClientBox, program: &ProgramView) {
+    if c.density == Density::Row {
+        return;
+    }
+    let (p, kind) = (b.palette, Type(Face::Mono, 100, 700));
+    let text = program.line.map_or_else(|| "code".into(), |line| format!("line {line}"));
+    let width = b.width(&text, kind) + 10.0;
+    let pill = Rect::new(c.card.right() - width - 5.0, c.card.y - 7.5, width, 13.0);
+    b.card(pill, 6.5, &p.gold_soft, &p.gold, 1.2);
+    b.text(&text, pill.center(), pill.y + 10.0, kind, &p.ink, Anchor::Middle);
 }
 
 /// A client whose process has ended and was not started again, with a word for how.

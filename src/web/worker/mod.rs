@@ -10,6 +10,7 @@ mod journal;
 mod lock;
 mod making;
 mod opening;
+mod programs;
 mod run;
 mod saves;
 mod saving;
@@ -173,6 +174,7 @@ impl Worker {
                 let records = self.run.borrow().as_ref().map(|run| run.browse(&query));
                 self.tell(&ToPage::Records(Box::new(records.unwrap_or_default())));
             }
+            ToWorker::Allow { id, source } => wasm_bindgen_futures::spawn_local(self.allow(id, source)),
             ToWorker::Ping => self.tell(&ToPage::Alive),
             ToWorker::Ask(question) => {
                 if let Some(answer) = self.run.borrow().as_ref().map(|run| run.answer(&question)) {

@@ -1,5 +1,6 @@
 //! The session as the worker runs it: each turn becomes a frame, and what typed commands say finds its way back.
 
+use super::programs::run_turn;
 use crate::base::{EventId, SimDuration, SimTime, SortedMap};
 use crate::link::{Opened, Refusal};
 use crate::script::{self, BreakCommand, Breakpoints, Origin, Output, Reply, Said};
@@ -41,7 +42,8 @@ impl Run {
         Self::with(Branches::new(watched))
     }
 
-    fn with(branches: Branches) -> Self {
+    fn with(mut branches: Branches) -> Self {
+        branches.open_mut().watch.set_runtime(run_turn);
         let heard = branches.open().watch.session().outputs().len();
         Self {
             branches,
@@ -212,6 +214,7 @@ impl Run {
     pub(super) fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<Sought> {
         let before = self.branches.open().branch.id;
         let sought = self.branches.seek_on(goal, turns)?;
+        self.watch_mut().set_runtime(run_turn);
         self.breakpoints.reset(self.branches.open().watch.session().world());
         self.waiting_elsewhere.insert(before, std::mem::take(&mut self.waiting));
         self.waiting = self.waiting_elsewhere.remove(&self.branches.open().branch.id).unwrap_or_default();

@@ -1,0 +1,25 @@
+// Reads what `store` writes: run that first. Then try both ways to
+// restart this one, and watch how long nobody reads.
+const { Kafka } = require('kafkajs')
+
+const kafka = new Kafka({ clientId: 'shipping', brokers: ['localhost:9092'] })
+const consumer = kafka.consumer({ groupId: 'shippers' })
+
+async function main() {
+  await consumer.connect()
+  await consumer.subscribe({ topic: 'purchases', fromBeginning: true })
+  await consumer.run({
+    eachMessage: async ({ message }) => {
+      const purchase = JSON.parse(message.value)
+      console.log(`${message.key} pays ${purchase.total}`)
+    },
+  })
+}
+
+// Without this, the group waits 30 s for a member that is gone.
+process.on('SIGTERM', async () => {
+  await consumer.disconnect() // leaves the group
+  process.exit()
+})
+
+main()

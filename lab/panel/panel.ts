@@ -1,0 +1,270 @@
+// The lab's panel: tabs of programs, the editor, the buttons that deploy, and the console.
+import { Console } from "./console.ts";
+import { element, fill, icon } from "./dom.ts";
+import { Drafts, type Draft } from "./drafts.ts";
+import { Editor } from "./editor.ts";
+import { EXAMPLES, NEW_PROGRAM } from "./examples.ts";
+import { deployCommand, MAX_INSTANCES, normalized, type Instance, type Page } from "./page.ts";
+
+const REGISTRY_CLIENT = "@kafkajs/confluent-schema-registry";
+
+function stateOf({ state, exitCode }: Instance): [words: string, tone: string] {
+  if (state === "running") return ["running", ""];
+  if (state === "joining") return ["waits for its group", "warn"];
+  if (state === "stopping") return ["shuts down", "warn"];
+  if (state === "paused") return ["paused", "warn"];
+  if (exitCode === 137) return ["killed", "bad"];
+  return exitCode === 0 || exitCode === 143 ? ["ended", "over"] : [`exit code ${exitCode}`, "bad"];
+}
+
+const clientLines = (instance: Instance | undefined): [kind: string, line: number][] =>
+  Object.entries({ consumer: instance?.consumerLine, producer: instance?.producerLine }).flatMap(([kind, line]) =>
+    line ? [[kind, line] as [string, number]] : [],
+  );
+
+export class Panel {
+  readonly #drafts = new Drafts();
+  readonly #editor = new Editor({ change: (text) => this.#edit(text), run: () => this.#deploy(false) });
+  readonly #console = new Console();
+  readonly #tabs = element("nav", { class: "programs", "aria-label": "Programs" });
+  readonly #status = element("div", { class: "status" });
+  readonly #note = element("div", { class: "note", role: "status" });
+  readonly #buttons = element("div", { class: "deploy" });
+  readonly parts = [
+    this.#header(),
+    this.#editor.element,
+    this.#note,
+    this.#status,
+    this.#buttons,
+    this.#console.element,
+  ];
+  /** The sources that somebody has pressed Run for in this visit. */
+  readonly #allowed = new Set<string>();
+  #instances: Instance[] = [];
+  /** The draft and the text that the editor has. */
+  #opened: [Draft, string] | undefined;
+  #error = "";
+  #isBusy = false;
+
+  constructor(private readonly page: () => Page) {}
+
+  show(instances: Instance[]): void {
+    this.#instances = instances;
+    this.#drafts.adopt(instances);
+    this.#render();
+  }
+
+  openExample(id: string | null): void {
+    const programs = EXAMPLES.find((example) => example.id === id)?.programs ?? [];
+    const [first] = programs.map((name) => this.#drafts.addExample(name));
+    if (first) this.#choose(first);
+  }
+
+  /** Somebody has selected a host on the stage. If it is a program, the line that made its client is shown. */
+  select(host: number): void {
+    const instance = this.#instances.find((it) => it.host === host);
+    if (!instance) return;
+    this.#choose(this.#drafts.named(instance.program) ?? this.#drafts.add(instance.program, instance.source));
+    const [first] = clientLines(instance);
+    if (first && !this.#differs()) this.#editor.reveal(first[1]);
+  }
+
+  #own(draft = this.#drafts.current): Instance[] {
+    return this.#instances.filter((instance) => instance.program === draft.name);
+  }
+
+  #live(draft = this.#drafts.current): Instance[] {
+    return this.#own(draft).filter((instance) => instance.state !== "ended");
+  }
+
+  /** Whether the editor has other code than the program on the stage. */
+  #differs(): boolean {
+    return this.#own().some((instance) => instance.source !== normalized(this.#drafts.current.text));
+  }
+
+  /** Whether the program stands still because nobody has pressed Run for it in this visit. */
+  #waitsForRun(): boolean {
+    return this.#live().some((instance) => !this.#allowed.has(instance.source));
+  }
+
+  #choose(draft: Draft): void {
+    this.#drafts.current = draft;
+    this.#error = "";
+    this.#render();
+  }
+
+  #edit(text: string): void {
+    const draft = Object.assign(this.#drafts.current, { text, isEdited: true });
+    this.#opened = [draft, text];
+    this.#error = "";
+    this.#drafts.save();
+    this.#render();
+  }
+
+  #close(draft: Draft): void {
+    if (draft.isEdited && !confirm(`Remove ${draft.name}.js and your changes to it?`)) return;
+    this.#drafts.remove(draft);
+    this.#render();
+  }
+
+  /** Does something to the cluster, lets time pass, and shows the reason if it is refused. */
+  async #act(work: (page: Page) => Promise<unknown>): Promise<void> {
+    if (this.#isBusy) return;
+    [this.#isBusy, this.#error] = [true, ""];
+    this.#render();
+    try {
+      await work(this.page());
+      this.page().play();
+    } catch (error) {
+      this.#error = (error as Error).message.replace(/^column \d+: /, "");
+    }
+    this.#isBusy = false;
+    this.#render();
+  }
+
+  #deploy(kills: boolean): void {
+    const { name, text, instances } = this.#drafts.current;
+    const source = normalized(text);
+    this.#drafts.save();
+    void this.#act(async (page) => {
+      await page.allow(source);
+      // A process that may not run cannot act on SIGTERM.
+      const command = deployCommand(name, source, instances, kills || this.#waitsForRun());
+      this.#allowed.add(source);
+      await page.command(command);
+    });
+  }
+
+  #stop(): void {
+    const end = ({ state, name }: Instance) =>
+      `${state === "paused" || state === "stopping" ? "crash" : "stop"} program ${name}`;
+    const lines = this.#live().map(end);
+    void this.#act((page) => Promise.all(lines.map((line) => page.command(line))));
+  }
+
+  #render(): void {
+    const draft = this.#drafts.current;
+    if (this.#opened?.[0] !== draft || this.#opened[1] !== draft.text) this.#editor.open(draft.text);
+    this.#opened = [draft, draft.text];
+    const faulty = /^Line (\d+):/.exec(this.#error)?.[1];
+    const made = this.#differs() ? [] : clientLines(this.#live()[0]);
+    this.#editor.mark(faulty ? [Number(faulty)] : made.map(([, line]) => line));
+    this.#renderTabs();
+    this.#renderNote();
+    this.#renderStatus(made);
+    this.#renderButtons();
+    this.#console.show(this.#own());
+  }
+
+  #header(): HTMLElement {
+    const options = EXAMPLES.map(({ id, title }) => element("option", { value: id }, title));
+    const examples = element(
+      "select",
+      { class: "btn", "aria-label": "Examples" },
+      element("option", { value: "", hidden: "" }, "Examples"),
+      ...options,
+    );
+    examples.addEventListener("change", () => {
+      this.openExample(examples.value);
+      examples.value = "";
+    });
+    const click = () => this.#choose(this.#drafts.add("app", NEW_PROGRAM));
+    const add = element(
+      "button",
+      { class: "btn", title: "New program", "aria-label": "New program", click },
+      icon("plus"),
+    );
+    return element("header", {}, element("h2", { class: "vh" }, "Code lab"), this.#tabs, add, examples);
+  }
+
+  #renderTabs(): void {
+    const tabs = this.#drafts.all.map((draft) => ({
+      draft,
+      isOpen: draft === this.#drafts.current,
+      runs: this.#live(draft).length > 0,
+    }));
+    const tab = ({ draft, isOpen, runs }: (typeof tabs)[number]) => {
+      const attributes = { "aria-current": String(isOpen), "data-key": draft.name, click: () => this.#choose(draft) };
+      const dot = runs ? [element("i", { role: "img", "aria-label": "runs" })] : [];
+      const label = `Close ${draft.name}.js`;
+      const close = element(
+        "button",
+        { "aria-label": label, title: label, click: () => this.#close(draft) },
+        icon("x", 12),
+      );
+      const closes = isOpen && !runs && tabs.length > 1;
+      return element("span", {}, element("button", attributes, ...dot, `${draft.name}.js`), ...(closes ? [close] : []));
+    };
+    fill(
+      this.#tabs,
+      tabs.map(({ draft, ...rest }) => [draft.name, rest]),
+      () => tabs.map(tab),
+    );
+  }
+
+  #renderNote(): void {
+    const [running] = this.#live();
+    const state = [this.#error, this.#waitsForRun(), running && this.#differs() && running.source];
+    fill(this.#note, state, () => {
+      if (this.#error) return [element("p", { class: "bad" }, this.#error)];
+      const notes = this.#waitsForRun()
+        ? [element("p", {}, "This program came with the session. It runs only after you press Run.")]
+        : [];
+      if (!running || !this.#differs()) return notes;
+      const show = element(
+        "button",
+        { class: "link", click: () => this.#editor.replace(running.source) },
+        "Show its code",
+      );
+      return [...notes, element("p", {}, "The program on the stage has other code. A restart deploys yours. ", show)];
+    });
+  }
+
+  #renderStatus(made: [kind: string, line: number][]): void {
+    const draft = this.#drafts.current;
+    const shown = this.#own().filter((instance, index) => index === 0 || instance.state !== "ended");
+    const states = shown.map((instance) => [shown.length > 1 ? `${instance.name}: ` : "", ...stateOf(instance)]);
+    fill(this.#status, [states, made, draft.name], () => [
+      ...states.map(([who, words, tone]) => element("span", { class: `state ${tone}` }, `${who}${words}`)),
+      ...made.map(([kind, line]) =>
+        element(
+          "button",
+          { class: "badge", "data-key": kind, click: () => this.#editor.reveal(line) },
+          `${kind}, line ${line}`,
+        ),
+      ),
+    ]);
+  }
+
+  #renderButtons(): void {
+    const draft = this.#drafts.current;
+    const runs = this.#live().length > 0 && !this.#waitsForRun();
+    const button = (key: string, look: string, name: string, label: string, detail: string, click: () => void) => {
+      const words = element("span", {}, label, element("small", {}, detail));
+      const attributes = { class: `btn big ${look}`, "data-key": key, "aria-disabled": String(this.#isBusy), click };
+      return element("button", attributes, icon(name, 18), words);
+    };
+    fill(this.#buttons, [runs, this.#isBusy, draft.name, draft.instances], () => {
+      const run = () => this.#deploy(false);
+      const buttons = runs
+        ? [
+            button("run", "primary", "restart", "Restart gracefully", "SIGTERM", run),
+            button("kill", "line", "crash", "Kill and restart", "SIGKILL", () => this.#deploy(true)),
+            button("stop", "line", "stop", "Stop", "SIGTERM", () => this.#stop()),
+          ]
+        : [button("run", "primary", "play", "Run", this.#isBusy ? "loading…" : "Ctrl+Enter", run)];
+      return [...buttons, this.#instanceCount(draft)];
+    });
+  }
+
+  #instanceCount(draft: Draft): HTMLElement {
+    const options = Array.from({ length: MAX_INSTANCES }, (_, index) => element("option", {}, String(index + 1)));
+    const count = element("select", { "data-key": "instances", title: "For the next run or restart" }, ...options);
+    count.value = String(draft.instances);
+    count.addEventListener("change", () => {
+      draft.instances = Number(count.value);
+      this.#drafts.save();
+    });
+    return element("label", {}, "Instances", count);
+  }
+}

@@ -1,0 +1,77 @@
+// What a program can `require`.
+import * as buffer from "buffer";
+import EventEmitter from "events";
+import { act, timerFunctions } from "./loop.ts";
+import { ownFrames } from "./missing.ts";
+import * as crypto from "./node/crypto.ts";
+import { fs, path } from "./node/fs.ts";
+import { net, tls } from "./node/net.ts";
+import * as util from "./node/util.ts";
+import * as zlib from "./node/zlib.ts";
+import { process } from "./process.ts";
+
+type KafkaJs = typeof import("kafkajs");
+
+function ok(holds: unknown, message = "The expression evaluated to a falsy value"): void {
+  if (!holds) throw Object.assign(new Error(message), { name: "AssertionError" });
+}
+const strictEqual = (a: unknown, b: unknown, message?: string) =>
+  ok(Object.is(a, b), message ?? `${util.inspect(a)} !== ${util.inspect(b)}`);
+
+const sleep = (ms?: number, value?: unknown) => new Promise((resolve) => timerFunctions.setTimeout(resolve, ms, value));
+
+/** Libraries come as functions, because they are loaded when they are first asked for. */
+export const modules = new Map<string, () => unknown>(
+  Object.entries({
+    assert: Object.assign(ok, { ok, strictEqual }),
+    buffer,
+    crypto,
+    events: EventEmitter,
+    fs,
+    "fs/promises": fs.promises,
+    net,
+    os: { hostname: () => "localhost", EOL: "\n" },
+    path,
+    process,
+    timers: timerFunctions,
+    "timers/promises": { setTimeout: sleep },
+    tls,
+    util,
+    zlib,
+    // Small packages that tutorials begin with.
+    dotenv: { config: () => ({ parsed: {} }) },
+    "dotenv/config": {},
+    ip: { address: () => "127.0.0.1" },
+    uuid: { v4: crypto.randomUUID },
+  }).map(([name, module]) => [name, () => module]),
+);
+
+export function requireModule(name: string): unknown {
+  // The examples in KafkaJS's documentation lie in its own repository.
+  const module = modules.get(name === "../index" ? "kafkajs" : name.replace(/^node:/, ""));
+  if (module) return module();
+  const names = new Set(["kafkajs", "avsc", "@kafkajs/confluent-schema-registry", ...modules.keys()]);
+  const message = `Cannot find module '${name}'. The lab has: ${[...names].join(", ")}.`;
+  throw Object.assign(new Error(message), { code: "MODULE_NOT_FOUND" });
+}
+
+/** The line of the program that is being run. */
+const callingLine = (): number => Number(/:(\d+)/.exec(ownFrames(new Error())[0] ?? "")?.[1] ?? 0);
+
+/** Loads KafkaJS, and has it tell the stage which line makes a client. */
+export function addKafkaJs(): void {
+  const kafkajs = require("kafkajs") as KafkaJs;
+  const clients = kafkajs.Kafka.prototype;
+  const { producer, consumer } = clients;
+  clients.producer = function (config) {
+    act({ kind: "producer", line: callingLine() });
+    return producer.call(this, config);
+  };
+  clients.consumer = function (config) {
+    const made = consumer.call(this, config);
+    const heartbeat = (config.heartbeatInterval ?? 3000) * 1000;
+    act({ kind: "consumer", line: callingLine(), group: String(config.groupId), heartbeat });
+    return made;
+  };
+  modules.set("kafkajs", () => kafkajs);
+}

@@ -1,0 +1,13 @@
+// gzip for KafkaJS. It is done at once, and the callback comes later in the turn.
+import { Buffer } from "buffer";
+import * as fflate from "fflate";
+import { callbackForm } from "./callback.ts";
+
+// `mtime: 0`, as Node writes it.
+export const gzipSync = (data: string | Uint8Array): Buffer =>
+  Buffer.from(fflate.gzipSync(new Uint8Array(Buffer.from(data)), { mtime: 0 }));
+export const unzipSync = (bytes: Uint8Array): Buffer => Buffer.from(fflate.decompressSync(new Uint8Array(bytes)));
+export const gunzipSync = unzipSync;
+export const gzip = callbackForm(gzipSync);
+export const unzip = callbackForm(unzipSync);
+export const gunzip = unzip;

@@ -1,0 +1,31 @@
+//! Somebody's own program.
+
+use super::flags;
+use crate::script::ast::Statement;
+use crate::script::cursor::Cursor;
+use crate::script::error::Error;
+use crate::sim::Command;
+use crate::sim::program::{Deployment, MAX_INSTANCES};
+
+/// `program NAME [--instances 2] [--kill] <<END`, the source, and `END`.
+pub(super) fn program(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    let name = flags::name(cursor.expect_word("the program's name")?, "a program's name")?;
+    let (mut instances, mut kills) = (None, None);
+    while let Some(flag) = flags::next(cursor, "program", &["--instances", "--kill"])? {
+        let word = flag.name.clone();
+        if word.text == "--kill" {
+            flags::once(&mut kills, flag.no_value()?, &word)?;
+        } else {
+            let count = flags::number(&flag.value(cursor, "a number")?, 1, MAX_INSTANCES as i64)?;
+            flags::once(&mut instances, count as usize, &word)?;
+        }
+    }
+    let Some((_, source)) = cursor.stdin() else {
+        return Err(Error::new(
+            cursor.position(),
+            "the command ends here; `<<END` and the program's source are missing",
+        ));
+    };
+    let (source, instances) = (source.as_str().into(), instances.unwrap_or(1));
+    Ok(Statement::Change(Command::Program(Deployment { name, source, instances, kills: kills.is_some() })))
+}

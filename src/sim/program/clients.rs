@@ -1,0 +1,190 @@
+//! What a program's producer and consumer do, read from their requests and responses.
+//!
+//! The world cannot look into a program. What the stage shows of its clients is what a packet capture would show. A
+//! program has one card, so all its producers count together, and only its first consumer's group is followed.
+
+use crate::base::{SimDuration, SortedMap, TopicPartition};
+use crate::wire::consumer_protocol::Assignment;
+use crate::wire::messages::{FetchRequest, FetchResponse, ProduceRequest, ProduceResponse};
+use crate::wire::{ErrorCode, Request, RequestKind, Response, ResponseKind, records};
+use bytes::Bytes;
+use std::sync::Arc;
+
+/// The clients of one process.
+#[derive(Clone, Debug, Default)]
+pub struct Clients {
+    /// Its producers, once it has made one.
+    pub producer: Option<ProgramProducer>,
+    /// Its first consumer, once it has made one.
+    pub consumer: Option<ProgramConsumer>,
+    /// The requests whose responses matter, by socket and correlation id, with the records that each has sent.
+    waiting: SortedMap<(u32, i32), Vec<(TopicPartition, u64)>>,
+}
+
+/// The producers of a program.
+#[derive(Clone, Debug, Default)]
+pub struct ProgramProducer {
+    /// The line of the source that made the first.
+    pub line: u32,
+    /// The topic that was written to last; empty before the first record.
+    pub topic: Arc<str>,
+    /// `acks` of the last request.
+    pub acks: i16,
+    /// Records that brokers have acknowledged; with `acks` 0, records that were sent.
+    pub acked: u64,
+}
+
+/// The consumer of a program.
+#[derive(Clone, Debug, Default)]
+pub struct ProgramConsumer {
+    /// The line of the source that made it.
+    pub line: u32,
+    /// Its group.
+    pub group: Arc<str>,
+    /// How often it sends a heartbeat.
+    pub heartbeat: SimDuration,
+    /// Its member id and generation, while it has them.
+    pub member: Option<(Arc<str>, i32)>,
+    /// Whether it has asked to join and has no assignment yet.
+    pub is_joining: bool,
+    /// Its partitions.
+    pub assigned: Vec<TopicPartition>,
+    /// For each partition, the offset of its first fetch and of its last.
+    pub fetches: SortedMap<TopicPartition, (i64, i64)>,
+    /// Records that brokers have sent it.
+    pub fetched: u64,
+    /// Whether it asks for committed records only.
+    pub read_committed: bool,
+}
+
+impl Clients {
+    /// Records that were sent and have no answer yet.
+    pub fn pending(&self) -> u64 {
+        self.waiting.values().flatten().map(|(_, count)| count).sum()
+    }
+
+    pub(super) fn sent(&mut self, socket: u32, request: &Request) {
+        let awaited = match (&request.body, &mut self.producer, &mut self.consumer) {
+            (RequestKind::Produce(body), Some(producer), _) => producer.sent(body),
+            (body, _, Some(consumer)) => consumer.sent(body).then(Vec::new),
+            _ => None,
+        };
+        if let Some(records) = awaited {
+            self.waiting.insert((socket, request.correlation_id), records);
+        }
+    }
+
+    pub(super) fn received(&mut self, socket: u32, response: &Response) {
+        let Some(records) = self.waiting.remove(&(socket, response.correlation_id)) else { return };
+        match (&response.body, &mut self.producer, &mut self.consumer) {
+            (ResponseKind::Produce(body), Some(producer), _) => producer.received(body, &records),
+            (body, _, Some(consumer)) => consumer.received(body),
+            _ => {}
+        }
+    }
+
+    pub(super) fn closed(&mut self, socket: u32) {
+        self.waiting.retain(|(of, _), _| *of != socket);
+    }
+}
+
+impl ProgramProducer {
+    /// Gives the number of records for each partition, if a response follows.
+    fn sent(&mut self, request: &ProduceRequest) -> Option<Vec<(TopicPartition, u64)>> {
+        self.acks = request.acks;
+        let mut sent = Vec::new();
+        for topic in &request.topic_data {
+            self.topic = topic.name.0.as_str().into();
+            for data in &topic.partition_data {
+                sent.push((TopicPartition::new(self.topic.clone(), data.index), count(data.records.as_ref(), 0)));
+            }
+        }
+        if request.acks == 0 {
+            self.acked += sent.iter().map(|(_, count)| count).sum::<u64>();
+        }
+        (request.acks != 0).then_some(sent)
+    }
+
+    fn received(&mut self, response: &ProduceResponse, sent: &[(TopicPartition, u64)]) {
+        for topic in &response.responses {
+            for data in topic.partition_responses.iter().filter(|data| data.error_code == ErrorCode::NONE.0) {
+                let partition = TopicPartition::new(topic.name.0.as_str(), data.index);
+                self.acked += sent.iter().find(|(to, _)| *to == partition).map_or(0, |(_, count)| *count);
+            }
+        }
+    }
+}
+
+impl ProgramConsumer {
+    /// Whether the response matters.
+    fn sent(&mut self, request: &RequestKind) -> bool {
+        match request {
+            RequestKind::JoinGroup(body) if body.group_id.0.as_str() == &*self.group => {
+                self.give_up_partitions();
+                self.is_joining = true;
+            }
+            RequestKind::SyncGroup(body) if body.group_id.0.as_str() == &*self.group => {}
+            RequestKind::LeaveGroup(body) if body.group_id.0.as_str() == &*self.group => {
+                self.give_up_partitions();
+                (self.member, self.is_joining) = (None, false);
+            }
+            RequestKind::Fetch(body) => self.asks_for(body),
+            _ => return false,
+        }
+        true
+    }
+
+    fn give_up_partitions(&mut self) {
+        self.assigned.clear();
+        self.fetches = SortedMap::new();
+    }
+
+    fn asks_for(&mut self, request: &FetchRequest) {
+        self.read_committed = request.isolation_level == 1;
+        for topic in &request.topics {
+            for wanted in &topic.partitions {
+                let partition = TopicPartition::new(topic.topic.0.as_str(), wanted.partition);
+                if self.assigned.contains(&partition) {
+                    let first = self.fetches.get(&partition).map_or(wanted.fetch_offset, |(first, _)| *first);
+                    self.fetches.insert(partition, (first.min(wanted.fetch_offset), wanted.fetch_offset));
+                }
+            }
+        }
+    }
+
+    fn received(&mut self, response: &ResponseKind) {
+        match response {
+            ResponseKind::JoinGroup(body) => {
+                let is_member = body.error_code == ErrorCode::NONE.0;
+                self.member = is_member.then(|| (body.member_id.as_str().into(), body.generation_id));
+            }
+            ResponseKind::SyncGroup(body) if body.error_code == ErrorCode::NONE.0 => {
+                self.assigned = Assignment::decode(&body.assignment).map(|it| it.partitions).unwrap_or_default();
+                self.is_joining = false;
+            }
+            ResponseKind::Fetch(body) => self.fetched += self.new_records(body),
+            _ => {}
+        }
+    }
+
+    fn new_records(&self, response: &FetchResponse) -> u64 {
+        let mut records = 0;
+        for topic in &response.responses {
+            for data in &topic.partitions {
+                let asked = self.fetches.get(&TopicPartition::new(topic.topic.0.as_str(), data.partition_index));
+                records += asked.map_or(0, |(_, from)| count(data.records.as_ref(), *from));
+            }
+        }
+        records
+    }
+}
+
+/// How many records these batches have from an offset on. A broker sends whole batches, also for an offset inside one.
+fn count(batches: Option<&Bytes>, from: i64) -> u64 {
+    let batches = batches.and_then(|bytes| records::split(bytes.clone()).ok()).unwrap_or_default();
+    let of_batch = |header: &records::BatchHeader| {
+        let skipped = from.saturating_sub(header.base_offset).max(0);
+        i64::from(header.record_count).saturating_sub(skipped).max(0) as u64
+    };
+    batches.iter().filter(|(header, _)| !header.is_control()).map(|(header, _)| of_batch(header)).sum()
+}

@@ -1,0 +1,149 @@
+//! What is done to programs: they are deployed, and they take their turns.
+
+use super::{Act, Program, Reply, Transcript};
+use crate::base::{Endpoint, EventId, HostId};
+use crate::machine::Input;
+use crate::server::End;
+use crate::sim::host::{Host, Node};
+use crate::sim::{Applied, CommandError, Fault, World};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// How many instances of all programs run at once at most. Each has a JavaScript engine of its own in the page.
+pub const MAX_INSTANCES: usize = 8;
+
+/// A program that is to run. Instances that run already are replaced.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Deployment {
+    /// Its name, and that of its first instance. The second is `NAME-2`.
+    pub name: String,
+    /// JavaScript or TypeScript.
+    pub source: Arc<str>,
+    /// How many instances run.
+    pub instances: usize,
+    /// Whether instances that run get SIGKILL, and not SIGTERM.
+    pub kills: bool,
+}
+
+impl Deployment {
+    fn instance_names(&self) -> Vec<String> {
+        (1..=self.instances).map(|n| if n == 1 { self.name.clone() } else { format!("{}-{n}", self.name) }).collect()
+    }
+}
+
+impl World {
+    /// Every instance of a program, running or not, in the order in which they came.
+    pub fn programs(&self) -> impl Iterator<Item = (HostId, &Program)> {
+        self.hosts().filter_map(|(id, _)| Some((id, self.program(id)?)))
+    }
+
+    /// The program on a host.
+    pub fn program(&self, host: HostId) -> Option<&Program> {
+        match &self.host(host).node {
+            Node::Program(program) => Some(program),
+            _ => None,
+        }
+    }
+
+    /// The first program that waits for a turn: its place among [`World::programs`], and what it is told up to that turn.
+    pub fn due_program(&self) -> Option<(u32, Transcript)> {
+        let is_due = |id: HostId, program: &Program| program.is_due() && self.is_running(id) && !self.is_paused(id);
+        let ((id, program), nth) = self.programs().zip(0..).find(|((id, program), _)| is_due(*id, program))?;
+        let start_ms = self.spec().start_ms + self.host(id).skew_us / 1_000;
+        Some((nth, program.process.next_turn(self.now(), start_ms)))
+    }
+
+    /// Carries out what a program did in its turn. Without a reply it could not run: it is paused.
+    ///
+    /// # Errors
+    /// When no such program runs.
+    pub fn program_turn(&mut self, nth: u32, reply: Option<Reply>) -> Result<(), CommandError> {
+        let id = self.programs().nth(nth as usize).map(|(id, _)| id);
+        let id = id.filter(|id| self.is_running(*id) && !self.is_paused(*id));
+        let id = id.ok_or_else(|| CommandError("no such program runs".into()))?;
+        match reply {
+            Some(reply) => self.carry_out_reply(id, reply),
+            None => drop(self.carry_out_fault(&format!("pause {}", self.host_name(id)), &Fault::Pause(id))?),
+        }
+        self.drop_stale_alarms();
+        Ok(())
+    }
+
+    fn carry_out_reply(&mut self, id: HostId, mut reply: Reply) {
+        for act in &mut reply.acts {
+            if let Act::Connect { host, port, http: false, .. } = act
+                && let Some(broker) = self.broker_meant_by(host, *port)
+            {
+                (*host, *port) = (broker.host.to_string(), broker.port);
+            }
+        }
+        self.with_host(id, None, |host, ctx| {
+            if let Node::Program(program) = &mut host.node {
+                program.take_turn(reply, ctx);
+                host.crashed = program.has_failed();
+            }
+        });
+    }
+
+    /// Tutorials call their brokers `kafka:9092`, `kafka2:9092` or `127.0.0.1:9092`. While all brokers are on `localhost`,
+    /// every name leads to one: to the broker whose id it ends with, or else to the one with its port.
+    fn broker_meant_by(&self, host: &str, port: u16) -> Option<Endpoint> {
+        let brokers: Vec<(i32, &Endpoint)> =
+            self.brokers().filter_map(|(_, server)| Some((server.id(), server.broker_listener()?))).collect();
+        if brokers.iter().any(|(_, listener)| &*listener.host != "localhost") {
+            return None;
+        }
+        let by_port = brokers.iter().find(|(_, listener)| listener.port == port)?;
+        let id = host.trim_start_matches(|c: char| c.is_ascii_alphabetic() || matches!(c, '-' | '_')).parse().ok();
+        Some(brokers.iter().find(|(of, _)| Some(*of) == id).unwrap_or(by_port).1.clone())
+    }
+
+    pub(in crate::sim) fn deploy(&mut self, line: &str, deployment: &Deployment) -> Result<Applied, CommandError> {
+        let mut names = deployment.instance_names();
+        self.check_deployment(deployment, &names)?;
+        let cause = self.commanded(line);
+        let own = self.programs().filter(|(_, program)| program.of() == deployment.name);
+        for (id, name) in own.map(|(id, program)| (id, program.name.clone())).collect::<Vec<_>>() {
+            let stays = names.iter().position(|wanted| **wanted == *name).map(|at| names.remove(at)).is_some();
+            self.replace_instance(id, deployment, stays, cause);
+        }
+        for name in names {
+            let node = Node::Program(Box::new(Program::new(&name, &deployment.name, deployment.source.clone())));
+            let host = Host::new(format!("program {name}"), node, self.seed(), self.now());
+            let id = self.add_host_because(host, Some(cause));
+            self.with_host(id, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
+        }
+        Ok(Applied::Done)
+    }
+
+    fn check_deployment(&self, deployment: &Deployment, names: &[String]) -> Result<(), CommandError> {
+        let others = || self.programs().filter(|(_, program)| program.of() != deployment.name);
+        for name in names {
+            let is_program = others().any(|(_, program)| program.name() == name);
+            if is_program || self.producer(name).is_some() || self.consumer(name).is_some() {
+                return Err(CommandError(format!("there is a client {name} already")));
+            }
+        }
+        match others().filter(|(id, _)| self.is_running(*id)).count() + names.len() {
+            ..=MAX_INSTANCES => Ok(()),
+            _ => Err(CommandError(format!("at most {MAX_INSTANCES} instances of programs run at once"))),
+        }
+    }
+
+    /// Ends an instance's process. If the instance `stays`, another starts with the new source.
+    fn replace_instance(&mut self, id: HostId, deployment: &Deployment, stays: bool, cause: EventId) {
+        if let Node::Program(program) = &mut self.host_mut(id).node {
+            program.source = deployment.source.clone();
+        }
+        // A process that stands still cannot act on SIGTERM.
+        if self.is_running(id) && (deployment.kills || self.is_paused(id)) {
+            self.end(id, End::Crash, cause);
+        }
+        if self.is_running(id) {
+            self.host_mut(id).restarts = stays;
+            self.stop(id, cause);
+        } else if stays {
+            self.start(id, cause);
+        }
+    }
+}

@@ -1,0 +1,261 @@
+//! Somebody's own JavaScript program, as a process on a host of its own.
+//!
+//! The world does not run JavaScript. The machine here is the program's kernel: it owns its sockets, its timer and its
+//! console, and collects what happens to it. Then it is *due*, and whoever has a [`Runtime`] lets it take a turn and
+//! gives the world the [`Reply`]. A reply is an input like a typed command: the session records it, so a replay needs no
+//! runtime.
+//!
+//! The machine also keeps the [`Transcript`] of all that the program was told. It is part of every snapshot of the world,
+//! so a runtime can always bring the JavaScript to the moment, and the branch, that the world is at.
+
+mod clients;
+mod commands;
+mod sockets;
+mod turn;
+
+pub use clients::{Clients, ProgramConsumer, ProgramProducer};
+pub use commands::{Deployment, MAX_INSTANCES};
+pub use turn::{Act, Event, Reply, Runtime, Transcript, Turn};
+
+use crate::base::{Endpoint, SimDuration, SimTime, Vector, earlier};
+use crate::machine::{Ctx, Input};
+use sockets::Sockets;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// How long a process may take to end after SIGTERM: Kubernetes' default `terminationGracePeriodSeconds`.
+const GRACE: SimDuration = SimDuration::from_secs(30);
+/// The longest that one [`Act::Busy`] lasts, whatever a save says.
+const LONGEST_BUSY: SimDuration = SimDuration::from_secs(86_400);
+/// How many lines a console keeps.
+const CONSOLE_LINES: usize = 200;
+/// The exit codes that a shell gives a process which a signal has ended.
+const KILLED: u8 = 137;
+const TERMINATED: u8 = 143;
+
+/// One instance of a program.
+#[derive(Clone, Debug)]
+pub struct Program {
+    name: Arc<str>,
+    /// The name of the program that it is an instance of.
+    of: Arc<str>,
+    /// What its next process runs.
+    source: Arc<str>,
+    process: Process,
+    console: Vector<ConsoleLine>,
+    /// How many lines the console has had.
+    printed: u64,
+}
+
+/// What is lost when the process ends.
+#[derive(Clone, Debug)]
+struct Process {
+    transcript: Transcript,
+    /// What it is told in its next turn.
+    events: Vec<Event>,
+    timer: Option<SimTime>,
+    timer_is_due: bool,
+    /// What it does when it has finished computing, and when that is.
+    acts: VecDeque<Act>,
+    busy_until: Option<SimTime>,
+    /// When SIGKILL follows SIGTERM.
+    kill_at: Option<SimTime>,
+    sockets: Sockets,
+    clients: Clients,
+    exit: Option<u8>,
+}
+
+/// A line of a program's console.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConsoleLine {
+    /// When it was written.
+    pub at: SimTime,
+    /// Who wrote it.
+    pub stream: Stream,
+    /// The text.
+    pub text: Arc<str>,
+}
+
+/// Who writes to a console.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stream {
+    /// The program, to standard output.
+    Out,
+    /// The program, to standard error.
+    Error,
+    /// The host: the process starts, gets a signal or ends.
+    System,
+}
+
+impl Process {
+    fn new(source: Arc<str>) -> Self {
+        Self {
+            transcript: Transcript::new(source),
+            events: Vec::new(),
+            timer: None,
+            timer_is_due: false,
+            acts: VecDeque::new(),
+            busy_until: None,
+            kill_at: None,
+            sockets: Sockets::default(),
+            clients: Clients::default(),
+            exit: None,
+        }
+    }
+
+    fn next_turn(&self, at: SimTime, start_ms: i64) -> Transcript {
+        let mut transcript = self.transcript.clone();
+        transcript.push(&Turn { at, start_ms, events: self.events.clone() });
+        transcript
+    }
+}
+
+impl Program {
+    fn new(name: &str, of: &str, source: Arc<str>) -> Self {
+        let process = Process::new(source.clone());
+        Self { name: name.into(), of: of.into(), source, process, console: Vector::new(), printed: 0 }
+    }
+
+    /// The instance's name.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The name of the program that it is an instance of.
+    pub fn of(&self) -> &str {
+        &self.of
+    }
+
+    /// The source that it was given last. A process that is shutting down may still run an older one.
+    pub fn source(&self) -> &Arc<str> {
+        &self.source
+    }
+
+    /// The clients of its last process.
+    pub fn clients(&self) -> &Clients {
+        &self.process.clients
+    }
+
+    /// The last lines of its console, and how many came before them.
+    pub fn console(&self) -> (u64, &Vector<ConsoleLine>) {
+        (self.printed - self.console.len() as u64, &self.console)
+    }
+
+    /// Whether it got SIGTERM and has not ended yet.
+    pub fn is_stopping(&self) -> bool {
+        self.process.kill_at.is_some() && self.process.exit.is_none()
+    }
+
+    /// The exit code of its process, once that has ended.
+    pub fn exit_code(&self) -> Option<u8> {
+        self.process.exit
+    }
+
+    /// Whether it ended neither by its own wish nor by SIGTERM.
+    pub(super) fn has_failed(&self) -> bool {
+        !matches!(self.process.exit, None | Some(0 | TERMINATED))
+    }
+
+    fn is_due(&self) -> bool {
+        let Process { events, timer_is_due, busy_until, exit, .. } = &self.process;
+        exit.is_none() && busy_until.is_none() && (*timer_is_due || !events.is_empty())
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        earlier(self.process.busy_until.or(self.process.timer), self.process.kill_at)
+    }
+
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        match input {
+            Input::Started => {
+                self.process = Process::new(self.source.clone());
+                let seed = ctx.rng().below(1 << 32) as u32;
+                self.process.events.push(Event::Start { name: self.of.to_string(), seed });
+                self.print(ctx.now(), Stream::System, "started");
+            }
+            Input::Woken => self.wake(ctx),
+            _ => {
+                let Process { sockets, clients, events, .. } = &mut self.process;
+                events.extend(sockets.hear(input, clients));
+            }
+        }
+    }
+
+    fn wake(&mut self, ctx: &mut Ctx<'_>) {
+        let now = ctx.now();
+        if self.process.kill_at.is_some_and(|at| at <= now) {
+            self.killed(now, "SIGKILL: it did not end within 30 s of SIGTERM");
+            return ctx.exit();
+        }
+        if self.process.busy_until.take_if(|until| *until <= now).is_some() {
+            self.act(ctx);
+        }
+        self.process.timer_is_due |= self.process.timer.take_if(|at| *at <= now).is_some();
+    }
+
+    /// SIGTERM.
+    pub(super) fn terminate(&mut self, now: SimTime) {
+        self.process.events.push(Event::Terminate);
+        self.process.kill_at.get_or_insert(now + GRACE);
+        self.print(now, Stream::System, "SIGTERM");
+    }
+
+    /// Its process was ended from outside.
+    pub(super) fn killed(&mut self, now: SimTime, how: &str) {
+        self.process.exit = Some(KILLED);
+        self.print(now, Stream::System, how);
+    }
+
+    fn take_turn(&mut self, reply: Reply, ctx: &mut Ctx<'_>) {
+        let process = &mut self.process;
+        process.transcript = process.next_turn(ctx.now(), ctx.start_ms());
+        process.events.clear();
+        (process.timer, process.timer_is_due) = (reply.wake, false);
+        process.acts.extend(reply.acts);
+        self.act(ctx);
+    }
+
+    /// Carries out what the program does, until it computes or ends.
+    fn act(&mut self, ctx: &mut Ctx<'_>) {
+        while let Some(act) = self.process.acts.pop_front() {
+            let Process { sockets, clients, events, .. } = &mut self.process;
+            match act {
+                Act::Connect { socket, host, port, http } => {
+                    sockets.connect(socket, Endpoint { host: host.into(), port }, http, ctx);
+                }
+                Act::Write(socket, bytes) => events.extend(sockets.write(socket, &bytes, clients, ctx)),
+                Act::Close(socket) => {
+                    clients.closed(socket);
+                    sockets.close(socket, ctx);
+                }
+                Act::Print { text, is_error } => {
+                    self.print(ctx.now(), if is_error { Stream::Error } else { Stream::Out }, &text);
+                }
+                Act::Producer(line) => {
+                    clients.producer.get_or_insert(ProgramProducer { line, acks: -1, ..ProgramProducer::default() });
+                }
+                Act::Consumer { line, group, heartbeat } => {
+                    let consumer = ProgramConsumer { line, group: group.into(), heartbeat, ..Default::default() };
+                    clients.consumer.get_or_insert(consumer);
+                }
+                Act::Busy(span) => {
+                    self.process.busy_until = Some(ctx.after(span.min(LONGEST_BUSY)));
+                    return;
+                }
+                Act::Exit(code) => {
+                    self.process.exit = Some(code);
+                    self.print(ctx.now(), Stream::System, &format!("ended with exit code {code}"));
+                    return ctx.exit();
+                }
+            }
+        }
+    }
+
+    fn print(&mut self, at: SimTime, stream: Stream, text: &str) {
+        if self.console.len() == CONSOLE_LINES {
+            self.console.pop_front();
+        }
+        self.console.push_back(ConsoleLine { at, stream, text: text.into() });
+        self.printed += 1;
+    }
+}

@@ -1,0 +1,31 @@
+//! The code lab's files: bundled from the folder `lab` and its npm packages, and put into the page's folder `lab/`.
+
+use crate::pack::{Site, add_folder};
+use crate::project::Project;
+use crate::setup;
+use crate::steps::{is_there, run_keeping_errors, step};
+use anyhow::{Context, Result};
+use std::fs;
+
+/// Where the lab's files lie in the page. They are loaded only when somebody opens the lab.
+pub const FOLDER: &str = "lab/";
+
+/// Adds the lab to a page, and says so in its head. Without npm the page stays without it, and tells its users.
+pub fn add(project: &Project, site: &mut Site) -> Result<()> {
+    if !is_there(&mut project.npm(&["--version"])) {
+        println!("   npm is not on the PATH: this page has no code lab");
+        return Ok(());
+    }
+    setup::npm_packages_in(project, "lab")?;
+    step("bundling the code lab", || {
+        let out = project.target.join("lab");
+        if out.exists() {
+            fs::remove_dir_all(&out)?;
+        }
+        run_keeping_errors(project.command("node").arg("lab/build.mjs").arg(&out))?;
+        add_folder(site, &out, FOLDER)
+    })?;
+    let html = site.get_mut("index.html").context("the page has no index.html")?;
+    *html = String::from_utf8_lossy(html).replacen("</head>", "  <meta name=\"lab\">\n  </head>", 1).into_bytes();
+    Ok(())
+}
