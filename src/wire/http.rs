@@ -214,7 +214,7 @@ impl Url {
     /// # Errors
     /// Why it is no such address.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let rest = match text.split_once("://").filter(|(scheme, _)| !scheme.contains('/')) {
+        let rest = match text.split_once("://").filter(|(scheme, _)| !scheme.contains(['/', '?'])) {
             None => text,
             Some((scheme, rest)) if scheme.eq_ignore_ascii_case("http") => rest,
             Some((scheme, _)) => return Err(format!("Protocol \"{scheme}\" not supported")),

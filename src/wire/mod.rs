@@ -12,6 +12,7 @@
 
 pub mod acl;
 mod api;
+pub mod avro;
 mod bodies;
 pub mod cleaned_batch;
 mod codec;

@@ -1,0 +1,187 @@
+//! Whether one schema can read all that another writes: Avro's rules of resolution (`SchemaCompatibility`).
+
+use super::{Field, Name, Schema, Type, split_name};
+use crate::base::{Sort, SortedMap};
+use std::fmt;
+
+/// How deep types are followed. Names can chain them deeper than their JSON lies.
+const MAX_DEPTH: usize = 200;
+
+/// One reason why a reader cannot read what a writer writes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Incompatibility {
+    /// Its kind.
+    pub kind: Mismatch,
+    /// Where in the reader's schema: `/fields/1`.
+    pub path: String,
+    /// What Avro says of it.
+    pub message: String,
+}
+
+/// The kinds of incompatibility.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mismatch {
+    /// A record, an enum or a fixed has another name.
+    Name,
+    /// A fixed has another size.
+    FixedSize,
+    /// The reader lacks symbols of an enum, and has no default for them.
+    EnumSymbols,
+    /// The reader has a field that the writer lacks, and no default for it.
+    MissingDefault,
+    /// One type cannot be read as the other.
+    Type,
+    /// No branch of the reader's union can read it.
+    UnionBranch,
+}
+
+impl Mismatch {
+    /// Avro's name for it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Name => "NAME_MISMATCH",
+            Self::FixedSize => "FIXED_SIZE_MISMATCH",
+            Self::EnumSymbols => "MISSING_ENUM_SYMBOLS",
+            Self::MissingDefault => "READER_FIELD_MISSING_DEFAULT_VALUE",
+            Self::Type => "TYPE_MISMATCH",
+            Self::UnionBranch => "MISSING_UNION_BRANCH",
+        }
+    }
+}
+
+impl fmt::Display for Incompatibility {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.kind {
+            Mismatch::MissingDefault => write!(f, "missing required field {}", self.message),
+            kind => write!(f, "{} at {}: {}", kind.name(), self.path, self.message),
+        }
+    }
+}
+
+impl Schema {
+    /// Why it cannot read all that `writer` writes; nothing if it can.
+    pub fn cannot_read(&self, writer: &Self) -> Vec<Incompatibility> {
+        let mut check = Check { reader: self, writer, known: SortedMap::new(), depth: 0 };
+        check.pair(self.root, writer.root, "")
+    }
+}
+
+struct Check<'a> {
+    reader: &'a Schema,
+    writer: &'a Schema,
+    /// What came of each pair of types. A pair that is still being checked counts as compatible: a record may hold itself.
+    known: SortedMap<(usize, usize), Vec<Incompatibility>>,
+    depth: usize,
+}
+
+fn found(kind: Mismatch, path: &str, message: String) -> Vec<Incompatibility> {
+    vec![Incompatibility { kind, path: if path.is_empty() { "/".into() } else { path.into() }, message }]
+}
+
+impl Check<'_> {
+    fn pair(&mut self, reader: usize, writer: usize, path: &str) -> Vec<Incompatibility> {
+        if let Some(known) = self.known.get(&(reader, writer)) {
+            return known.clone();
+        }
+        if self.depth == MAX_DEPTH {
+            return found(Mismatch::Type, path, format!("types lie more than {MAX_DEPTH} deep"));
+        }
+        self.known.insert((reader, writer), Vec::new());
+        self.depth += 1;
+        let mut all = self.compare(reader, writer, path);
+        self.depth -= 1;
+        // Types that are named twice on each level would double their findings on each.
+        all.truncate(100);
+        self.known.insert((reader, writer), all.clone());
+        all
+    }
+
+    fn compare(&mut self, reads: usize, writes: usize, path: &str) -> Vec<Incompatibility> {
+        let (reader, writer) = (&self.reader.types[reads], &self.writer.types[writes]);
+        let mut all = match (reader.name(), writer.name()) {
+            (Some(own), Some(other)) if reader.kind() == writer.kind() && !is_named(own, other) => {
+                found(Mismatch::Name, &format!("{path}/name"), format!("expected: {}", other.full))
+            }
+            _ => Vec::new(),
+        };
+        all.extend(match (reader, writer) {
+            (Type::Array(reader), Type::Array(writer)) => self.pair(*reader, *writer, &format!("{path}/items")),
+            (Type::Map(reader), Type::Map(writer)) => self.pair(*reader, *writer, &format!("{path}/values")),
+            (Type::Fixed(_, own), Type::Fixed(_, other)) if own != other => {
+                found(Mismatch::FixedSize, &format!("{path}/size"), format!("expected: {other}, found: {own}"))
+            }
+            (Type::Enum(_, own, None), Type::Enum(_, other, _)) => missing_symbols(own, other, path),
+            (Type::Record(_, own), Type::Record(_, other)) => self.fields(own, other, writes, path),
+            (_, Type::Union(branches)) => self.branches(reads, branches, path),
+            (Type::Union(own), _) if own.iter().any(|branch| self.pair(*branch, writes, "").is_empty()) => Vec::new(),
+            (Type::Union(_), _) => lacking(writer, path),
+            _ if reader.kind() == writer.kind() || is_promoted(reader, writer) => Vec::new(),
+            _ => {
+                let (own, other) = (reader.kind().to_uppercase(), writer.kind().to_uppercase());
+                found(Mismatch::Type, path, format!("reader type: {own} not compatible with writer type: {other}"))
+            }
+        });
+        all
+    }
+
+    /// Each branch of the writer's union must be readable.
+    fn branches(&mut self, reads: usize, branches: &[usize], path: &str) -> Vec<Incompatibility> {
+        let mut all = Vec::new();
+        for (n, branch) in branches.iter().enumerate() {
+            if !matches!(self.reader.types[reads], Type::Union(_)) {
+                // Java forgets the path here.
+                all.extend(self.pair(reads, *branch, ""));
+            } else if !self.pair(reads, *branch, "").is_empty() {
+                all.extend(lacking(&self.writer.types[*branch], &format!("{path}/{n}")));
+            }
+        }
+        all
+    }
+
+    fn fields(&mut self, own: &[Field], other: &[Field], writes: usize, path: &str) -> Vec<Incompatibility> {
+        let mut all = Vec::new();
+        for (n, field) in own.iter().enumerate() {
+            let path = format!("{path}/fields/{n}");
+            let mut names = std::iter::once(&field.name).chain(&field.aliases);
+            all.extend(match names.find_map(|name| other.iter().find(|written| written.name == *name)) {
+                Some(written) => self.pair(field.of, written.of, &format!("{path}/type")),
+                None if field.default.is_some() => continue,
+                // Java compares such an enum with the writer's record, and so calls it a wrong type.
+                None if matches!(self.reader.types[field.of], Type::Enum(_, _, Some(_))) => {
+                    self.pair(field.of, writes, &format!("{path}/type"))
+                }
+                None => found(Mismatch::MissingDefault, &path, field.name.clone()),
+            });
+        }
+        all
+    }
+}
+
+/// Namespaces do not count, but for aliases.
+fn is_named(reader: &Name, writer: &Name) -> bool {
+    split_name(&reader.full).1 == split_name(&writer.full).1 || reader.aliases.contains(&writer.full)
+}
+
+fn is_promoted(reader: &Type, writer: &Type) -> bool {
+    matches!(
+        (reader, writer),
+        (Type::Long, Type::Int)
+            | (Type::Float, Type::Int | Type::Long)
+            | (Type::Double, Type::Int | Type::Long | Type::Float)
+            | (Type::Bytes, Type::String)
+            | (Type::String, Type::Bytes)
+    )
+}
+
+fn lacking(writer: &Type, path: &str) -> Vec<Incompatibility> {
+    found(Mismatch::UnionBranch, path, format!("reader union lacking writer type: {}", writer.kind().to_uppercase()))
+}
+
+fn missing_symbols(own: &[String], other: &[String], path: &str) -> Vec<Incompatibility> {
+    let mut missing: Vec<&str> = other.iter().filter(|symbol| !own.contains(symbol)).map(String::as_str).collect();
+    missing.order();
+    match missing.is_empty() {
+        true => Vec::new(),
+        false => found(Mismatch::EnumSymbols, &format!("{path}/symbols"), format!("[{}]", missing.join(", "))),
+    }
+}

@@ -1,0 +1,152 @@
+//! From a value's bytes to JSON (`BinaryDecoder`, `JsonEncoder`).
+
+use super::{Schema, Type};
+use crate::base::Json;
+
+/// How deep a value may lie.
+const MAX_DEPTH: usize = 100;
+
+/// How many parts a value may have beyond one for each byte: a null takes no byte, so a few bytes can announce billions.
+const SPARE_PARTS: usize = 10_000;
+
+/// How the value of a union is written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unions {
+    /// With its branch, as Avro's JSON encoding has it: `{"string": "tea"}`.
+    Named,
+    /// Alone, as people read it.
+    Bare,
+}
+
+impl Schema {
+    /// The value that bytes begin with, and how many bytes it has.
+    ///
+    /// # Errors
+    /// Why they are no value of this schema.
+    pub fn decode(&self, bytes: &[u8], unions: Unions) -> Result<(Json, usize), String> {
+        let mut decoder = Decoder { schema: self, rest: bytes, unions, parts: 4 * bytes.len() + SPARE_PARTS };
+        let value = decoder.value(self.root, 0)?;
+        Ok((value, bytes.len() - decoder.rest.len()))
+    }
+}
+
+struct Decoder<'a> {
+    schema: &'a Schema,
+    rest: &'a [u8],
+    unions: Unions,
+    /// How many more values it reads.
+    parts: usize,
+}
+
+impl<'a> Decoder<'a> {
+    fn value(&mut self, of: usize, depth: usize) -> Result<Json, String> {
+        self.parts =
+            self.parts.checked_sub(1).filter(|_| depth < MAX_DEPTH).ok_or("the value is too large or too deep")?;
+        let schema = self.schema;
+        Ok(match &schema.types[of] {
+            Type::Null => Json::Null,
+            Type::Boolean => Json::Bool(self.take(1)? == [1]),
+            Type::Int => Json::from(i32::try_from(self.long()?).map_err(|_| "Invalid int encoding")?),
+            Type::Long => Json::Number(self.long()?),
+            Type::Float => {
+                let number = f32::from_le_bytes(self.array()?);
+                real(number.into(), format!("{number:?}"), &format!("{number:E}"))
+            }
+            Type::Double => {
+                let number = f64::from_le_bytes(self.array()?);
+                real(number, format!("{number:?}"), &format!("{number:E}"))
+            }
+            Type::String => self.string()?.into(),
+            Type::Bytes => latin1(self.bytes()?),
+            Type::Fixed(_, size) => latin1(self.take(*size)?),
+            Type::Enum(_, symbols, _) => self.one_of(symbols)?.as_str().into(),
+            Type::Array(of) => Json::Array(self.blocks(*of, false, depth)?.into_iter().map(|(_, item)| item).collect()),
+            Type::Map(of) => Json::Object(self.blocks(*of, true, depth)?),
+            Type::Union(branches) => {
+                let branch = *self.one_of(branches)?;
+                match self.value(branch, depth + 1)? {
+                    value if self.unions == Unions::Bare || value == Json::Null => value,
+                    value => Json::object([(schema.types[branch].label(), value)]),
+                }
+            }
+            Type::Record(_, fields) => {
+                let mut record = Vec::new();
+                for field in fields {
+                    record.push((field.name.clone(), self.value(field.of, depth + 1)?));
+                }
+                Json::Object(record)
+            }
+        })
+    }
+
+    /// The items of an array, or the entries of a map.
+    fn blocks(&mut self, of: usize, has_keys: bool, depth: usize) -> Result<Vec<(String, Json)>, String> {
+        let mut all = Vec::new();
+        loop {
+            let count = self.long()?;
+            match count {
+                0 => return Ok(all),
+                // The block's size follows, for readers that skip it.
+                ..0 => drop(self.long()?),
+                _ => {}
+            }
+            for _ in 0..count.unsigned_abs() {
+                let key = if has_keys { self.string()? } else { String::new() };
+                all.push((key, self.value(of, depth + 1)?));
+            }
+        }
+    }
+
+    fn one_of<'b, T>(&mut self, all: &'b [T]) -> Result<&'b T, String> {
+        let index = self.long()?;
+        let found = usize::try_from(index).ok().and_then(|index| all.get(index));
+        found.ok_or_else(|| format!("Index {index} out of bounds for length {}", all.len()))
+    }
+
+    fn long(&mut self) -> Result<i64, String> {
+        let mut value = 0_u64;
+        for shift in (0..70).step_by(7) {
+            let [byte] = self.array()?;
+            value |= u64::from(byte & 0x7f) << shift;
+            if byte & 0x80 == 0 {
+                return Ok((value >> 1) as i64 ^ -((value & 1) as i64));
+            }
+        }
+        Err("Invalid long encoding".into())
+    }
+
+    fn string(&mut self) -> Result<String, String> {
+        Ok(String::from_utf8_lossy(self.bytes()?).into_owned())
+    }
+
+    fn bytes(&mut self) -> Result<&'a [u8], String> {
+        let length = self.long()?;
+        self.take(usize::try_from(length).map_err(|_| format!("Malformed data. Length is negative: {length}"))?)
+    }
+
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], String> {
+        Ok(self.take(N)?.try_into().expect("as many as were taken"))
+    }
+
+    fn take(&mut self, length: usize) -> Result<&'a [u8], String> {
+        let (taken, rest) = self.rest.split_at_checked(length).ok_or("the value ends too early")?;
+        self.rest = rest;
+        Ok(taken)
+    }
+}
+
+fn latin1(bytes: &[u8]) -> Json {
+    Json::Text(bytes.iter().copied().map(char::from).collect())
+}
+
+/// A number as Java writes it, from Rust's two ways to write it.
+fn real(number: f64, plain: String, scientific: &str) -> Json {
+    if !number.is_finite() {
+        return plain.replace("inf", "Infinity").into();
+    }
+    Json::Decimal(match scientific {
+        _ if number == 0.0 || (1e-3..1e7).contains(&number.abs()) => plain,
+        text if text.contains('.') => text.to_owned(),
+        text => text.replace('E', ".0E"),
+    })
+}

@@ -1,0 +1,132 @@
+//! From Avro's JSON encoding of a value to its bytes (`JsonDecoder`, `BinaryEncoder`).
+//!
+//! In that encoding a union's value names its branch, as in `{"string": "tea"}`, and every field is there, default or not.
+
+use super::{Field, Schema, Type};
+use crate::base::Json;
+
+impl Schema {
+    /// A value's bytes.
+    ///
+    /// # Errors
+    /// Why the value is not of this schema.
+    pub fn encode(&self, value: &Json) -> Result<Vec<u8>, String> {
+        let mut out = Vec::new();
+        self.put(self.root, value, &mut out).map(|()| out)
+    }
+
+    fn put(&self, of: usize, value: &Json, out: &mut Vec<u8>) -> Result<(), String> {
+        let it = &self.types[of];
+        match (it, value) {
+            (Type::Null, Json::Null) => {}
+            (Type::Boolean, Json::Bool(value)) => out.push(u8::from(*value)),
+            (Type::Int, Json::Number(number)) if i32::try_from(*number).is_err() => {
+                return Err(format!("Numeric value ({number}) out of range of int"));
+            }
+            (Type::Int | Type::Long, Json::Number(number)) => put_long(*number, out),
+            (Type::Float, Json::Number(_) | Json::Decimal(_)) => out.extend((real(value) as f32).to_le_bytes()),
+            (Type::Double, Json::Number(_) | Json::Decimal(_)) => out.extend(real(value).to_le_bytes()),
+            (Type::String, Json::Text(text)) => put_bytes(text.as_bytes(), out),
+            (Type::Bytes, Json::Text(text)) => put_bytes(&latin1(text), out),
+            (Type::Fixed(_, size), Json::Text(text)) => match latin1(text) {
+                bytes if bytes.len() == *size => out.extend(bytes),
+                bytes => return Err(format!("Expected fixed length {size}, but got{}", bytes.len())),
+            },
+            (Type::Enum(_, symbols, _), Json::Text(text)) => {
+                let index = symbols.iter().position(|symbol| symbol == text);
+                put_long(index.ok_or_else(|| format!("Unknown symbol in enum {text}"))? as i64, out);
+            }
+            (Type::Array(of), Json::Array(items)) => {
+                put_count(items.len(), out);
+                items.iter().try_for_each(|item| self.put(*of, item, out))?;
+                out.push(0);
+            }
+            (Type::Map(of), Json::Object(entries)) => {
+                put_count(entries.len(), out);
+                for (key, value) in entries {
+                    put_bytes(key.as_bytes(), out);
+                    self.put(*of, value, out)?;
+                }
+                out.push(0);
+            }
+            (Type::Union(branches), Json::Null) => self.put_branch(branches, "null", value, out)?,
+            (Type::Union(branches), Json::Object(named)) if named.len() == 1 => {
+                self.put_branch(branches, &named[0].0, &named[0].1, out)?;
+            }
+            (Type::Record(_, fields), Json::Object(_)) => self.put_fields(fields, value, out)?,
+            _ => return Err(format!("Expected {}. Got {}", expected(it), token(value))),
+        }
+        Ok(())
+    }
+
+    fn put_branch(&self, branches: &[usize], label: &str, value: &Json, out: &mut Vec<u8>) -> Result<(), String> {
+        let index = branches.iter().position(|branch| self.types[*branch].label() == label);
+        let index = index.ok_or_else(|| format!("Unknown union branch {label}"))?;
+        put_long(index as i64, out);
+        self.put(branches[index], value, out)
+    }
+
+    /// Fields that the schema lacks are left out.
+    fn put_fields(&self, fields: &[Field], record: &Json, out: &mut Vec<u8>) -> Result<(), String> {
+        for field in fields {
+            let value = std::iter::once(&field.name).chain(&field.aliases).find_map(|name| record.field(name));
+            self.put(field.of, value.ok_or_else(|| format!("Expected field name not found: {}", field.name))?, out)?;
+        }
+        Ok(())
+    }
+}
+
+fn real(number: &Json) -> f64 {
+    number.to_string().parse().unwrap_or(f64::NAN)
+}
+
+fn latin1(text: &str) -> Vec<u8> {
+    text.chars().map(|c| u8::try_from(c).unwrap_or(b'?')).collect()
+}
+
+fn put_long(number: i64, out: &mut Vec<u8>) {
+    let mut rest = (number << 1 ^ number >> 63) as u64;
+    while rest >= 0x80 {
+        out.push(rest as u8 | 0x80);
+        rest >>= 7;
+    }
+    out.push(rest as u8);
+}
+
+/// The one block of an array or a map. An empty one has only its end.
+fn put_count(count: usize, out: &mut Vec<u8>) {
+    if count > 0 {
+        put_long(count as i64, out);
+    }
+}
+
+fn put_bytes(bytes: &[u8], out: &mut Vec<u8>) {
+    put_long(bytes.len() as i64, out);
+    out.extend_from_slice(bytes);
+}
+
+fn expected(of: &Type) -> &'static str {
+    match of {
+        Type::Array(_) => "array-start",
+        Type::Map(_) => "map-start",
+        Type::Record(..) => "record-start",
+        Type::Union(_) => "start-union",
+        // So Java has it.
+        Type::Enum(..) => "fixed",
+        other => other.kind(),
+    }
+}
+
+/// Jackson's name for what a value begins with.
+fn token(value: &Json) -> &'static str {
+    match value {
+        Json::Null => "VALUE_NULL",
+        Json::Bool(true) => "VALUE_TRUE",
+        Json::Bool(false) => "VALUE_FALSE",
+        Json::Number(_) => "VALUE_NUMBER_INT",
+        Json::Decimal(_) => "VALUE_NUMBER_FLOAT",
+        Json::Text(_) => "VALUE_STRING",
+        Json::Array(_) => "START_ARRAY",
+        Json::Object(_) => "START_OBJECT",
+    }
+}
