@@ -21,14 +21,14 @@ function row(entry: ConsoleEntry, who: string): HTMLElement {
   const isLog = text !== entry.text;
   const line = element(
     "div",
-    { class: `line ${tone}` },
+    { class: `entry is-${tone}` },
     element("time", {}, (entry.at / 1e6).toFixed(3)),
     ...(who ? [element("b", {}, who)] : []),
     element("span", {}, text),
   );
   if (!isLog) return line;
   // KafkaJS's lines are long, and would push the program's own out of sight.
-  line.classList.add("log", "folded");
+  line.classList.add("is-log", "folded");
   line.title = text;
   line.addEventListener("click", () => line.classList.toggle("folded"));
   return line;

@@ -14,7 +14,7 @@ function stateOf({ state, exitCode }: Instance): [words: string, tone: string] {
   if (state === "stopping") return ["shuts down", "warn"];
   if (state === "paused") return ["paused", "warn"];
   if (exitCode === 137) return ["killed", "bad"];
-  return exitCode === 0 || exitCode === 143 ? ["ended", "over"] : [`exit code ${exitCode}`, "bad"];
+  return exitCode === 0 || exitCode === 143 ? ["ended", "ended"] : [`exit code ${exitCode}`, "bad"];
 }
 
 const clientLines = (instance: Instance | undefined): [kind: string, line: number][] =>

@@ -23,7 +23,7 @@ pub(super) fn lab(app: &App, ctx: &Context<App>, example: &str) -> Html {
     };
     let (desk, instances) = (app.desk.clone(), app.desk.instances());
     html! {
-        <div class={classes!("frame", "lab", terminal)}>
+        <div class={classes!("frame", "with-code", terminal)}>
             { app.part(Part::Top, || topbar::topbar(app, ctx)) }
             <section class="code" aria-label="Code lab">
                 if is_built() {
