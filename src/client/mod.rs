@@ -19,7 +19,7 @@ mod producer;
 pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, Death, GroupProtocol,
-    OffsetReset, Reads, SeekTo, compile_pattern,
+    OffsetReset, Reads, RebalanceStep, SeekTo, compile_pattern,
 };
 pub use copier::{Copier, CopierChanges, CopierConfig};
 pub use http::{HttpCall, HttpError};

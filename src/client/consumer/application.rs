@@ -403,7 +403,7 @@ impl Consumer {
     }
 
     /// `commitSync`: the application waits for the outcome.
-    fn commit_and_wait(&mut self, offsets: super::Offsets, ctx: &mut Ctx<'_>) {
+    pub(super) fn commit_and_wait(&mut self, offsets: super::Offsets, ctx: &mut Ctx<'_>) {
         if self.dies_at_commit(true) {
             return self.die("the process dies before it commits".into(), ctx);
         }
@@ -416,6 +416,7 @@ impl Consumer {
         if is_ok && self.dies_at_commit(false) {
             return self.die("the process dies after its commit".into(), ctx);
         }
+        self.commit_outcome = Some(is_ok);
         self.go_on(ctx);
         self.again = true;
     }

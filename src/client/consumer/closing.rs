@@ -89,7 +89,9 @@ impl Consumer {
             return;
         }
         self.drop_assignment(ctx);
-        self.leave("the consumer is being closed", ctx);
+        if self.own_assignor.is_none() {
+            self.leave("the consumer is being closed", ctx);
+        }
     }
 
     /// Tells the brokers that their fetch sessions are over; how many.

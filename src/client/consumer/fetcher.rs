@@ -284,6 +284,8 @@ impl Consumer {
             ErrorCode::NONE if has_moved => {}
             ErrorCode::NONE => {
                 position.topic_id = topic_id;
+                let end = if self.config.read_committed { answer.last_stable_offset } else { answer.high_watermark };
+                position.end = Some(end).filter(|end| *end >= 0);
                 self.buffer(tp, answer, from, ctx);
             }
             ErrorCode::OFFSET_OUT_OF_RANGE => self.out_of_range(tp, from, ctx),

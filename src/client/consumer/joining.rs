@@ -3,7 +3,7 @@
 
 use super::classic_member::{Generation, MemberState};
 use super::membership::Membership;
-use super::{Asked, Consumer};
+use super::{Asked, Consumer, RebalanceStep};
 use crate::base::{SimDuration, SortedSet, TopicPartition};
 use crate::client::assignor::{
     self, Assignor, LastAssignment, Member, PartitionsPerTopic, RebalanceProtocol, read_members, subscribed_topics,
@@ -30,10 +30,10 @@ pub(super) enum Join {
     Idle,
     /// JoinGroup is to be sent as soon as the coordinator can be reached.
     Wanted,
-    /// JoinGroup or SyncGroup is on its way.
+    /// JoinGroup or SyncGroup is on its way, or its application assigns.
     InFlight,
-    /// It leads, and waits for metadata that it has asked for.
-    Leading(Vec<Member>, Assignor),
+    /// It leads, and waits for metadata that it has asked for. Without an assignor its application assigns.
+    Leading(Vec<Member>, Option<Assignor>),
     /// It has its assignment.
     Done(Bytes),
     /// It failed.
@@ -100,7 +100,7 @@ impl Consumer {
     /// Rebalances as far as that is needed and possible now; whether the member has its assignment.
     pub(super) fn join_if_needed(&mut self, ctx: &mut Ctx<'_>) -> bool {
         while !self.is_closing() && self.rejoin_needed_or_pending() {
-            if self.subscription.is_pattern() && !self.net.metadata().is_known() {
+            if self.has_rebalance_step() || self.subscription.is_pattern() && !self.net.metadata().is_known() {
                 return false;
             }
             if self.classic().join_not_before > ctx.now() {
@@ -117,6 +117,10 @@ impl Consumer {
                 Join::Idle => {
                     self.classic().state = MemberState::PreparingRebalance;
                     self.classic().join = Join::Wanted;
+                }
+                Join::Wanted if self.own_assignor.as_ref().is_some_and(|own| own.user_data.is_none()) => {
+                    self.classic().join = Join::Wanted;
+                    self.hand_over_step(RebalanceStep::Subscribe);
                 }
                 Join::Wanted => {
                     self.classic().join = Join::InFlight;
@@ -253,20 +257,22 @@ impl Consumer {
         let owned_partitions: Vec<TopicPartition> = self.subscription.assigned().into_iter().collect();
         let rack = Some(&self.config.client_rack).filter(|rack| !rack.is_empty()).map(|rack| rack.as_str().into());
         let assignors = self.config.assignors();
+        let own = self.own_assignor.as_mut().map(|own| (own.name, own.user_data.take()));
         let member = self.classic();
         member.joined_topics = Some(topics.clone());
         let generation = member.generation.id;
         let protocol = |assignor: Assignor| {
             let last = member.last.get(&assignor).cloned().unwrap_or_default();
+            let (name, user_data) = own.clone().unwrap_or_else(|| (assignor.name(), assignor.user_data(&last)));
             let subscription = Subscription {
                 topics: topics.iter().cloned().collect(),
-                user_data: assignor.user_data(&last),
+                user_data,
                 owned_partitions: owned_partitions.clone(),
                 generation_id: (generation >= 0).then_some(generation),
                 rack_id: rack.clone(),
             };
             JoinGroupRequestProtocol::default()
-                .with_name(StrBytes::from_static_str(assignor.name()))
+                .with_name(StrBytes::from_static_str(name))
                 .with_metadata(subscription.encode(CONSUMER_PROTOCOL_VERSION))
         };
         assignors.into_iter().map(protocol).collect()
@@ -331,11 +337,12 @@ impl Consumer {
     /// It leads the group: it looks at all members' topics, and assigns their partitions (`onLeaderElected`).
     fn lead(&mut self, response: &JoinGroupResponse, ctx: &mut Ctx<'_>) {
         let name = response.protocol_name.as_ref().map_or("", |name| &**name);
-        let Some(assignor) = Assignor::from_name(name).filter(|one| self.config.assignors().contains(one)) else {
+        let assignor = Assignor::from_name(name).filter(|one| self.config.assignors().contains(one));
+        if assignor.is_none() && self.own_assignor.as_ref().is_none_or(|own| own.name != name) {
             let message = format!("Coordinator selected invalid assignment protocol: {name}");
             self.classic().join = Join::Failed(JoinFailure::fatal("IllegalStateException".into(), message));
             return;
-        };
+        }
         let members = match read_members(&response.members) {
             Ok(members) => members,
             Err(error) => {
@@ -365,6 +372,13 @@ impl Consumer {
         let Some(member) = self.membership.as_ref().and_then(Membership::classic) else { return };
         let Join::Leading(members, assignor) = &member.join else { return };
         let topics = metadata.partitions_per_topic(member.group_topics.iter(), true);
+        let Some(assignor) = assignor else {
+            let counts = topics.iter().map(|(topic, partitions)| (topic.clone(), partitions.len() as i32)).collect();
+            let step = RebalanceStep::Assign(members.clone(), counts);
+            self.classic().join = Join::InFlight;
+            self.remember_what_was_assigned();
+            return self.hand_over_step(step);
+        };
         match assignor.perform_assignment(members, &topics) {
             Ok(assignments) => {
                 self.remember_what_was_assigned();
@@ -388,7 +402,7 @@ impl Consumer {
         self.classic().metadata_changed = false;
     }
 
-    fn send_sync(&mut self, assignments: Vec<SyncGroupRequestAssignment>, ctx: &mut Ctx<'_>) {
+    pub(super) fn send_sync(&mut self, assignments: Vec<SyncGroupRequestAssignment>, ctx: &mut Ctx<'_>) {
         let Some(node) = self.coordinator(ctx).filter(|node| self.net.can_send(*node)) else {
             self.classic().join = Join::Failed(JoinFailure::of(ErrorCode::COORDINATOR_NOT_AVAILABLE));
             self.again = true;
@@ -490,8 +504,8 @@ impl Consumer {
             (member.assigned_from, member.metadata_changed) = (None, false);
             member.has_skipped_assignment = false;
         }
-        let assigned: SortedSet<TopicPartition> = match Assignment::decode(assignment) {
-            Ok(assignment) => assignment.partitions.into_iter().collect(),
+        let (assigned, user_data): (SortedSet<TopicPartition>, _) = match Assignment::decode(assignment) {
+            Ok(assignment) => (assignment.partitions.into_iter().collect(), assignment.user_data),
             Err(error) => return self.throw(error.0, ctx),
         };
         let assigned = match ctx.is_mutant(Mutant::MemberTakesEverything) {
@@ -520,6 +534,7 @@ impl Consumer {
         self.commits.auto_due = self.next_auto_commit(ctx.now());
         self.subscription.assign(&assigned);
         self.tell_assigned(added, ctx);
+        self.hand_over_step(RebalanceStep::Assigned(user_data));
         self.again = true;
     }
 }

@@ -11,7 +11,7 @@
 use super::classic_member::{ClassicMember, Generation};
 use super::consumer_member::ConsumerMember;
 use super::coordinator::Coordinator;
-use super::{Consumer, ConsumerConfig};
+use super::{Consumer, ConsumerConfig, RebalanceStep};
 use crate::base::{SimTime, SortedSet, TopicPartition};
 use crate::client::consumer::config::GroupProtocol;
 use crate::machine::{Ctx, Fact};
@@ -219,6 +219,7 @@ impl Consumer {
     pub(super) fn tell_lost(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         let member = self.member();
         ctx.fact(Fact::PartitionsLost { group: member.group.clone(), member: member.owner(), partitions });
+        self.hand_over_step(RebalanceStep::Lost);
     }
 
     /// What it has is given up before it leaves (`onLeavePrepare`).

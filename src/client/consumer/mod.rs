@@ -18,6 +18,7 @@ mod commits;
 mod config;
 mod consumer_member;
 mod coordinator;
+mod driven;
 mod fetcher;
 mod group_heartbeat;
 mod heartbeat;
@@ -34,6 +35,7 @@ mod validation;
 pub use application::{ApplicationConfig, Call, Commits, ConsumerRecord, Death, SeekTo};
 pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
+pub use driven::RebalanceStep;
 pub use subscription::{Reads, compile_pattern};
 
 use super::earlier;
@@ -80,6 +82,9 @@ pub struct Consumer {
     membership: Option<Membership>,
     commits: commits::Commits,
     application: Application,
+    own_assignor: Option<driven::OwnAssignor>,
+    /// Whether the last `commitSync` has succeeded, until the application asks.
+    commit_outcome: Option<bool>,
     /// What the application has read, if it reads.
     taken: Option<application::Taken>,
     /// Responses that nobody reads before the application polls again.
@@ -162,6 +167,8 @@ impl Consumer {
             membership: Membership::new(&config),
             commits: commits::Commits::default(),
             application: Application::new(&config.application),
+            own_assignor: None,
+            commit_outcome: None,
             taken: None,
             unread: VecDeque::new(),
             delivered: 0,
@@ -479,6 +486,9 @@ impl Consumer {
         if self.is_closing() {
             self.again = true;
             return;
+        }
+        if self.has_rebalance_step() {
+            return self.wake_up();
         }
         if is_member {
             if self.membership.is_some() {

@@ -72,6 +72,8 @@ pub(super) struct Position {
     pub(super) topic_id: Uuid,
     /// Where the next fetch begins: after all that is buffered.
     pub(super) fetched_to: i64,
+    /// Where the partition ended for this consumer at the last fetch.
+    pub(super) end: Option<i64>,
     /// No lookup or validation before.
     pub(super) not_before: SimTime,
     /// The application does not want to be given anything of it for now.
@@ -95,6 +97,7 @@ impl Default for Position {
             buffered: VecDeque::new(),
             topic_id: Uuid::nil(),
             fetched_to: 0,
+            end: None,
             not_before: SimTime::ZERO,
             paused: false,
             pending_revocation: false,

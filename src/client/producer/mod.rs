@@ -357,6 +357,12 @@ impl Producer {
         self.act(true, ctx);
     }
 
+    /// Closes its connections at once, whatever it still holds (`close(Duration.ZERO)`).
+    pub fn close_now(&mut self, ctx: &mut Ctx<'_>) {
+        self.net.close(ctx);
+        (self.closing, self.ended) = (true, true);
+    }
+
     /// Sends what it holds and ends.
     pub fn close(&mut self, ctx: &mut Ctx<'_>) {
         self.closing = true;
