@@ -1,5 +1,6 @@
 //! What the configs of all clients have in common: how values are read, and Kafka's messages for those that it refuses.
 
+use super::avro::AvroConfig;
 use super::network::NetworkConfig;
 use crate::base::{Endpoint, SimDuration, nearest};
 use crate::network::Login;
@@ -48,6 +49,8 @@ pub struct CommonClientConfigs {
     pub sasl_mechanism: Option<String>,
     /// `sasl.jaas.config`: its user and password.
     pub sasl_jaas_config: Option<String>,
+    /// What of its records is in Avro, and where the schema registry is.
+    pub avro: AvroConfig,
     /// No config of Kafka's: whether it runs in a container or on the host, if it was told. The world reads it.
     pub is_in_docker: Option<bool>,
 }
@@ -68,6 +71,7 @@ impl Default for CommonClientConfigs {
             uses_sasl: false,
             sasl_mechanism: None,
             sasl_jaas_config: None,
+            avro: AvroConfig::default(),
             is_in_docker: None,
         }
     }
@@ -140,6 +144,9 @@ impl CommonClientConfigs {
     /// A value that Kafka refuses, a config that is not built, or a name that Kafka does not have.
     pub(super) fn set(&mut self, name: &str, value: &str, own: &OwnConfigs) -> Result<(), ConfigError> {
         if self.set_own(name, value)? || DEFAULTS.iter().chain(own.defaults).any(|known| *known == (name, value)) {
+            return Ok(());
+        }
+        if self.avro.set(name, value, own.codec)? {
             return Ok(());
         }
         if let Some(("key" | "value", codec)) = name.split_once('.')

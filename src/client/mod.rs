@@ -6,6 +6,7 @@
 
 pub mod admin;
 pub mod assignor;
+mod avro;
 mod config;
 mod consumer;
 mod copier;
@@ -15,7 +16,9 @@ mod metadata;
 mod network;
 pub mod process;
 mod producer;
+pub mod registry;
 
+pub use avro::{AVRO_DESERIALIZER, AvroConfig};
 pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, Death, GroupProtocol,

@@ -769,4 +769,6 @@ pub enum Fact {
         /// Why, to follow a colon.
         reason: String,
     },
+    /// Something about schemas.
+    Registry(super::RegistryFact),
 }

@@ -14,9 +14,11 @@
 
 mod fact;
 mod mutant;
+mod registry_fact;
 
 pub use fact::{Assigned, Fact, LogStartMove, PositionFrom, SegmentDeletion, TransactionCall};
 pub use mutant::Mutant;
+pub use registry_fact::RegistryFact;
 
 use crate::base::{ConnId, Endpoint, Rng, SimDuration, SimTime};
 use crate::wire::Message;

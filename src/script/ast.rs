@@ -149,6 +149,8 @@ pub enum Node {
     Copier(String),
     /// The instance of a program with this name.
     Program(String),
+    /// `registry`: the schema registry.
+    Registry,
     /// `outside`: all clients that are not of this world, such as those of a gateway.
     Outside,
     /// A function that names one, such as `leader(orders-0)`.

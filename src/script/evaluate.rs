@@ -4,6 +4,7 @@ use super::ast::Node;
 use super::error::Position;
 use super::expression::{Comparison, Expression, ExpressionKind, Query, Value};
 use crate::base::{HostId, SimDuration, SimTime, TopicPartition};
+use crate::sim::REGISTRY;
 use crate::sim::{GroupInfo, Permission, World};
 use crate::storage::Log;
 use crate::wire::records;
@@ -229,10 +230,14 @@ impl<'a> Looker<'a> {
                 let unread = self.world.unread(tp).map_or(Value::None, Value::Duration);
                 self.partition(tp, at, |_| unread)
             }
+            Query::Versions(subject) => {
+                let count = self.world.registry().map_or(0, |(_, it)| it.store().versions(subject, false).len());
+                Value::Number(count as i64)
+            }
             Query::Record(tp, offset) => match self.world.partition(tp) {
                 Some(info) => {
                     let log = info.leader.and_then(|leader| self.world.replica(leader, tp));
-                    log.and_then(|log| record(log, *offset)).map_or(Value::None, Value::Name)
+                    log.and_then(|log| record(self.world, log, *offset)).map_or(Value::None, Value::Name)
                 }
                 None => self.miss(at, no_partition(self.world, tp)),
             },
@@ -355,6 +360,7 @@ impl<'a> Looker<'a> {
             Node::Consumer(name) => (format!("consumer {name}"), no_consumer(self.world, name)),
             Node::Copier(name) => (format!("copier {name}"), format!("there is no copier {name}")),
             Node::Program(name) => (format!("program {name}"), format!("there is no program {name}")),
+            Node::Registry => (REGISTRY.into(), NO_REGISTRY.into()),
             Node::Outside => ("outside".into(), "nobody has come from outside: that is what a gateway is for".into()),
             Node::Found(function) => match self.value(function) {
                 Value::Number(id) => {
@@ -372,6 +378,8 @@ impl<'a> Looker<'a> {
         host
     }
 }
+
+const NO_REGISTRY: &str = "there is no schema registry; `registry` starts one";
 
 /// The host of a controller: a node of its own, or its broker's.
 fn controller_host(world: &World, id: i32) -> String {
@@ -430,11 +438,16 @@ fn lag(world: &World, group: &GroupInfo, tp: Option<&TopicPartition>) -> Value {
     }
 }
 
-/// The value of the record at an offset; none if there is none, or a tombstone.
-fn record(log: &Log, offset: i64) -> Option<String> {
+/// The value of the record at an offset; none if there is none, or a tombstone. Avro is decoded.
+fn record(world: &World, log: &Log, offset: i64) -> Option<String> {
     let batch = log.batches_from(offset).next()?;
     let (_, record) = records::decode(&batch.bytes).ok()?.into_iter().find(|(at, _)| *at == offset)?;
-    record.value.map(|value| String::from_utf8_lossy(&value).into_owned())
+    let value = record.value?;
+    Some(
+        world
+            .decoded(&value)
+            .map_or_else(|| String::from_utf8_lossy(&value).into_owned(), |(_, json)| json.to_string()),
+    )
 }
 
 /// Every partition of the world.

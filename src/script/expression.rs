@@ -109,6 +109,8 @@ pub enum Query {
     LogEnd(TopicPartition, Option<i32>),
     /// `start(tp[, broker])`: the log's start offset at the leader or that broker.
     LogStart(TopicPartition, Option<i32>),
+    /// `versions(subject)`: how many versions the schema registry has of a subject.
+    Versions(String),
     /// `record(tp, offset)`: the value of the record at an offset, as the leader has it.
     Record(TopicPartition, i64),
     /// `unread(tp)`: the longest time in which no consumer had it, since one first did.

@@ -15,7 +15,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
 }
 
 /// Every function. `tp` is a partition such as `orders-0`.
-pub const FUNCTIONS: [Function; 41] = [
+pub const FUNCTIONS: [Function; 42] = [
     function("leader", "tp", "the broker that leads it"),
     function("isr", "tp", "the brokers whose copies are in sync"),
     function("elr", "tp", "the brokers that may lead although they are out of sync"),
@@ -53,6 +53,7 @@ pub const FUNCTIONS: [Function; 41] = [
     function("members", "group", "its members"),
     function("generation", "group", "how often it was rebalanced"),
     function("coordinator", "group", "the broker that looks after it"),
+    function("versions", "subject", "how many versions of it the schema registry has"),
     function("controller", "", "the active controller"),
     function("state", "NODE or group", "what it is doing"),
     function("time", "", "the time since the start"),

@@ -81,13 +81,14 @@ impl World {
             Command::Tool(invocation) => Ok(self.start_tool(line, invocation)),
             Command::ToolInput(host, input) => self.type_into_tool(line, *host, input),
             Command::Fault(fault) => self.carry_out_fault(line, fault),
+            Command::Registry { name, config } => self.start_registry(line, name, config),
             Command::Broker(broker) => self.join(line, broker),
             Command::Controller(controller) => self.join_controller(line, controller),
             Command::Program(deployment) => self.deploy(line, deployment),
         }
     }
 
-    fn start_client(&mut self, line: &str, name: String, node: Node) -> Applied {
+    pub(super) fn start_client(&mut self, line: &str, name: String, node: Node) -> Applied {
         let cause = self.commanded(line);
         let host = self.add_host_because(Host::new(name, node, self.seed(), self.now()), Some(cause));
         self.with_host(host, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
@@ -320,7 +321,7 @@ impl World {
     }
 
     /// The bootstrap servers that clients are given: every broker.
-    fn bootstrap(&self) -> Vec<Endpoint> {
+    pub(super) fn bootstrap(&self) -> Vec<Endpoint> {
         let listeners: Vec<Endpoint> =
             self.brokers().filter_map(|(_, server)| server.broker_listener().cloned()).collect();
         if listeners.is_empty() { vec![ClusterSpec::first_listener()] } else { listeners }

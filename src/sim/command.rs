@@ -3,6 +3,7 @@
 use super::program::Deployment;
 use super::{Fault, NewBroker, NewController};
 use crate::base::{HostId, TopicPartition};
+use crate::client::registry::RegistryConfig;
 use crate::client::{
     Call, ConsumerChanges, ConsumerConfig, CopierChanges, CopierConfig, ProducerChanges, ProducerConfig, Reads,
     Workload,
@@ -109,6 +110,13 @@ pub enum Command {
     Controller(NewController),
     /// Starts somebody's own program, or replaces its instances.
     Program(Deployment),
+    /// Starts the schema registry.
+    Registry {
+        /// Its name on the stage, and the `client.id` of its clients.
+        name: String,
+        /// Its settings.
+        config: RegistryConfig,
+    },
 }
 
 /// A client that is to be started again.

@@ -107,8 +107,12 @@ impl World {
             }
             Fault::Start(host) | Fault::Restart(host) => self.start(host, cause),
             Fault::StartAll => {
-                let down: Vec<HostId> =
-                    self.servers().map(|(host, _)| host).filter(|host| !self.is_running(*host)).collect();
+                let down: Vec<HostId> = self
+                    .servers()
+                    .map(|(host, _)| host)
+                    .chain(self.registry)
+                    .filter(|host| !self.is_running(*host))
+                    .collect();
                 down.into_iter().for_each(|host| self.start(host, cause));
             }
             Fault::Pause(host) => self.pause(host),
@@ -151,6 +155,11 @@ impl World {
         let name = |host: HostId| self.host_name(host);
         match *fault {
             Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
+                if self.registry == Some(host) =>
+            {
+                refuse("the registry has no disk: it keeps its schemas in the topic _schemas".into())
+            }
+            Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
                 if self.program(host).is_some() =>
             {
                 refuse(format!("{} has no disk", name(host)))
@@ -161,7 +170,7 @@ impl World {
             | Fault::Restart(host)
             | Fault::SlowDisk(host, _)
             | Fault::Disk(host, ..)
-                if !matches!(self.host(host).node, Node::Server(_) | Node::Program(_)) =>
+                if !matches!(self.host(host).node, Node::Server(_) | Node::Registry(_) | Node::Program(_)) =>
             {
                 refuse(format!("{} is no node of the cluster: it has no disk and is closed, not stopped", name(host)))
             }
@@ -270,9 +279,11 @@ impl World {
             if let Node::Program(program) = &mut host.node {
                 program.terminate(ctx.now());
             }
-            if let Node::Server(server) = &mut host.node
-                && server.stop(ctx, &mut host.disk)
-            {
+            let has_ended = match &mut host.node {
+                Node::Server(server) => server.stop(ctx, &mut host.disk),
+                node => matches!(node, Node::Registry(_)),
+            };
+            if has_ended {
                 ctx.exit();
             }
         });

@@ -4,6 +4,7 @@ use super::net::Side;
 use super::outside::Outside;
 use super::program::Program;
 use crate::base::{ConnId, EventId, Rng, SimDuration, SimTime};
+use crate::client::registry::Registry;
 use crate::client::{Consumer, Copier, Producer};
 use crate::machine::{Ctx, Input};
 use crate::server::Server;
@@ -81,6 +82,7 @@ pub(super) enum Node {
     Copier(Box<Copier>),
     Tool(Box<Tool>),
     Outside(Outside),
+    Registry(Box<Registry>),
     Program(Box<Program>),
 }
 
@@ -120,7 +122,7 @@ impl Node {
             Self::Consumer(consumer) => Some(consumer.name()),
             Self::Copier(copier) => Some(copier.name()),
             Self::Program(program) => Some(program.name()),
-            Self::Server(_) | Self::Tool(_) | Self::Outside(_) => None,
+            Self::Server(_) | Self::Tool(_) | Self::Registry(_) | Self::Outside(_) => None,
         }
     }
 }
@@ -164,6 +166,7 @@ impl Host {
             Node::Consumer(consumer) => consumer.handle(input, ctx),
             Node::Copier(copier) => copier.handle(input, ctx),
             Node::Tool(tool) => tool.handle(input, ctx),
+            Node::Registry(registry) => registry.handle(input, ctx),
             Node::Outside(outside) => outside.handle(input),
             Node::Program(program) => {
                 program.handle(&input, ctx);
@@ -192,6 +195,7 @@ impl Host {
             Node::Consumer(consumer) => consumer.next_deadline(),
             Node::Copier(copier) => copier.next_deadline(),
             Node::Tool(tool) => tool.next_deadline(),
+            Node::Registry(registry) => registry.next_deadline(),
             Node::Outside(_) => None,
             Node::Program(program) => program.next_deadline(),
         }

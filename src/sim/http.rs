@@ -44,6 +44,9 @@ impl Node {
 
     /// The port at which it serves HTTP, if it does.
     fn http_port(&self) -> Option<u16> {
-        None
+        match self {
+            Self::Registry(registry) => Some(registry.port()),
+            _ => None,
+        }
     }
 }

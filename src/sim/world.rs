@@ -48,6 +48,8 @@ pub struct World {
     next_conn: u32,
     /// The host from which clients connect that are not of this world, once there was one.
     pub(super) outside: Option<HostId>,
+    /// The host of the schema registry, once there is one.
+    pub(super) registry: Option<HostId>,
     events: u64,
     messages: u64,
     hasher: TraceHasher,
@@ -90,6 +92,7 @@ impl World {
             own_ends: SortedMap::new(),
             next_conn: 0,
             outside: None,
+            registry: None,
             events: 0,
             messages: 0,
             hasher: TraceHasher::new(),

@@ -1,5 +1,6 @@
 //! Tools that read records: an application around a real consumer.
 
+use super::console::avro::SERIALIZATION;
 use super::out::Out;
 use crate::base::{Endpoint, SimDuration, SimTime, earlier};
 use crate::client::admin::Throwable;
@@ -11,10 +12,11 @@ use std::fmt;
 const PATIENCE: (SimDuration, SimDuration) = (SimDuration::from_secs(10), SimDuration::from_secs(60));
 
 /// The exceptions of `poll` that have a class of their own, by how their messages begin.
-const THROWN: [(&str, &str); 8] = [
+const THROWN: [(&str, &str); 9] = [
     ("Authentication failed", "org.apache.kafka.common.errors.SaslAuthenticationException"),
     ("Client SASL mechanism", "org.apache.kafka.common.errors.UnsupportedSaslMechanismException"),
     ("Unexpected handshake request", "org.apache.kafka.common.errors.IllegalSaslStateException"),
+    ("Error deserializing ", SERIALIZATION),
     ("Invalid topics: ", "org.apache.kafka.common.errors.InvalidTopicException"),
     ("Not authorized to access topics: ", "org.apache.kafka.common.errors.TopicAuthorizationException"),
     ("Not authorized to access group: ", "org.apache.kafka.common.errors.GroupAuthorizationException"),
@@ -138,12 +140,14 @@ impl Consuming {
             }
         }
         if self.exit.is_none() && self.consumer.is_closing() {
+            let mut exit = 0;
             if let Some(message) = self.consumer.last_error() {
                 let class = THROWN.iter().find(|(start, _)| message.starts_with(start));
                 let class = class.map_or(Throwable::KAFKA, |(_, class)| *class);
                 self.reader.thrown(&Throwable::new(class, message), ctx, out);
+                exit = i32::from(class == SERIALIZATION);
             }
-            self.end(0, ctx, out);
+            self.end(exit, ctx, out);
         }
         if self.late_at().is_some_and(|at| at <= ctx.now()) {
             let (patience, is_pressed) = self.patience.expect("it is late");

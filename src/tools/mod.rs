@@ -123,7 +123,11 @@ const ALL: [(&str, Arguments); 31] = [
 ];
 
 /// The tools that are not Kafka's own. Their names have no `.sh`.
-const OTHERS: [(&str, Arguments); 1] = [("curl", Arguments::Curl)];
+const OTHERS: [(&str, Arguments); 3] = [
+    ("curl", Arguments::Curl),
+    ("kafka-avro-console-producer", Arguments::Writer(console::producer::read_avro)),
+    ("kafka-avro-console-consumer", Arguments::Reader(console::consumer::read_avro)),
+];
 
 /// What an admin client says that cannot be made.
 const NO_CLIENT: &str = "Failed to create new KafkaAdminClient";
@@ -224,7 +228,7 @@ impl Invocation {
 
     /// Whether it is a tool that reads its standard input by itself.
     pub fn reads_input(&self) -> bool {
-        self.tool == "kafka-console-producer"
+        self.tool.ends_with("console-producer")
     }
 
     /// The configs that it sets and that change nothing here: they are kept, and whoever sets them is to know.

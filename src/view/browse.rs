@@ -71,6 +71,8 @@ pub struct Stored {
     pub key: Option<Vec<u8>>,
     /// Its value.
     pub value: Option<Vec<u8>>,
+    /// Its key and its value as JSON, if they are in Avro, each with the id of its schema.
+    pub decoded: [Option<(i32, String)>; 2],
     /// Its headers.
     pub headers: Vec<(String, Option<Vec<u8>>)>,
 }
@@ -119,6 +121,7 @@ pub(super) fn browse(world: &World, query: &Query) -> Records {
                 timestamp_ms: record.timestamp_ms,
                 epoch: batch.leader_epoch,
                 producer_id: header.map_or(-1, |header| header.producer_id),
+                decoded: [&record.key, &record.value].map(|bytes| decoded(world, bytes.as_deref())),
                 key: record.key.map(|bytes| bytes.to_vec()),
                 value: record.value.map(|bytes| bytes.to_vec()),
                 headers: record.headers.into_iter().map(|(name, v)| (name, v.map(|v| v.to_vec()))).collect(),
@@ -129,6 +132,11 @@ pub(super) fn browse(world: &World, query: &Query) -> Records {
         }
     }
     out
+}
+
+/// A key or a value that is in Avro, as the id of its schema and JSON.
+pub(super) fn decoded(world: &World, bytes: Option<&[u8]>) -> Option<(i32, String)> {
+    world.decoded(bytes?).map(|(id, json)| (id, json.to_string()))
 }
 
 /// Where the last records begin that are shown. A compacted log has fewer than offsets.
@@ -151,7 +159,8 @@ impl Stored {
             |bytes: &[u8]| bytes.windows(wanted.len()).any(|part| part.eq_ignore_ascii_case(wanted.as_bytes()));
         let any = |bytes: &Option<Vec<u8>>| bytes.as_deref().is_some_and(within);
         let header = |(name, value): &(String, Option<Vec<u8>>)| within(name.as_bytes()) || any(value);
-        wanted.is_empty() || any(&self.key) || any(&self.value) || self.headers.iter().any(header)
+        let in_avro = || self.decoded.iter().flatten().any(|(_, json)| within(json.as_bytes()));
+        wanted.is_empty() || in_avro() || any(&self.key) || any(&self.value) || self.headers.iter().any(header)
     }
 }
 

@@ -30,7 +30,7 @@ pub struct Completions {
 type Known = (&'static str, &'static str, &'static [(&'static str, &'static str)]);
 
 /// The language's own commands that somebody types at a prompt, with what they do and the flags they take.
-const COMMANDS: [Known; 42] = [
+const COMMANDS: [Known; 43] = [
     ("status", "what there is, and how it is", &[]),
     ("help", "what can be typed here", &[]),
     ("clear", "empties the terminal", &[]),
@@ -91,6 +91,11 @@ const COMMANDS: [Known; 42] = [
             ("--consumer-property", "a config: name=value"),
             ("--producer-property", "a config: name=value"),
         ],
+    ),
+    (
+        "registry",
+        "starts a schema registry, at http://localhost:8081",
+        &[("--port", "where it answers HTTP"), ("--set", "a config: name=value")],
     ),
     ("send", "a producer sends a record", &[]),
     ("begin", "a producer begins a transaction", &[]),

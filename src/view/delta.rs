@@ -96,6 +96,8 @@ pub struct Delta {
     pub hosts: MapDelta<u32, HostView>,
     /// Links.
     pub links: MapDelta<(u32, u32), LinkView>,
+    /// The schema registry, if it changed: it may be gone in an earlier scene.
+    pub registry: Option<Option<super::scene::registry::RegistryView>>,
     /// All laws, if one changed.
     pub laws: Option<Vec<LawView>>,
 }
@@ -116,6 +118,7 @@ impl Delta {
             groups: MapDelta::between(&old.groups, &new.groups),
             hosts: MapDelta::between(&old.hosts, &new.hosts),
             links: MapDelta::between(&old.links, &new.links),
+            registry: (old.registry != new.registry).then(|| new.registry.clone()),
             laws: (old.laws != new.laws).then(|| new.laws.clone()),
         }
     }
@@ -136,6 +139,9 @@ impl Delta {
         if let Some(quorum) = self.quorum {
             scene.quorum = quorum;
         }
+        if let Some(registry) = self.registry {
+            scene.registry = registry;
+        }
         if let Some(laws) = self.laws {
             scene.laws = laws;
         }
@@ -155,6 +161,7 @@ impl Delta {
             && self.groups.is_empty()
             && self.hosts.is_empty()
             && self.links.is_empty()
+            && self.registry.is_none()
             && self.laws.is_none()
     }
 

@@ -1,7 +1,7 @@
 //! A message taken apart: its fields under Kafka's names, each with its place in the bytes, down to single records.
 
 use crate::base::EventId;
-use crate::sim::{TraceEvent, TraceKind};
+use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::inspect::{self, Field, Value};
 use crate::wire::{ApiKey, ErrorCode, Message, records};
 use serde::{Deserialize, Serialize};
@@ -106,6 +106,17 @@ impl Dissection {
             bytes: frame[..frame.len().min(SHOWN)].to_vec(),
             ..Self::default()
         }
+    }
+
+    /// The same with keys and values decoded that are in Avro, as far as their bytes are shown.
+    pub(super) fn with_avro(mut self, world: &World) -> Self {
+        for row in self.rows.iter_mut().filter(|row| row.name == "key" || row.name == "value") {
+            let bytes = Cursor { bytes: &self.bytes, at: row.from as usize }.bytes().flatten();
+            if let Some((id, json)) = bytes.and_then(|bytes| world.decoded(bytes)) {
+                row.value = format!("{json} (Avro, id {id})");
+            }
+        }
+        self
     }
 
     /// An HTTP message, whose last bytes are its body.

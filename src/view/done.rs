@@ -21,6 +21,7 @@ pub fn done(line: &str, session: &Session) -> Option<String> {
 fn name(named: &Named, session: &Session) -> String {
     let id = match &named.node {
         Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => return name.clone(),
+        Node::Registry => return "the registry".into(),
         Node::Outside => return "outside".into(),
         Node::Broker(id) | Node::Controller(id) => Some(*id),
         Node::Found(_) => {

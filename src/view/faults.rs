@@ -126,6 +126,7 @@ pub fn node_words(scene: &Scene, host: u32) -> Option<String> {
         Role::Broker(id) => format!("broker {id}"),
         Role::Controller(id) => format!("controller {id}"),
         Role::Producer | Role::Consumer | Role::Copier => format!("{} {}", view.role.word(), view.name),
+        Role::Registry => view.role.word().into(),
         Role::Tool => return None,
     })
 }
@@ -172,7 +173,7 @@ fn host_offers(out: &mut Vec<Offer>, scene: &Scene, host: u32) {
     }
     match view.process {
         Process::Running => {
-            if server {
+            if server || view.role == Role::Registry {
                 add(out, None, "stop", "Shut it down cleanly", format!("stop {node}"), true);
             } else {
                 add(out, None, "stop", "Close it", format!("close {}", view.name), true);

@@ -414,10 +414,12 @@ fn client(scene: &Scene, host: u32) -> Sheet {
         Role::Copier => {
             "A consumer and a producer in one process. What it writes and how far it has read are committed together."
         }
+        Role::Registry => "A schema registry. It gives each schema an id, and refuses changes that would break readers. Brokers know nothing of it.",
         Role::Tool => "A tool that asks once and ends.",
         Role::Broker(_) | Role::Controller(_) => "",
     }
     .into();
+    scene.registry.iter().filter(|it| it.host == host).for_each(|it| it.describe(&mut out));
     if let Some((_, p)) = scene.producers.iter().find(|(_, p)| p.host == host) {
         out.row("Writes to", &p.topic);
         out.row("acks", p.acks_label());

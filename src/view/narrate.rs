@@ -185,6 +185,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         | Fact::CommitAcknowledged { .. }
         | Fact::CommitFailed { .. } => return member_text(fact, who),
         Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
+        Fact::Registry(fact) => super::scene::registry::registry_text(fact, who),
         Fact::Unreachable { address, reason } => (Alarm, format!("{who} cannot reach {address}: {reason}.")),
         Fact::FrameRefused { reason, .. } => (Alarm, format!("{who} closes a connection: {reason}.")),
         Fact::Refused { partition, error } => (Alarm, format!("{who} refuses a request for {partition}: {error}.")),
@@ -467,6 +468,7 @@ fn started(scene: &Scene, host: Option<HostId>, fallback: &str) -> String {
         _ if view.program.is_some() => format!("Program {}", view.name),
         Role::Broker(id) => format!("Broker {id}"),
         Role::Controller(id) => format!("Controller {id}"),
+        Role::Registry => "The schema registry".into(),
         Role::Producer => {
             let acks = scene.producers.values().find(|p| p.host == host.0).map_or(-1, |p| p.acks);
             format!("Producer {} (acks={})", view.name, acks_label(acks))

@@ -111,6 +111,7 @@ impl Selection {
             Self::Broker(_) => "broker",
             Self::Controller(_) => "controller",
             Self::Client(host) => match scene.hosts.get(host)?.role {
+                Role::Registry => "schema registry",
                 role @ (Role::Producer | Role::Consumer) => role.word(),
                 _ => return None,
             },

@@ -1,6 +1,6 @@
 //! One record, inspected: where its batch lies, which replicas have it, which groups are past it, and what wrote it.
 
-use super::browse::{Format, shown};
+use super::browse::{Format, decoded, shown};
 use crate::base::{EventId, TopicPartition};
 use crate::sim::World;
 use crate::storage::StoredBatch;
@@ -46,7 +46,7 @@ impl RecordView {
         let Some(log) = info.leader.and_then(|leader| world.replica(leader, tp)) else { return out };
         let is_it = |batch: &&StoredBatch| (batch.base_offset..=batch.last_offset).contains(&offset);
         let Some(batch) = log.batches_from(offset).take(1).find(is_it) else { return out };
-        out.describe(batch, log.high_watermark());
+        out.describe(world, batch, log.high_watermark());
         for broker in &info.replicas {
             let words = match world.replica(*broker, tp) {
                 None => "has no log".to_owned(),
@@ -75,7 +75,7 @@ impl RecordView {
         out
     }
 
-    fn describe(&mut self, batch: &StoredBatch, hw: i64) {
+    fn describe(&mut self, world: &World, batch: &StoredBatch, hw: i64) {
         let (Some(record), Ok(header)) = (record_at(batch, self.offset), records::header(&batch.bytes)) else { return };
         let offset = self.offset;
         let mut row = |name: &str, value: String| self.rows.push((name.to_owned(), value));
@@ -89,8 +89,15 @@ impl RecordView {
             },
         );
         row("Timestamp", format!("{} ms", record.timestamp_ms));
-        row("Key", shown(record.key.as_deref(), Format::Text));
-        row("Value", shown(record.value.as_deref(), Format::Text));
+        for (name, bytes) in [("Key", record.key.as_deref()), ("Value", record.value.as_deref())] {
+            match decoded(world, bytes) {
+                Some((id, json)) => {
+                    row(name, json);
+                    row(&format!("{name} schema"), format!("Avro, id {id}"));
+                }
+                None => row(name, shown(bytes, Format::Text)),
+            }
+        }
         for (name, value) in &record.headers {
             row(&format!("Header {name}"), shown(value.as_deref(), Format::Text));
         }

@@ -130,12 +130,18 @@ fn table(records: &Records, format: Format, tp: &TopicPartition, see: &Callback<
         let it = (tp.clone(), record.offset);
         let inspect = see.reform(move |_: MouseEvent| it.clone());
         let text = |bytes: &Option<Vec<u8>>| shown(bytes.as_deref(), format);
+        let part = |bytes: &Option<Vec<u8>>, decoded: &Option<(i32, String)>| match decoded {
+            Some((id, json)) if format != Format::Hex => {
+                html! { <td><pre>{ shown(Some(json.as_bytes()), format) }{ " " }<span class="avro">{ format!("Avro, id {id}") }</span></pre></td> }
+            }
+            _ => html! { <td><pre>{ text(bytes) }</pre></td> },
+        };
         let headers: Vec<String> = record.headers.iter().map(|(name, v)| format!("{name}={}", text(v))).collect();
         html! {
             <tr key={record.offset} class={open.then_some("open")}>
                 <th scope="row" class="mono"><button class="link" onclick={inspect} title="Inspect this record">{ record.offset }</button></th>
                 <td class="r">{ record.timestamp_ms }</td>
-                <td><pre>{ text(&record.key) }</pre></td><td><pre>{ text(&record.value) }</pre></td>
+                { part(&record.key, &record.decoded[0]) }{ part(&record.value, &record.decoded[1]) }
                 <td><pre>{ headers.join(" ") }</pre></td>
                 <td class="r">{ format!("e{}", record.epoch) }</td>
                 <td class="r">{ if record.producer_id < 0 { "–".to_owned() } else { record.producer_id.to_string() } }</td>

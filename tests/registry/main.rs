@@ -4,6 +4,7 @@
 
 mod avro;
 mod http;
+mod rest;
 
 use kafka_terrarium::base::Rng;
 

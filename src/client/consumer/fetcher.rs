@@ -8,6 +8,7 @@ use super::subscription::{Buffered, FetchState};
 use super::unsent::Unsent;
 use super::{Asked, Consumer, FetchFrom, OffsetReset, Position, topic_name};
 use crate::base::{Endpoint, OrdMap, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
+use crate::client::avro::{Codec, Coded};
 use crate::client::metadata::Metadata;
 use crate::machine::{Ctx, Fact, Mutant};
 use crate::network::Limits;
@@ -53,9 +54,12 @@ impl Consumer {
     /// Takes buffered records out for the application, as many as a poll may return.
     pub(super) fn collect(&mut self, ctx: &mut Ctx<'_>) -> Vec<InHand> {
         let mut room = self.config.max_poll_records;
-        let mut records = Vec::new();
+        let (mut records, mut thrown) = (Vec::new(), None);
         for (tp, position) in self.subscription.iter_mut().filter(|(_, position)| position.is_fetchable()) {
-            let count = room.min(position.buffered.len());
+            let mut count = room.min(position.buffered.len());
+            if let Some(deserializer) = &mut self.deserializer {
+                count = deserialize(deserializer, (tp, position), count, &mut thrown, ctx);
+            }
             if count == 0 {
                 continue;
             }
@@ -78,6 +82,10 @@ impl Consumer {
                 InHand { partition, topic_id, offset, epoch, poison, record }
             };
             records.extend(taken.into_iter().map(in_hand));
+        }
+        // The records before it are handed over first: the next poll meets it again.
+        if let Some(message) = thrown.filter(|_| records.is_empty()) {
+            self.throw(message, ctx);
         }
         self.delivered += records.len() as u64;
         records
@@ -320,7 +328,7 @@ impl Consumer {
             Err(error) => return self.corrupt(tp, &error, ctx),
         };
         let (check_crcs, poison) = (self.config.check_crcs, self.config.application.poison.clone());
-        let is_read = self.taken.is_some() || self.sequence.is_kept();
+        let is_read = self.taken.is_some() || self.deserializer.is_some() || self.sequence.is_kept();
         let is_left_out = self.config.read_committed && !ctx.is_mutant(Mutant::ConsumerTakesWhatWasAborted);
         let mut aborted = if is_left_out { Aborted::of(answer) } else { Aborted::default() };
         let mut passed: Vec<Passed> = Vec::new();
@@ -394,6 +402,29 @@ impl Consumer {
             }
         }
     }
+}
+
+/// Takes the first records of a partition out of Avro, `count` at most; how many it could. `thrown` gets why it cannot go on.
+fn deserialize(
+    deserializer: &mut Codec,
+    (tp, position): (&TopicPartition, &mut Position),
+    count: usize,
+    thrown: &mut Option<String>,
+    ctx: &mut Ctx<'_>,
+) -> usize {
+    for (n, Buffered { offset, record, .. }) in position.buffered.iter_mut().take(count).enumerate() {
+        let Some(record) = record else { continue };
+        match deserializer.deserialize(record, ctx) {
+            Ok(read) => *record = Arc::new(read),
+            Err(Coded::Waits) => return n,
+            Err(Coded::Failed(part, why)) => {
+                let part = part.to_uppercase();
+                *thrown = Some(format!("Error deserializing {part} for partition {tp} at offset {offset}: {why}"));
+                return n;
+            }
+        }
+    }
+    count
 }
 
 /// Batches in a row that the application does not get.

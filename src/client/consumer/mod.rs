@@ -38,6 +38,7 @@ pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
 pub use driven::RebalanceStep;
 pub use subscription::{Reads, compile_pattern};
 
+use super::avro::Codec;
 use super::earlier;
 use super::metadata::Wanted;
 use super::network::{NetEvent, NetworkClient, NetworkConfig};
@@ -82,6 +83,8 @@ pub struct Consumer {
     membership: Option<Membership>,
     commits: commits::Commits,
     application: Application,
+    /// None unless it reads Avro.
+    deserializer: Option<Box<Codec>>,
     own_assignor: Option<driven::OwnAssignor>,
     /// Whether the last `commitSync` has succeeded, until the application asks.
     commit_outcome: Option<bool>,
@@ -169,6 +172,7 @@ impl Consumer {
             application: Application::new(&config.application),
             own_assignor: None,
             commit_outcome: None,
+            deserializer: Codec::of(&config.common.avro),
             taken: None,
             unread: VecDeque::new(),
             delivered: 0,
@@ -291,7 +295,7 @@ impl Consumer {
 
     /// Whether a connection is one of its own.
     pub fn owns(&self, conn: ConnId) -> bool {
-        self.net.owns(conn)
+        self.net.owns(conn) || self.deserializer.as_ref().is_some_and(|deserializer| deserializer.owns(conn))
     }
 
     /// Takes an input.
@@ -299,6 +303,9 @@ impl Consumer {
         if matches!(input, Input::Started) {
             self.commits.auto_due = self.next_auto_commit(ctx.now());
             self.name_member(ctx);
+        }
+        if self.deserializer.as_mut().is_some_and(|deserializer| deserializer.handle(&input, ctx)) {
+            return self.drive(ctx);
         }
         for event in self.net.handle(input, ctx) {
             match event {
@@ -412,7 +419,8 @@ impl Consumer {
         if self.dead {
             return None;
         }
-        earlier(self.net.next_deadline(), self.wake_at)
+        let of_registry = self.deserializer.as_ref().and_then(|deserializer| deserializer.deadline());
+        earlier(earlier(self.net.next_deadline(), self.wake_at), of_registry)
     }
 
     /// It is to be woken at `at`, unless something happens before.

@@ -171,6 +171,7 @@ impl ProducerConfig {
     /// Kafka's message.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.common.login()?;
+        self.common.avro.validate_for_producer()?;
         let refuse = |text: String| Err(ConfigError(text));
         let (asked_for, enabled) = (self.enable_idempotence == Some(true), self.enable_idempotence.unwrap_or(true));
         if asked_for && self.retries == 0 {

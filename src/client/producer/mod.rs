@@ -32,6 +32,7 @@ pub use transaction_manager::{ProducerState, TransactionManager};
 pub use transactions::{GroupMetadata, TransactionError, TransactionOffset, TransactionalRequest};
 pub use workload::{Burst, Keys, Workload};
 
+use super::avro::Codec;
 use super::metadata::Wanted;
 use super::network::{NetEvent, NetworkClient, NetworkConfig};
 use crate::base::{ConnId, Countdown, Endpoint, SimDuration, SimTime, SortedMap, TopicPartition, Vector, earlier};
@@ -61,6 +62,8 @@ pub struct Producer {
     /// None without idempotence.
     manager: Option<TransactionManager>,
     asking: Asking,
+    /// None unless it writes Avro.
+    serializer: Option<Box<Codec>>,
     calls: Calls,
     /// Calls of `send` that wait, in their order.
     sends: Vector<sends::Send>,
@@ -148,6 +151,7 @@ impl Producer {
                 .is_idempotent()
                 .then(|| TransactionManager::new(config.transactional_id.as_deref(), config.transaction_timeout_ms)),
             asking: Asking::default(),
+            serializer: Codec::of(&config.common.avro),
             calls: Calls::default(),
             sends: Vector::new(),
             in_flight: SortedMap::new(),
@@ -288,13 +292,16 @@ impl Producer {
 
     /// Whether a connection is one of its own.
     pub fn owns(&self, conn: ConnId) -> bool {
-        self.net.owns(conn)
+        self.net.owns(conn) || self.serializer.as_ref().is_some_and(|serializer| serializer.owns(conn))
     }
 
     /// Takes an input.
     pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
         if let (Input::Started, Some(work)) = (&input, &mut self.work) {
             work.start(ctx.now());
+        }
+        if self.serializer.as_mut().is_some_and(|serializer| serializer.handle(&input, ctx)) {
+            return self.act(true, ctx);
         }
         let woken = matches!(input, Input::Woken);
         let mut wake = !woken || self.net.is_throttled() || self.sender_at.is_some_and(|at| at <= ctx.now());

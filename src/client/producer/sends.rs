@@ -8,7 +8,8 @@ use super::sender::unauthorized;
 use super::transactions::TransactionError;
 use super::{Outcome, Producer};
 use crate::base::{SimTime, TopicPartition};
-use crate::machine::{Ctx, Fact};
+use crate::client::avro::Coded;
+use crate::machine::{Ctx, Fact, RegistryFact};
 use crate::network::LoginFailure;
 use crate::wire::records::{HEADER_LEN, Record, size_upper_bound};
 use crate::wire::{ErrorCode, Treatment};
@@ -34,6 +35,7 @@ pub(super) struct Send {
     partition: Option<i32>,
     record: Record,
     is_dated: bool,
+    is_serialized: bool,
     since: SimTime,
     /// Since when it waits for memory.
     memory_since: Option<SimTime>,
@@ -50,6 +52,10 @@ enum Tried {
     /// The topic, or the partition that it wants, is not known.
     NoMetadata,
     NoMemory,
+    /// Its serializer waits for the schema registry.
+    NoSchemaId,
+    /// Its serializer refuses it.
+    NotSerialized(String),
     Failed(ErrorCode, String),
 }
 
@@ -111,7 +117,16 @@ impl Producer {
         self.taken += 1;
         let since = ctx.now();
         self.net.metadata_mut().use_topic(&topic, since);
-        self.sends.push_back(Send { topic, partition, record, is_dated, since, memory_since: None, of_workload });
+        self.sends.push_back(Send {
+            topic,
+            partition,
+            record,
+            is_dated,
+            is_serialized: false,
+            since,
+            memory_since: None,
+            of_workload,
+        });
         self.try_sends(ctx)
     }
 
@@ -147,6 +162,9 @@ impl Producer {
                 Tried::NoMetadata | Tried::NoMemory if send.since + self.config.max_block <= ctx.now() => {
                     self.timed_out(&send)
                 }
+                Tried::NoSchemaId if send.since + self.config.max_block <= ctx.now() => {
+                    Tried::NotSerialized("Error registering Avro schema: Read timed out".into())
+                }
                 tried => tried,
             };
             failure = None;
@@ -155,6 +173,11 @@ impl Producer {
                 Tried::Failed(error, message) => {
                     failure = Some(message.clone());
                     self.fail_send(&send, error, message, ctx);
+                }
+                Tried::NoSchemaId => self.sends.push_back(send),
+                Tried::NotSerialized(reason) => {
+                    failure = Some(reason.clone());
+                    self.fail_serializing(send, reason, ctx);
                 }
                 Tried::NoMetadata => {
                     self.net.metadata_mut().use_topic(&send.topic, ctx.now());
@@ -181,6 +204,29 @@ impl Producer {
         let result = Err((error, message.clone()));
         self.report(|| Outcome { topic: topic.clone(), records: [record.clone()].into_iter().collect(), result });
         self.give_up(&send.topic, 1, error, message, ctx);
+    }
+
+    /// `send` throws a `SerializationException`. No broker has seen the record, and a transaction goes on.
+    fn fail_serializing(&mut self, Send { topic, record, .. }: Send, reason: String, ctx: &mut Ctx<'_>) {
+        let result = Err((ErrorCode::INVALID_RECORD, reason.clone()));
+        self.report(|| Outcome { topic: topic.clone(), records: [record].into_iter().collect(), result });
+        self.failed += 1;
+        self.last_error = Some(reason.clone());
+        ctx.fact(Fact::Registry(RegistryFact::NotSerialized { topic, reason }));
+    }
+
+    /// Puts a record into Avro, once, if that is what it writes.
+    fn serialize(&mut self, send: &mut Send, ctx: &mut Ctx<'_>) -> Result<(), Tried> {
+        if let Some(serializer) = self.serializer.as_mut().filter(|_| !send.is_serialized) {
+            let serialized =
+                serializer.serialize(&send.topic, &send.record, send.of_workload.then_some(self.taken), ctx);
+            send.record = serialized.map_err(|stopped| match stopped {
+                Coded::Waits => Tried::NoSchemaId,
+                Coded::Failed(_, reason) => Tried::NotSerialized(reason),
+            })?;
+            send.is_serialized = true;
+        }
+        Ok(())
     }
 
     /// A failed login ends the calls that wait for metadata, and a transactional producer that has no id yet. Batches are
@@ -211,6 +257,9 @@ impl Producer {
         };
         if send.partition.is_some_and(|partition| partition as usize >= partitions) {
             return Tried::NoMetadata;
+        }
+        if let Err(tried) = self.serialize(send, ctx) {
+            return tried;
         }
         if !send.is_dated {
             send.record.timestamp_ms = ctx.wall_clock_ms();
@@ -290,7 +339,8 @@ impl Producer {
 
     /// When the next call of `send` has waited for `max.block.ms`.
     pub(super) fn sends_deadline(&self) -> Option<SimTime> {
-        self.sends.iter().map(|send| send.since + self.config.max_block).min()
+        let of_registry = self.serializer.as_ref().and_then(|serializer| serializer.deadline());
+        self.sends.iter().map(|send| send.since + self.config.max_block).chain(of_registry).min()
     }
 
     /// Whether somebody waits for memory.

@@ -7,6 +7,7 @@ use crate::script::cursor::{Cursor, Token};
 use crate::script::error::{Error, Position, nearest};
 use crate::script::expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 use crate::script::functions;
+use crate::sim::REGISTRY;
 use crate::wire::{ApiKey, all_apis, api_name};
 
 /// How deeply an expression may nest: more than anybody reads, and little enough for the stack.
@@ -282,6 +283,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "leo" => Query::LogEnd(partition(cursor)?, replica(cursor)?),
         "start" => Query::LogStart(partition(cursor)?, replica(cursor)?),
         "size" => Query::LogSize(partition(cursor)?, replica(cursor)?),
+        "versions" => Query::Versions(argument(cursor, "a subject such as orders-value")?.0),
         "record" => {
             let tp = partition(cursor)?;
             cursor.expect_sign(",", "and an offset follow the partition")?;
@@ -405,7 +407,10 @@ fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
     if let (Token::Word(word), _) = ahead.token()? {
         let is_kind = ["broker", "controller", "producer", "consumer", "copier", "program"].contains(&word.as_str());
         let follows = ahead.peek_token()?.0;
-        if follows == Token::Sign("(") || is_kind && matches!(follows, Token::Word(_) | Token::Quoted(_)) {
+        if word == REGISTRY
+            || follows == Token::Sign("(")
+            || is_kind && matches!(follows, Token::Word(_) | Token::Quoted(_))
+        {
             return node(cursor).map(|named| Query::NodeState(Box::new(named.node)));
         }
     }
@@ -413,7 +418,7 @@ fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
 }
 
 const NODES: &str = "a host is `broker 2`, `controller 101`, `producer p1`, `consumer c1`, `copier c1`, \
-                     `program app`, `outside`, `leader(orders-0)`, `coordinator(g)` or `controller()`";
+                     `program app`, `registry`, `outside`, `leader(orders-0)`, `coordinator(g)` or `controller()`";
 
 /// Reads a host: its kind and its name, or a function that names one.
 pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
@@ -435,6 +440,7 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
         "consumer" => with_place(argument(cursor, "a consumer's name")?, Node::Consumer),
         "copier" => with_place(argument(cursor, "a copier's name")?, Node::Copier),
         "program" => with_place(argument(cursor, "a program's name")?, Node::Program),
+        "registry" => (Node::Registry, at),
         "outside" => (Node::Outside, at),
         _ => return Err(Error::new(at, format!("`{word}` where a host belongs; {NODES}"))),
     };

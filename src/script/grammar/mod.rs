@@ -10,6 +10,7 @@ mod flags;
 mod listeners;
 mod looking;
 mod programs;
+mod registry;
 mod setup;
 mod workload;
 
@@ -23,12 +24,13 @@ use crate::sim::Command;
 use crate::tools::ToolInput;
 
 /// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 45] = [
+const VERBS: [&str; 46] = [
     "cluster",
     "broker",
     "producer",
     "consumer",
     "copier",
+    "registry",
     "program",
     "send",
     "begin",
@@ -190,6 +192,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "consumer" => consumers::consumer(verb, cursor),
         "copier" => copiers::copier(verb, cursor),
         "program" => programs::program(cursor),
+        "registry" => registry::registry(cursor),
         "send" => clients::send(cursor),
         "begin" => clients::begin(cursor),
         "abort" => clients::abort(cursor),

@@ -1,5 +1,6 @@
 //! `kafka-console-consumer.sh` (`ConsoleConsumer`): prints records as they come.
 
+use super::avro;
 use super::formatter::Formatter;
 use super::{Properties, died, get, merged, put, read_options};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
@@ -58,8 +59,21 @@ struct ConsoleConsumer {
 
 /// Reads the tool's arguments.
 pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
+    read_either(args, files, false)
+}
+
+/// The same of `kafka-avro-console-consumer`.
+pub(in crate::tools) fn read_avro(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
+    let is_missing = |arg: &String| arg == "--skip-message-on-error" || arg.contains("print.schema.ids=true");
+    match args.iter().position(is_missing) {
+        Some(at) => Err(Refusal::NotBuilt(NotBuilt { argument: Some(at), what: format!("`{}` with Avro", args[at]) })),
+        None => read_either(args, files, true),
+    }
+}
+
+fn read_either(args: &[String], files: &Files, is_avro: bool) -> Result<Box<dyn Reader>, Refusal> {
     let options = read_options(OPTIONS, args)?;
-    options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
+    options.help_or_version(if is_avro { avro::ABOUT_CONSUMER } else { ABOUT }).map_or(Ok(()), Err)?;
     check(&options)?;
     check_formatter(&options, args)?;
     options.int("partition").map_err(|thrown| died(&thrown))?;
@@ -74,6 +88,9 @@ pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<
         if let Some(class) = options.all(option).next() {
             put(&mut printing, setting, class);
         }
+    }
+    if is_avro {
+        avro::deserialize(&printing, &mut properties);
     }
     Ok(Box::new(ConsoleConsumer { options, properties, printing, formatter: None, processed: 0, has_reported: false }))
 }
@@ -232,7 +249,13 @@ impl Reader for ConsoleConsumer {
     }
 
     fn thrown(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
-        terminating(thrown, ctx, out);
+        if thrown.class() != avro::SERIALIZATION {
+            return terminating(thrown, ctx, out);
+        }
+        // Confluent's formatter meets the record after it was counted.
+        self.processed += 1;
+        self.report(out);
+        unknown_error(thrown, ctx, out);
     }
 
     fn not_begun(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {

@@ -1,5 +1,6 @@
 //! `kafka-console-producer.sh` and `kafka-console-consumer.sh`.
 
+pub(super) mod avro;
 pub(super) mod consumer;
 mod deserializer;
 mod formatter;

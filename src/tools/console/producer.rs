@@ -1,5 +1,6 @@
 //! `kafka-console-producer.sh` (`ConsoleProducer`): each line of standard input becomes a record.
 
+use super::avro;
 use super::lines::LineReader;
 use super::{Properties, failed, get, merged, put, read_options};
 use crate::base::{Endpoint, SimDuration, SimTime};
@@ -11,6 +12,7 @@ use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, opti
 use crate::tools::out::Out;
 use crate::tools::producing::{Next, Writer};
 use crate::tools::{Refusal, servers};
+use crate::wire::ErrorCode;
 use std::collections::VecDeque;
 
 const OPTIONS: &[Spec] = &[
@@ -83,6 +85,7 @@ struct ConsoleProducer {
     /// More lines may be typed.
     is_open: bool,
     sync: bool,
+    is_avro: bool,
     has_begun: bool,
     /// When it reads its second line.
     goes_on_at: Option<SimTime>,
@@ -92,18 +95,27 @@ struct ConsoleProducer {
 
 /// Reads the tool's arguments.
 pub(in crate::tools) fn read(args: &[String], files: &Files, typed: bool) -> Result<Box<dyn Writer>, Refusal> {
+    read_either(args, files, typed, false)
+}
+
+/// The same of `kafka-avro-console-producer`.
+pub(in crate::tools) fn read_avro(args: &[String], files: &Files, typed: bool) -> Result<Box<dyn Writer>, Refusal> {
+    read_either(args, files, typed, true)
+}
+
+fn read_either(args: &[String], files: &Files, typed: bool, is_avro: bool) -> Result<Box<dyn Writer>, Refusal> {
     let options = read_options(OPTIONS, args)?;
-    options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
+    options.help_or_version(if is_avro { avro::ABOUT_PRODUCER } else { ABOUT }).map_or(Ok(()), Err)?;
     options.required(&["topic"])?;
     if let Some(servers) = options.all("bootstrap-server").next() {
         servers::check(servers).map_err(|message| options.usage(message))?;
     }
-    let made = ConsoleProducer::new(&options, files, typed);
+    let made = ConsoleProducer::new(&options, files, typed, is_avro);
     made.map(|made| Box::new(made) as Box<dyn Writer>).map_err(|thrown| failed(&thrown).into())
 }
 
 impl ConsoleProducer {
-    fn new(options: &Options, files: &Files, typed: bool) -> Result<Self, Throwable> {
+    fn new(options: &Options, files: &Files, typed: bool, is_avro: bool) -> Result<Self, Throwable> {
         for (name, bits) in NUMBERS {
             if bits == 32 { options.int(name).map(drop)? } else { options.long(name).map(drop)? }
         }
@@ -112,9 +124,14 @@ impl ConsoleProducer {
             return Err(Throwable::new("java.lang.ClassNotFoundException", class));
         }
         let stdin = if typed { "" } else { files.read("/dev/stdin")? };
+        let mut properties = producer_properties(options, files)?;
+        if is_avro {
+            avro::serialize(&settings, files, &mut properties)?;
+        }
         Ok(Self {
             topic: options.one("topic")?.unwrap_or_default().to_owned(),
-            properties: producer_properties(options, files)?,
+            properties,
+            is_avro,
             reader: LineReader::new(&settings)?,
             lines: stdin.lines().map(str::to_owned).collect(),
             is_open: typed,
@@ -188,6 +205,10 @@ impl Writer for ConsoleProducer {
     /// `ErrorLoggingCallback`.
     fn told(&mut self, outcome: &Outcome, ctx: &Ctx<'_>, out: &mut Out) {
         let Err((error, message)) = &outcome.result else { return };
+        if self.is_avro && *error == ErrorCode::INVALID_RECORD {
+            self.failed.get_or_insert(Throwable::new(avro::SERIALIZATION, message));
+            return;
+        }
         let thrown = Throwable::of(*error, Some(message));
         if self.sync {
             let around = Throwable::around(Throwable::EXECUTION, thrown);

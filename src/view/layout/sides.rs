@@ -166,6 +166,8 @@ impl Sides {
         let own = scene.producers.iter().filter(|(_, producer)| !scene.role(producer.host).is_some_and(Role::reads));
         let left = own.map(|(name, p)| (p.host, name.clone(), Role::Producer));
         let left = left.chain(crashed(scene, |role| role == Role::Producer));
+        let registry = scene.registry.iter().map(|it| (it.host, scene.host_name(it.host), Role::Registry));
+        let left = left.chain(registry);
         let alone = |client| Cluster { group: None, clients: vec![client] };
         Self { left: Clients::of(left.map(alone).collect()), right: Clients::of(consumers(scene)) }
     }

@@ -1,7 +1,7 @@
 //! Looking at topics, partitions and replicas.
 
 use super::Observer;
-use crate::base::{Countdown, HostId, SortedMap, TopicPartition};
+use crate::base::{Countdown, HostId, Json, SortedMap, TopicPartition};
 use crate::broker::Broker;
 use crate::cluster::ResourceType;
 use crate::cluster::config_defs::is_built_for_topics;
@@ -73,7 +73,7 @@ impl Observer {
             let diverges = other.and_then(|(_, leader)| divergence(log, leader));
             let behind = other.and_then(|(id, log)| behind(world.broker(id)?, tp, *broker, log));
             let on_failed_disk = host.is_some_and(|host| world.is_log_offline(host, tp));
-            let view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica(log) };
+            let view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica(world, log) };
             if behind.is_some() {
                 self.lagging.insert((tp.clone(), *broker));
             }
@@ -199,7 +199,16 @@ fn divergence(log: &Log, leader: &Log) -> Option<i64> {
     }
 }
 
-fn replica(log: &Log) -> ReplicaView {
+/// What is written on a record's cell. Of Avro, that is its first text.
+fn label(world: &World, value: &[u8]) -> Option<Arc<str>> {
+    match world.decoded(value) {
+        Some((_, Json::Object(fields))) => own_text(fields.iter().find_map(|(_, value)| value.text())?.as_bytes()),
+        Some((_, other)) => own_text(other.text()?.as_bytes()),
+        None => own_text(value),
+    }
+}
+
+fn replica(world: &World, log: &Log) -> ReplicaView {
     let (mut tail, mut ends) = (Vec::new(), Ends::default());
     for batch in log.batches_newest_first() {
         if tail.len() >= TAIL {
@@ -212,7 +221,7 @@ fn replica(log: &Log) -> ReplicaView {
             offset,
             epoch: batch.leader_epoch,
             key: record.key.as_deref().filter(|_| !is_marker).map(key_label),
-            text: record.value.as_deref().filter(|_| !is_marker).and_then(own_text),
+            text: record.value.as_deref().filter(|_| !is_marker).and_then(|value| label(world, value)),
             transaction,
         };
         tail.extend(records.into_iter().rev().map(cell));

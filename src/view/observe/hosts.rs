@@ -9,6 +9,7 @@ use crate::quorum::LogBatch;
 use crate::sim::{ControllerInfo, World, client_of};
 use crate::view::delta::Delta;
 use crate::view::records::record_words;
+use crate::view::scene::registry::RegistryView;
 use crate::view::scene::{
     BrokerPhase, BrokerView, ConsumerView, ControllerView, HostView, LinkView, Process, ProducerView, ProgramView,
     QuorumRecord, QuorumView, RaftRole, Role, TransactionStage,
@@ -34,6 +35,7 @@ impl Observer {
             (None, Some(("copier", name))) => (Role::Copier, name),
             // What it is follows from the clients that it makes.
             (None, Some(("program", name))) => (Role::Producer, name),
+            _ if let Some((_, it)) = world.registry().filter(|(id, _)| *id == host) => (Role::Registry, it.name()),
             _ => (Role::Tool, &*started),
         };
         let view = HostView {
@@ -66,10 +68,20 @@ impl Observer {
         match self.scene.hosts.get(&host.0).map(|h| h.role) {
             Some(Role::Broker(id)) => self.broker(world, id, delta),
             Some(Role::Controller(_)) => {}
+            Some(Role::Registry) => return self.registry(world, delta),
             _ => return,
         }
         if world.servers().any(|(id, server)| id == host && server.controller_listener().is_some()) {
             self.controllers(world, delta);
+        }
+    }
+
+    /// Looks at the schema registry.
+    fn registry(&mut self, world: &World, delta: &mut Delta) {
+        let view = world.registry().map(|(host, registry)| RegistryView::of(host.0, registry));
+        if view != self.scene.registry {
+            self.scene.registry.clone_from(&view);
+            delta.registry = Some(view);
         }
     }
 

@@ -67,6 +67,8 @@ pub enum Role {
     Tool,
     /// A copier: a consumer and a producer in one process.
     Copier,
+    /// The schema registry.
+    Registry,
 }
 
 impl Role {
@@ -88,6 +90,7 @@ impl Role {
             Self::Producer => "producer",
             Self::Consumer => "consumer",
             Self::Copier => "copier",
+            Self::Registry => "registry",
             Self::Tool => "tool",
         }
     }

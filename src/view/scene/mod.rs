@@ -5,6 +5,7 @@ mod clients;
 mod data;
 mod groups;
 mod hosts;
+pub(super) mod registry;
 
 pub use crate::sim::MemberInfo;
 pub use clients::{ConsumerView, ProducerView, TransactionStage, acks_label};
@@ -50,6 +51,8 @@ pub struct Scene {
     pub hosts: SortedMap<u32, HostView>,
     /// Links that are not as the network's profile has them: from one host to another.
     pub links: SortedMap<(u32, u32), LinkView>,
+    /// The schema registry, if there is one.
+    pub registry: Option<registry::RegistryView>,
     /// The laws that checkers watch.
     pub laws: Vec<LawView>,
 }

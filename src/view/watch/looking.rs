@@ -111,7 +111,9 @@ impl Watch {
             Question::Records(query) => Answer::Records(browse(world, query)),
             Question::Message(id) => {
                 let event = events.iter().rev().find(|event| event.id == *id);
-                Answer::Message(event.and_then(|event| Dissection::of(event, events)).map(Box::new))
+                Answer::Message(
+                    event.and_then(|event| Dissection::of(event, events)).map(|it| Box::new(it.with_avro(world))),
+                )
             }
             Question::Holds(all) => {
                 let holds = |text: &String| match Line::parse(&format!("expect {text}")).map(|line| line.kind) {

@@ -58,6 +58,7 @@ impl Past<'_> {
                 self.host_named(&format!("controller {controller}")).or_else(|| self.broker(*controller))
             }
             Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client(name),
+            Node::Registry => self.host_named(crate::sim::REGISTRY),
             Node::Outside => self.host_named("outside"),
             Node::Found(function) => match &function.kind {
                 ExpressionKind::Query(Query::Leader(tp)) => self.broker(self.partition(tp, id)?.leader?),
@@ -150,6 +151,7 @@ pub(in crate::view) fn command_words(command: &Command) -> Option<String> {
             format!("told {producer} to commit offsets of {group} with its transaction")
         }
         Command::Call { consumer, call } => call_words(consumer, call),
+        Command::Registry { .. } => "started the schema registry".into(),
         Command::Broker(broker) => format!("added broker {}", broker.id),
         Command::Controller(controller) => format!("started controller {}, which joins the cluster", controller.id),
         Command::Fault(_) | Command::Tool(_) | Command::ToolInput(..) => return None,

@@ -72,7 +72,7 @@ impl Typed {
     /// Whether it is a tool that sends what is typed, and not what a file or another program gives it.
     fn reads(&self) -> bool {
         let is_typed = !self.line.contains(['<', '|']);
-        is_typed && self.runs() && tool_called(&self.line) == Some("kafka-console-producer")
+        is_typed && self.runs() && tool_called(&self.line).is_some_and(|tool| tool.ends_with("console-producer"))
     }
 }
 

@@ -49,6 +49,7 @@ pub(crate) fn client(b: &Brush, scene: &Scene, c: &ClientBox) {
             Some(view) => consumer(b, scene, c, &name, view),
             None => {}
         },
+        Role::Registry => registry(b, scene, c, &name),
         Role::Tool | Role::Broker(_) | Role::Controller(_) => {
             let text = b.fitted(&c.name, SMALL_BOLD, c.card.w - 16.0);
             b.left(&text, c.card.x + 9.0, c.card.middle() + 4.0, SMALL_BOLD, &p.ink);
@@ -186,6 +187,29 @@ fn producer(b: &Brush, c: &ClientBox, name: &str, view: &ProducerView) {
         counted(b, word, view.acked, r.x + 9.0, r.y + 48.0);
     }
     buffer(b, view.pending, r.x + 9.0, r.y + 56.0);
+}
+
+/// The schema registry: its port, and the latest versions of its first subjects.
+fn registry(b: &Brush, scene: &Scene, c: &ClientBox, name: &str) {
+    let Some(view) = &scene.registry else { return };
+    let (p, r) = (b.palette, c.card);
+    if c.density == Density::Row {
+        b.left(&b.fitted(&c.name, SMALL, r.w - 14.0), r.x + 9.0, r.y + 12.5, SMALL, &p.ink);
+        return;
+    }
+    b.left(name, r.x + 9.0, r.y + 16.0, NAME, &p.ink);
+    let state = match view.subjects.iter().flat_map(|it| &it.versions).filter(|it| !it.deleted).count() {
+        _ if !view.is_ready => "starting".into(),
+        1 => "1 schema".into(),
+        count => format!("{count} schemas"),
+    };
+    b.left(&state, r.x + 9.0, r.y + 31.5, SMALL, &p.ink2);
+    for (n, (subject, latest)) in view.latest().take(if c.density == Density::Full { 2 } else { 0 }).enumerate() {
+        let (version, y) = (format!("v{}", latest.version), r.y + 50.0 + 16.0 * n as f64);
+        let name = subject.name.strip_suffix("-value").unwrap_or(&subject.name);
+        b.left(&b.fitted(name, SMALL, r.w - 21.0 - b.width(&version, NUMBER)), r.x + 9.0, y, SMALL, &p.ink3);
+        b.text(&version, r.right() - 8.0, y, NUMBER, &p.ink, Anchor::Right);
+    }
 }
 
 /// A word and a number after it.

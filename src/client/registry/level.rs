@@ -1,0 +1,135 @@
+//! Compatibility levels: which earlier versions a new schema must fit, and in which direction.
+
+use super::store::Version;
+use crate::wire::avro::{Incompatibility, Mismatch, Schema};
+
+/// A compatibility level.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Level {
+    name: &'static str,
+    /// The new schema must read what the old ones wrote.
+    backward: bool,
+    /// The old ones must read what the new one writes.
+    forward: bool,
+    /// That holds for all earlier versions, and not only for the last.
+    transitive: bool,
+}
+
+const fn level(name: &'static str, backward: bool, forward: bool, transitive: bool) -> Level {
+    Level { name, backward, forward, transitive }
+}
+
+const LEVELS: [Level; 7] = [
+    level("BACKWARD", true, false, false),
+    level("BACKWARD_TRANSITIVE", true, false, true),
+    level("FORWARD", false, true, false),
+    level("FORWARD_TRANSITIVE", false, true, true),
+    level("FULL", true, true, false),
+    level("FULL_TRANSITIVE", true, true, true),
+    level("NONE", false, false, false),
+];
+
+/// What is said of a name that is no level.
+pub(super) const INVALID: &str = "Invalid compatibility level. Valid values are none, backward, forward, full, \
+                                  backward_transitive, forward_transitive, and full_transitive";
+
+impl Default for Level {
+    fn default() -> Self {
+        LEVELS[0]
+    }
+}
+
+/// Why a schema does not fit an earlier version.
+#[derive(Clone, Debug)]
+pub(super) struct Conflict {
+    pub(super) with: Version,
+    /// Each reason, and whether the new schema is the reader in it.
+    reasons: Vec<(Incompatibility, bool)>,
+}
+
+impl Level {
+    /// The level with this name, in capitals or not.
+    pub fn named(name: &str) -> Option<Self> {
+        LEVELS.into_iter().find(|level| level.name.eq_ignore_ascii_case(name))
+    }
+
+    /// Its name.
+    pub fn name(self) -> &'static str {
+        self.name
+    }
+
+    /// What it promises, in a sentence.
+    pub fn promise(self) -> String {
+        let old = if self.transitive { "every earlier version" } else { "the version before it" };
+        match (self.backward, self.forward) {
+            (true, true) => format!("A new schema and {old} must read each other’s records."),
+            (true, false) => format!("A new schema must read what {old} wrote."),
+            (false, true) => format!("What a new schema writes must be readable with {old}."),
+            (false, false) => "Any schema is accepted.".to_owned(),
+        }
+    }
+
+    /// The newest of the earlier versions that a schema does not fit. They are given oldest first.
+    pub(super) fn conflict(self, new: &Schema, earlier: &[&Version]) -> Option<Conflict> {
+        earlier.iter().rev().take(if self.transitive { usize::MAX } else { 1 }).find_map(|old| {
+            let mut reasons = Vec::new();
+            if self.forward {
+                reasons.extend(old.schema.cannot_read(new).into_iter().map(|reason| (reason, false)));
+            }
+            if self.backward {
+                reasons.extend(new.cannot_read(&old.schema).into_iter().map(|reason| (reason, true)));
+            }
+            (!reasons.is_empty()).then(|| Conflict { with: (*old).clone(), reasons })
+        })
+    }
+}
+
+impl Conflict {
+    /// What Confluent's registry says of it.
+    pub(super) fn messages(&self, level: Level) -> Vec<String> {
+        let message = |(reason, new_reads): &(Incompatibility, bool)| {
+            let (kind, description, info) = (reason.kind.name(), describe(reason, *new_reads), &reason.message);
+            format!("{{errorType:'{kind}', description:'{description}', additionalInfo:'{info}'}}")
+        };
+        let mut all: Vec<String> = self.reasons.iter().map(message).collect();
+        // With FULL, only the second of the two checks names the old schema.
+        if !level.backward || self.reasons.iter().any(|(_, new_reads)| *new_reads) {
+            all.push(format!("{{oldSchemaVersion: {}}}", self.with.version));
+            all.push(format!("{{oldSchema: '{}'}}", self.with.schema.text()));
+        }
+        all.push(format!("{{validateFields: 'false', compatibility: '{}'}}", level.name));
+        all
+    }
+
+    /// Its first reason, as a sentence without its end.
+    pub(super) fn reason(&self) -> String {
+        self.reasons.first().map(|(reason, new_reads)| describe(reason, *new_reads)).unwrap_or_default()
+    }
+}
+
+fn describe(Incompatibility { kind, path, message }: &Incompatibility, new_reads: bool) -> String {
+    let (reader, writer) = if new_reads { ("new", "old") } else { ("old", "new") };
+    match kind {
+        Mismatch::Name => format!("The name of the schema has changed (path '{path}')"),
+        Mismatch::FixedSize => format!(
+            "The size of FIXED type field at path '{path}' in the {reader} schema does not match with the {writer} schema"
+        ),
+        Mismatch::EnumSymbols => {
+            format!("The {reader} schema is missing enum symbols '{message}' at path '{path}' in the {writer} schema")
+        }
+        Mismatch::MissingDefault => format!(
+            "The field '{message}' at path '{path}' in the {reader} schema has no default value and is missing in the \
+             {writer} schema"
+        ),
+        Mismatch::Type => {
+            format!(
+                "The type (path '{path}') of a field in the {reader} schema does not match with the {writer} schema"
+            )
+        }
+        Mismatch::UnionBranch => {
+            format!(
+                "The {reader} schema is missing a type inside a union field at path '{path}' in the {writer} schema"
+            )
+        }
+    }
+}

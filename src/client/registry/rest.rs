@@ -1,0 +1,368 @@
+//! The REST API, as Confluent's Schema Registry 7 answers it: from a request and a store to a response, and to the records
+//! that must be written before it is sent.
+
+use super::level::{self, Level};
+use super::store::{Change, Store, Version};
+use crate::base::Json;
+use crate::machine::RegistryFact;
+use crate::wire::avro::Schema;
+use crate::wire::http::{HttpRequest, HttpResponse, reason};
+use std::sync::Arc;
+
+/// The content type of its requests and responses.
+const CONTENT_TYPE: &str = "application/vnd.schemaregistry.v1+json";
+
+/// What it takes a body as.
+const ACCEPTED: [&str; 4] =
+    [CONTENT_TYPE, "application/vnd.schemaregistry+json", "application/json", "application/octet-stream"];
+
+/// What comes of a request.
+#[derive(Clone, Debug)]
+pub(super) struct Answer {
+    /// What is written first, in this order.
+    pub(super) changes: Vec<Change>,
+    pub(super) response: HttpResponse,
+    /// What the trace is told when the response leaves.
+    pub(super) fact: Option<RegistryFact>,
+}
+
+/// An error code and its message. The status is the code's first three digits.
+struct Refusal(i32, String);
+
+type Answered = Result<Answer, Refusal>;
+
+fn respond(status: u16, body: &Json) -> HttpResponse {
+    HttpResponse::json(status, body).with_header("Content-Type", CONTENT_TYPE)
+}
+
+/// The response with an error.
+pub(super) fn error(code: i32, message: &str) -> HttpResponse {
+    let status = if code > 999 { code / 100 } else { code };
+    respond(status as u16, &Json::object([("error_code", code.into()), ("message", message.into())]))
+}
+
+fn written(changes: Vec<Change>, body: Json) -> Answered {
+    Ok(Answer { changes, response: respond(200, &body), fact: None })
+}
+
+fn ok(body: Json) -> Answered {
+    written(Vec::new(), body)
+}
+
+fn http(status: u16) -> Refusal {
+    Refusal(status.into(), format!("HTTP {status} {}", reason(status)))
+}
+
+fn no_subject(subject: &str) -> Refusal {
+    Refusal(40401, format!("Subject '{subject}' not found."))
+}
+
+/// Whether a request may change something: it waits for those before it then.
+pub(super) fn writes(request: &HttpRequest) -> bool {
+    let registers = matches!(&request.segments()[..], [first, _, _] if first == "subjects");
+    matches!(request.method.as_str(), "PUT" | "DELETE") || request.method == "POST" && registers
+}
+
+/// Answers a request.
+pub(super) fn answer(store: &Store, request: &HttpRequest) -> Answer {
+    let answered = Api { store, request }.route();
+    answered.unwrap_or_else(|Refusal(code, text)| Answer {
+        changes: Vec::new(),
+        response: error(code, &text),
+        fact: None,
+    })
+}
+
+struct Api<'a> {
+    store: &'a Store,
+    request: &'a HttpRequest,
+}
+
+impl<'a> Api<'a> {
+    fn route(&self) -> Answered {
+        let segments = self.request.segments();
+        let path: Vec<&str> = segments.iter().map(String::as_str).collect();
+        let deleted = self.flag("deleted");
+        match (self.request.method.as_str(), &path[..]) {
+            ("GET", []) => ok(Json::Object(Vec::new())),
+            ("GET", ["schemas"]) => ok(self.schemas()),
+            ("GET", ["schemas", "types"]) => ok(Json::array(["AVRO"])),
+            ("GET", ["schemas", "ids", id, rest @ ..]) => self.by_id(id, rest),
+            ("GET", ["subjects"]) => ok(subjects(self.listed())),
+            ("POST", ["subjects", subject]) => self.look_up(subject),
+            ("DELETE", ["subjects", subject]) => self.delete_subject(subject),
+            ("GET", ["subjects", subject, "versions"]) => ok(numbers(&self.versions(subject, deleted)?)),
+            ("POST", ["subjects", subject, "versions"]) => self.register(subject),
+            ("GET", ["subjects", subject, "versions", version, rest @ ..]) => {
+                let found = self.version(subject, version, deleted)?;
+                match rest {
+                    [] => ok(entity(found)),
+                    ["schema"] => ok(bare(&found.schema)),
+                    ["referencedby"] => ok(Json::Array(Vec::new())),
+                    _ => Err(http(404)),
+                }
+            }
+            ("DELETE", ["subjects", subject, "versions", version]) => self.delete_version(subject, version),
+            ("POST", ["compatibility", "subjects", subject, "versions"]) => self.test(subject, None),
+            ("POST", ["compatibility", "subjects", subject, "versions", version]) => self.test(subject, Some(version)),
+            (method, ["config"]) => self.config(method, None),
+            (method, ["config", subject]) => self.config(method, Some(subject)),
+            ("GET", ["mode"]) => ok(Json::object([("mode", "READWRITE".into())])),
+            ("GET", ["mode", subject]) => {
+                Err(Refusal(40409, format!("Subject '{subject}' does not have subject-level mode configured")))
+            }
+            (_, ["mode"] | ["mode", _]) => {
+                Err(Refusal(42205, "Modes are not built here: it is always READWRITE".into()))
+            }
+            ("GET", ["contexts"]) => ok(Json::array(["."])),
+            (_, ["subjects"] | ["subjects", _] | ["subjects", _, "versions"] | ["subjects", _, "versions", _])
+            | (_, ["compatibility", "subjects", _, "versions", ..] | ["schemas"] | ["schemas", "ids", _]) => {
+                Err(http(405))
+            }
+            _ => Err(http(404)),
+        }
+    }
+
+    fn flag(&self, name: &str) -> bool {
+        self.request.query(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
+    }
+
+    fn body(&self) -> Result<Json, Refusal> {
+        let kind = self.request.header("Content-Type").and_then(|kind| kind.split(';').next());
+        if kind.is_some_and(|kind| !ACCEPTED.iter().any(|known| known.eq_ignore_ascii_case(kind.trim()))) {
+            return Err(http(415));
+        }
+        if self.request.body.is_empty() {
+            return Err(Refusal(422, "The request's body must not be null".into()));
+        }
+        self.request.json().map_err(|why| Refusal(400, why))
+    }
+
+    /// The schema in the request's body.
+    fn schema(&self, subject: &str) -> Result<Schema, Refusal> {
+        let body = self.body()?;
+        let invalid = |text: String| Refusal(42201, text);
+        if let Some(kind) = body.field("schemaType").and_then(Json::text).filter(|kind| *kind != "AVRO") {
+            return Err(invalid(format!("Invalid schema type {kind}: only AVRO is built here")));
+        }
+        let is_given = |name: &&str| body.field(name).is_some_and(|it| *it != Json::Null && it.elements() != Some(&[]));
+        if let Some(name) = ["references", "metadata", "ruleSet"].into_iter().find(is_given) {
+            return Err(invalid(format!("A schema with \"{name}\" is not built here")));
+        }
+        let text = match body.field("schema") {
+            Some(Json::Text(text)) if !text.trim().is_empty() => text,
+            Some(other @ (Json::Object(_) | Json::Array(_))) => {
+                let found = if other.elements().is_some() { "Array" } else { "Object" };
+                return Err(Refusal(
+                    400,
+                    format!("Cannot deserialize value of type `java.lang.String` from {found} value"),
+                ));
+            }
+            _ => return Err(invalid("Empty schema".into())),
+        };
+        Schema::parse(text).map_err(|why| {
+            let given = format!("{{subject={subject},version=0,id=-1,schemaType=AVRO,references=[],schema={text}}}");
+            invalid(format!("Invalid schema {given} with refs [] of type AVRO, details: {why}"))
+        })
+    }
+
+    /// The versions that a list has, by the request's query.
+    fn listed(&self) -> Vec<&'a Version> {
+        let (prefix, deleted) = (self.request.query("subjectPrefix").unwrap_or_default(), self.flag("deleted"));
+        self.store.all().filter(|it| it.subject.starts_with(&prefix) && (deleted || !it.deleted)).collect()
+    }
+
+    fn schemas(&self) -> Json {
+        let (all, latest_only) = (self.listed(), self.flag("latestOnly"));
+        let is_latest = |n: usize| all.get(n + 1).is_none_or(|next| next.subject != all[n].subject);
+        Json::array((0..all.len()).filter(|n| !latest_only || is_latest(*n)).map(|n| entity(all[n])))
+    }
+
+    fn by_id(&self, id: &str, rest: &[&str]) -> Answered {
+        let id: i32 = id.parse().map_err(|_| http(404))?;
+        let schema = self.store.schema(id).ok_or_else(|| Refusal(40403, format!("Schema {id} not found")))?;
+        let users: Vec<&Version> = self.listed().into_iter().filter(|it| it.id == id).collect();
+        let pair = |it: &&Version| Json::object([("subject", (*it.subject).into()), ("version", it.version.into())]);
+        match rest {
+            [] => ok(Json::object([("schema", schema.text().into())])),
+            ["schema"] => ok(bare(schema)),
+            ["subjects"] => ok(subjects(users)),
+            ["versions"] => ok(Json::array(users.iter().map(pair))),
+            _ => Err(http(404)),
+        }
+    }
+
+    /// The versions of a subject that has some.
+    fn versions(&self, subject: &str, with_deleted: bool) -> Result<Vec<&'a Version>, Refusal> {
+        Some(self.store.versions(subject, with_deleted))
+            .filter(|all| !all.is_empty())
+            .ok_or_else(|| no_subject(subject))
+    }
+
+    fn version(&self, subject: &str, version: &str, with_deleted: bool) -> Result<&'a Version, Refusal> {
+        let number = version_number(version)?;
+        let mut all = self.versions(subject, with_deleted)?.into_iter();
+        let found = all.rfind(|it| number.map_or(!it.deleted, |number| number == it.version));
+        found.ok_or_else(|| Refusal(40402, format!("Version {} not found.", number.unwrap_or(-1))))
+    }
+
+    fn look_up(&self, subject: &str) -> Answered {
+        let schema = self.schema(subject)?;
+        let mut all = self.versions(subject, self.flag("deleted"))?.into_iter();
+        let found = all.rfind(|it| it.schema.text() == schema.text());
+        ok(entity(found.ok_or_else(|| Refusal(40403, "Schema not found".into()))?))
+    }
+
+    fn register(&self, subject: &str) -> Answered {
+        if subject.contains(char::is_control) {
+            return Err(Refusal(42208, format!("The specified subject '{subject}' is not a valid.")));
+        }
+        let schema = self.schema(subject)?;
+        let used_up = || Refusal(50001, "Error while registering schema: no id or version is left".into());
+        let id = self.store.id_for(&schema).ok_or_else(used_up)?;
+        let body = Json::object([("id", id.into())]);
+        let (earlier, level) = (self.store.versions(subject, false), self.store.level(Some(subject)));
+        if earlier.iter().any(|it| it.id == id) {
+            return ok(body);
+        }
+        if let Some(conflict) = level.conflict(&schema, &earlier) {
+            let start = "Schema being registered is incompatible with an earlier schema for subject";
+            let message = format!("{start} \"{subject}\", details: [{}]", conflict.messages(level).join(", "));
+            let (version, level) = (conflict.with.version, level.name().into());
+            let fact = RegistryFact::Refused { subject: subject.into(), version, level, reason: conflict.reason() };
+            return Ok(Answer { changes: Vec::new(), response: error(409, &message), fact: Some(fact) });
+        }
+        let all = self.store.versions(subject, true);
+        let version = all.last().map_or(0, |last| last.version).checked_add(1).ok_or_else(used_up)?;
+        // A deleted version of the same schema goes for good.
+        let mut changes: Vec<Change> = all.iter().filter(|it| it.id == id).map(|it| remove(it)).collect();
+        let subject: Arc<str> = subject.into();
+        let fact = Some(RegistryFact::Registered { subject: subject.clone(), version, id });
+        changes.push(Change::Put(Version { subject, version, id, schema: Arc::new(schema), deleted: false }));
+        Ok(Answer { changes, response: respond(200, &body), fact })
+    }
+
+    /// Whether a schema would be taken, or fits one version.
+    fn test(&self, subject: &str, version: Option<&str>) -> Answered {
+        let (mut earlier, level) = (self.store.versions(subject, false), self.store.level(Some(subject)));
+        match version.map(version_number).transpose()? {
+            None => {}
+            Some(None) => drop(earlier.drain(..earlier.len().saturating_sub(1))),
+            Some(Some(number)) => {
+                earlier.retain(|it| it.version == number);
+                earlier.first().ok_or_else(|| Refusal(40402, format!("Version {number} not found.")))?;
+            }
+        }
+        let messages = match self.schema(subject) {
+            Ok(schema) => level.conflict(&schema, &earlier).map(|found| found.messages(level)).unwrap_or_default(),
+            Err(Refusal(42201, message)) if self.flag("verbose") => vec![message],
+            Err(refusal) => return Err(refusal),
+        };
+        let verdict = ("is_compatible", messages.is_empty().into());
+        ok(Json::object([verdict].into_iter().chain(self.flag("verbose").then(|| ("messages", Json::array(messages))))))
+    }
+
+    fn delete_subject(&self, subject: &str) -> Answered {
+        let (all, live) = (self.versions(subject, true)?, self.store.versions(subject, false));
+        match (self.flag("permanent"), live.last()) {
+            (true, None) => written(all.iter().map(|it| remove(it)).collect(), numbers(&all)),
+            (true, Some(_)) => Err(Refusal(40405, format!("Subject '{subject}' {NOT_DELETED}"))),
+            (false, None) => Err(Refusal(40404, format!("Subject '{subject}' {SOFT_DELETED}"))),
+            (false, Some(last)) => {
+                let change = Change::DeleteSubject(subject.into(), last.version);
+                written([change].into_iter().chain(self.drop_level(subject)).collect(), numbers(&live))
+            }
+        }
+    }
+
+    fn delete_version(&self, subject: &str, version: &str) -> Answered {
+        let found = self.version(subject, version, true)?;
+        let changes = match (self.flag("permanent"), found.deleted) {
+            (true, true) => vec![remove(found)],
+            (true, false) => {
+                return Err(Refusal(40407, format!("Subject '{subject}' Version {} {NOT_DELETED}", found.version)));
+            }
+            (false, true) => {
+                return Err(Refusal(40406, format!("Subject '{subject}' Version {version} {SOFT_DELETED}")));
+            }
+            (false, false) => {
+                let level = self.drop_level(subject).filter(|_| self.store.versions(subject, false).len() == 1);
+                [Change::Put(Version { deleted: true, ..found.clone() })].into_iter().chain(level).collect()
+            }
+        };
+        written(changes, found.version.into())
+    }
+
+    /// A subject's own level goes with its last version.
+    fn drop_level(&self, subject: &str) -> Option<Change> {
+        self.store.own_level(Some(subject)).map(|_| Change::Config(Some(subject.into()), None))
+    }
+
+    fn config(&self, method: &str, subject: Option<&str>) -> Answered {
+        let now = Json::object([("compatibilityLevel", self.store.level(subject).name().into())]);
+        let without = subject.filter(|_| self.store.own_level(subject).is_none());
+        match (method, without) {
+            ("GET", Some(subject)) if !self.flag("defaultToGlobal") => {
+                Err(Refusal(40408, format!("Subject '{subject}' does not have subject-level compatibility configured")))
+            }
+            ("GET", _) => ok(now),
+            ("PUT", _) => {
+                let body = self.body()?;
+                let level = body.field("compatibility").and_then(Json::text).and_then(Level::named);
+                let level = level.ok_or_else(|| Refusal(42203, level::INVALID.into()))?;
+                if !matches!(&body, Json::Object(fields) if fields.len() == 1) {
+                    return Err(Refusal(422, "Of a config, only \"compatibility\" is built here".into()));
+                }
+                let subject = subject.map(Arc::from);
+                let fact = Some(RegistryFact::LevelSet { subject: subject.clone(), level: level.name().into() });
+                Ok(Answer { changes: vec![Change::Config(subject, Some(level))], response: respond(200, &body), fact })
+            }
+            ("DELETE", Some(subject)) => Err(no_subject(subject)),
+            ("DELETE", None) => written(vec![Change::Config(subject.map(Arc::from), None)], now),
+            _ => Err(http(405)),
+        }
+    }
+}
+
+const SOFT_DELETED: &str = "was soft deleted.Set permanent=true to delete permanently";
+const NOT_DELETED: &str = "was not deleted first before being permanently deleted";
+
+/// A version's number; none for the latest.
+fn version_number(version: &str) -> Result<Option<i32>, Refusal> {
+    match version.trim().parse() {
+        Ok(number @ 1..) => Ok(Some(number)),
+        Ok(-1) => Ok(None),
+        _ if version.trim().eq_ignore_ascii_case("latest") => Ok(None),
+        _ => {
+            let allowed = "Allowed values are between [1, 2^31-1] and the string \"latest\"";
+            Err(Refusal(42202, format!("The specified version '{version}' is not a valid version id. {allowed}")))
+        }
+    }
+}
+
+fn remove(it: &Version) -> Change {
+    Change::Remove(it.subject.clone(), it.version)
+}
+
+fn entity(it: &Version) -> Json {
+    Json::object([
+        ("subject", (*it.subject).into()),
+        ("version", it.version.into()),
+        ("id", it.id.into()),
+        ("schema", it.schema.text().into()),
+    ])
+}
+
+/// A schema itself, and not a string that holds it.
+fn bare(schema: &Schema) -> Json {
+    Json::parse(schema.text()).unwrap_or(Json::Null)
+}
+
+fn numbers(versions: &[&Version]) -> Json {
+    Json::array(versions.iter().map(|it| it.version))
+}
+
+fn subjects(mut versions: Vec<&Version>) -> Json {
+    versions.dedup_by(|a, b| a.subject == b.subject);
+    Json::array(versions.iter().map(|it| &*it.subject))
+}

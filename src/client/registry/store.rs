@@ -1,0 +1,160 @@
+//! What a registry knows, and the records of `_schemas` that it knows it from.
+//!
+//! Only reading a record changes a store. A request that changes something becomes records first.
+
+use super::level::Level;
+use crate::base::{Json, OrdMap};
+use crate::wire::avro::Schema;
+use crate::wire::records::Record;
+use std::sync::Arc;
+
+/// One version of a subject.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Version {
+    /// The subject.
+    pub subject: Arc<str>,
+    /// Its number in the subject, from 1.
+    pub version: i32,
+    /// The id of its schema, which is the same in every subject.
+    pub id: i32,
+    /// The schema.
+    pub schema: Arc<Schema>,
+    /// It is deleted, but not for good: its id can still be looked up.
+    pub deleted: bool,
+}
+
+/// Subjects with their versions and levels. Cloning is cheap.
+#[derive(Clone, Debug, Default)]
+pub struct Store {
+    versions: OrdMap<(Arc<str>, i32), Version>,
+    /// The levels that were set: of a subject, or of all.
+    levels: OrdMap<Option<Arc<str>>, Level>,
+    /// The level of all while none is set.
+    default_level: Level,
+    highest_id: i32,
+}
+
+/// A record of `_schemas`.
+#[derive(Clone, Debug)]
+pub(super) enum Change {
+    /// Changes nothing: its offset tells where the topic ends.
+    Noop,
+    Put(Version),
+    /// A version is deleted for good.
+    Remove(Arc<str>, i32),
+    /// A subject's versions up to this one are deleted.
+    DeleteSubject(Arc<str>, i32),
+    /// The level of a subject or of all is set, or taken back.
+    Config(Option<Arc<str>>, Option<Level>),
+}
+
+impl Store {
+    pub(super) fn new(default_level: Level) -> Self {
+        Self { default_level, ..Self::default() }
+    }
+
+    /// Every version, deleted ones too, by subject and number.
+    pub fn all(&self) -> impl Iterator<Item = &Version> {
+        self.versions.values()
+    }
+
+    /// The versions of a subject, oldest first.
+    pub fn versions(&self, subject: &str, with_deleted: bool) -> Vec<&Version> {
+        self.all().filter(|it| *it.subject == *subject && (with_deleted || !it.deleted)).collect()
+    }
+
+    /// The schema with an id.
+    pub fn schema(&self, id: i32) -> Option<&Arc<Schema>> {
+        self.all().find(|it| it.id == id).map(|it| &it.schema)
+    }
+
+    /// The level that counts for a subject, or for those without one of their own.
+    pub fn level(&self, subject: Option<&str>) -> Level {
+        self.own_level(subject).or_else(|| self.own_level(None)).unwrap_or(self.default_level)
+    }
+
+    pub(super) fn own_level(&self, subject: Option<&str>) -> Option<Level> {
+        self.levels.get(&subject.map(Arc::from)).copied()
+    }
+
+    /// The id that a schema has, or would get. None when the ids are used up.
+    pub(super) fn id_for(&self, schema: &Schema) -> Option<i32> {
+        let known = self.all().find(|it| it.schema.text() == schema.text());
+        known.map(|it| it.id).or(self.highest_id.checked_add(1))
+    }
+
+    pub(super) fn apply(&mut self, change: Change) {
+        match change {
+            Change::Noop => {}
+            Change::Put(it) => {
+                self.highest_id = self.highest_id.max(it.id);
+                self.versions.insert((it.subject.clone(), it.version), it);
+            }
+            Change::Remove(subject, version) => drop(self.versions.remove(&(subject, version))),
+            Change::DeleteSubject(subject, last) => {
+                let versions = self.versions(&subject, false).into_iter().filter(|it| it.version <= last);
+                for it in versions.cloned().collect::<Vec<_>>() {
+                    self.apply(Change::Put(Version { deleted: true, ..it }));
+                }
+            }
+            Change::Config(subject, Some(level)) => drop(self.levels.insert(subject, level)),
+            Change::Config(subject, None) => drop(self.levels.remove(&subject)),
+        }
+    }
+}
+
+impl Change {
+    /// Its record, as Confluent's registry writes it.
+    pub(super) fn record(&self) -> Record {
+        let of = |subject: &str| ("subject", Json::from(subject));
+        let (kind, names, value) = match self {
+            Self::Noop => ("NOOP", Vec::new(), None),
+            Self::Put(it) => {
+                let names = vec![of(&it.subject), ("version", it.version.into())];
+                let rest = [("id", it.id.into()), ("schema", it.schema.text().into()), ("deleted", it.deleted.into())];
+                ("SCHEMA", names.clone(), Some([&names[..], &rest].concat()))
+            }
+            Self::Remove(subject, version) => ("SCHEMA", vec![of(subject), ("version", (*version).into())], None),
+            Self::DeleteSubject(subject, last) => {
+                ("DELETE_SUBJECT", vec![of(subject)], Some(vec![of(subject), ("version", (*last).into())]))
+            }
+            Self::Config(subject, level) => {
+                let names: Vec<_> = subject.as_deref().map(of).into_iter().collect();
+                let value = level.map(|level| [&names[..], &[("compatibilityLevel", level.name().into())]].concat());
+                ("CONFIG", names, value)
+            }
+        };
+        let key = [&[("keytype", kind.into())], &names[..], &[("magic", i32::from(kind == "SCHEMA").into())]].concat();
+        let bytes = |fields: Vec<(&str, Json)>| Json::object(fields).to_string().into();
+        Record { timestamp_ms: 0, key: Some(bytes(key)), value: value.map(bytes), headers: Vec::new() }
+    }
+
+    /// Reads a record; none if it is not one of these.
+    pub(super) fn read(record: &Record) -> Option<Self> {
+        let json = |bytes: &[u8]| Json::parse(std::str::from_utf8(bytes).ok()?).ok();
+        let number = |json: &Json, name: &str| i32::try_from(json.field(name)?.integer()?).ok();
+        let key = json(record.key.as_deref()?)?;
+        let subject = key.field("subject").and_then(Json::text).map(Arc::from);
+        let value = match record.value.as_deref() {
+            Some(bytes) => Some(json(bytes)?),
+            None => None,
+        };
+        Some(match (key.field("keytype")?.text()?, value) {
+            ("NOOP", _) => Self::Noop,
+            ("SCHEMA", None) => Self::Remove(subject?, number(&key, "version")?),
+            ("SCHEMA", Some(value)) => Self::Put(Version {
+                subject: subject?,
+                version: number(&key, "version")?,
+                id: number(&value, "id")?,
+                schema: Arc::new(Schema::parse(value.field("schema")?.text()?).ok()?),
+                deleted: value.field("deleted") == Some(&Json::Bool(true)),
+            }),
+            ("DELETE_SUBJECT", Some(value)) => Self::DeleteSubject(subject?, number(&value, "version")?),
+            ("CONFIG", None) => Self::Config(subject, None),
+            ("CONFIG", Some(value)) => {
+                Self::Config(subject, Some(Level::named(value.field("compatibilityLevel")?.text()?)?))
+            }
+            _ => return None,
+        })
+    }
+}

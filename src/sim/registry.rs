@@ -1,0 +1,45 @@
+//! The schema registry of a world: starting it, and reading records by what it knows.
+
+use super::host::Node;
+use super::world::World;
+use super::{Applied, CommandError};
+use crate::base::{HostId, Json};
+use crate::client::registry::{Registry, RegistryConfig};
+use crate::wire::avro::{Unions, unframed};
+
+/// The name of its host.
+pub const REGISTRY: &str = "registry";
+
+impl World {
+    /// The schema registry, running or not.
+    pub fn registry(&self) -> Option<(HostId, &Registry)> {
+        match &self.host(self.registry?).node {
+            Node::Registry(registry) => Some((self.registry?, registry)),
+            _ => None,
+        }
+    }
+
+    /// A key or a value that is in Avro, with the id of its schema; none if the registry does not know how to read it.
+    pub fn decoded(&self, bytes: &[u8]) -> Option<(i32, Json)> {
+        let (id, bytes) = unframed(bytes)?;
+        let (value, length) = self.registry()?.1.store().schema(id)?.decode(bytes, Unions::Bare).ok()?;
+        (length == bytes.len()).then_some((id, value))
+    }
+
+    pub(super) fn start_registry(
+        &mut self,
+        line: &str,
+        name: &str,
+        config: &RegistryConfig,
+    ) -> Result<Applied, CommandError> {
+        if self.registry.is_some() {
+            return Err(CommandError(
+                "there is a registry already, and a cluster has one here; `start registry` starts it again".into(),
+            ));
+        }
+        self.check_free_port(config.port)?;
+        let registry = Registry::new(name, config.clone(), self.bootstrap());
+        self.registry = Some(HostId(self.host_count() as u32));
+        Ok(self.start_client(line, REGISTRY.into(), Node::Registry(Box::new(registry))))
+    }
+}
