@@ -28,6 +28,7 @@
 //! | [`session`] | one run as a person uses it, and its save format |
 //! | [`view`] | what the page shows, as plain values |
 //! | [`lesson`] | lessons: bets on what a cluster will do, decided by its run |
+//! | [`export`] | a session as files for a real Kafka in Docker, or as a test against the gateway |
 //! | [`save`] | the save store |
 //! | [`link`] | messages between page and worker |
 //! | `gateway` | the simulated cluster on real sockets |
@@ -43,6 +44,7 @@ pub mod client;
 pub mod cluster;
 pub mod controller;
 pub mod explore;
+pub mod export;
 #[cfg(feature = "cli")]
 pub mod gateway;
 pub mod import;

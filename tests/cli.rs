@@ -325,12 +325,12 @@ fn a_wrong_command_line_is_status_2() {
         (&[][..], "nothing to do; `terrarium run FILE` runs a script, `terrarium --help` tells more"),
         (
             &["fly"],
-            "unknown command `fly`; it is `run`, `check`, `sh`, `lesson`, `compare`, `explore`, `sick`, `gateway`, `tool`, `serve` or `help`",
+            "unknown command `fly`; it is `run`, `check`, `sh`, `lesson`, `compare`, `explore`, `sick`, `gateway`, `export`, `tool`, `serve` or `help`",
         ),
         (
             &["help", "fly"],
             "no help on this: unexpected argument \"fly\"; there is help on `run`, `check`, `sh`, `lesson`, \
-             `compare`, `explore`, `sick`, `gateway`, `tool` and `serve`",
+             `compare`, `explore`, `sick`, `gateway`, `export`, `tool` and `serve`",
         ),
         (&["check"], "a script is missing; `terrarium run FILE`, where - is the standard input"),
         (&["explore", "--seeds", "x"], "`x` is no whole number from 0 on"),

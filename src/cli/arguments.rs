@@ -3,6 +3,7 @@
 use super::text;
 use crate::base::SimTime;
 use crate::explore::{FaultKind, Options};
+use crate::export::Format;
 use crate::session::{MemberChange, Trial};
 use lexopt::{Arg, Parser, ValueExt as _};
 use std::ffi::OsString;
@@ -34,6 +35,21 @@ pub enum Call {
     Search(SearchArguments),
     /// To find the hidden fault of the case with this seed; none: of any case.
     Sick(Option<u64>),
+    /// To write a session as files for Docker, or as a test.
+    Export(ExportArguments),
+}
+
+/// What `terrarium export` was given.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ExportArguments {
+    /// A script, a saved session or a link.
+    pub file: PathBuf,
+    /// What it is to become.
+    pub format: Format,
+    /// Where the files go.
+    pub folder: PathBuf,
+    /// The script's seed; none: the default one.
+    pub seed: Option<u64>,
 }
 
 /// What `terrarium explore --never` was given.
@@ -192,6 +208,7 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Call, Stri
             "check" => run(&mut parser, true),
             "compare" => compare(&mut parser),
             "explore" => explore(&mut parser),
+            "export" => export(&mut parser),
             "gateway" => gateway(&mut parser),
             "serve" => serve(&mut parser),
             "lesson" => lesson(&mut parser),
@@ -200,7 +217,7 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Call, Stri
             "tool" => tool(&mut parser),
             "help" => help(&mut parser),
             other => {
-                let known = "`run`, `check`, `sh`, `lesson`, `compare`, `explore`, `sick`, `gateway`, `tool`, `serve` or `help`";
+                let known = "`run`, `check`, `sh`, `lesson`, `compare`, `explore`, `sick`, `gateway`, `export`, `tool`, `serve` or `help`";
                 Err(format!("unknown command `{other}`; it is {known}"))
             }
         },
@@ -214,6 +231,7 @@ fn help(parser: &mut Parser) -> Result<Call, String> {
         Some(Arg::Value(about)) if about == "run" || about == "check" => Ok(Call::Print(text::HELP_RUN)),
         Some(Arg::Value(about)) if about == "compare" => Ok(Call::Print(text::HELP_COMPARE)),
         Some(Arg::Value(about)) if about == "explore" => Ok(Call::Print(text::HELP_EXPLORE)),
+        Some(Arg::Value(about)) if about == "export" => Ok(Call::Print(text::HELP_EXPORT)),
         Some(Arg::Value(about)) if about == "gateway" => Ok(Call::Print(text::HELP_GATEWAY)),
         Some(Arg::Value(about)) if about == "serve" => Ok(Call::Print(text::HELP_SERVE)),
         Some(Arg::Value(about)) if about == "lesson" => Ok(Call::Print(text::HELP_LESSON)),
@@ -224,7 +242,7 @@ fn help(parser: &mut Parser) -> Result<Call, String> {
             let problem = other.unexpected();
             Err(format!(
                 "no help on this: {problem}; there is help on `run`, `check`, `sh`, `lesson`, `compare`, `explore`, \
-                 `sick`, `gateway`, `tool` and `serve`"
+                 `sick`, `gateway`, `export`, `tool` and `serve`"
             ))
         }
     }
@@ -303,6 +321,27 @@ fn fault_kinds(names: &str) -> Result<Vec<FaultKind>, String> {
         })
     };
     names.split(',').map(kind).collect()
+}
+
+fn export(parser: &mut Parser) -> Result<Call, String> {
+    const FORMATS: &str = "docker, javascript, python, java or go";
+    let (mut file, mut format, mut folder, mut first_seed) = (None, Format::default(), PathBuf::from("."), None);
+    while let Some(argument) = parser.next().map_err(wrong)? {
+        match argument {
+            Arg::Long("help") | Arg::Short('h') => return Ok(Call::Print(text::HELP_EXPORT)),
+            Arg::Long("as") => {
+                let name = value_text(parser)?;
+                let found = Format::ALL.into_iter().find(|format| format.name().eq_ignore_ascii_case(&name));
+                format = found.ok_or_else(|| format!("`{name}` after `--as`; it takes {FORMATS}"))?;
+            }
+            Arg::Long("to") => folder = parser.value().map_err(wrong)?.into(),
+            Arg::Long("seed") => first_seed = Some(seed(parser)?),
+            Arg::Value(value) if file.is_none() => file = Some(PathBuf::from(value)),
+            other => return Err(format!("{}; export takes a file, --as, --to and --seed", wrong(other.unexpected()))),
+        }
+    }
+    let file = file.ok_or("a script or a saved session is missing; `terrarium export FILE`")?;
+    Ok(Call::Export(ExportArguments { file, format, folder, seed: first_seed }))
 }
 
 fn sick(parser: &mut Parser) -> Result<Call, String> {

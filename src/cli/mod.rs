@@ -6,6 +6,7 @@
 mod arguments;
 mod compare;
 mod explore;
+mod export;
 mod gateway;
 mod http;
 mod import;
@@ -24,8 +25,8 @@ mod trace;
 mod wire;
 
 pub use arguments::{
-    Call, CompareArguments, ExploreArguments, GatewayArguments, LessonArguments, RunArguments, SearchArguments,
-    ServeArguments, ShArguments, ToolArguments, parse,
+    Call, CompareArguments, ExploreArguments, ExportArguments, GatewayArguments, LessonArguments, RunArguments,
+    SearchArguments, ServeArguments, ShArguments, ToolArguments, parse,
 };
 
 use std::io::Write;
@@ -63,6 +64,7 @@ pub fn main(
         Ok(Call::Compare(arguments)) => compare::run(&arguments, &mut console),
         Ok(Call::Explore(arguments)) => explore::run(&arguments, &mut console),
         Ok(Call::Search(arguments)) => search::run(&arguments, &mut console),
+        Ok(Call::Export(arguments)) => export::run(&arguments, &mut console),
         Ok(Call::Sick(seed)) => sick::run(seed, &mut console),
         Ok(Call::Gateway(arguments)) => gateway::gateway(&arguments, &mut console),
         Ok(Call::Sh(arguments)) => sh::sh(&arguments, &mut console),

@@ -13,10 +13,11 @@ Usage:
   terrarium explore [--seeds N] [--from S] [--verbose] [--script]
   terrarium sick [--seed N]
   terrarium gateway [FILE] [--listen 127.0.0.1:9092] [--control 127.0.0.1:PORT] [--tools DIR] [--seed N] ...
+  terrarium export FILE [--as docker|javascript|python|java|go] [--to DIR] [--seed N]
   terrarium tool --control 127.0.0.1:PORT TOOL ...
   terrarium serve [--open] [--port 8080]
   terrarium lesson list | show FILE|ID | check FILE|ID|--all
-  terrarium help [run|check|sh|lesson|compare|explore|sick|gateway|tool|serve]
+  terrarium help [run|check|sh|lesson|compare|explore|sick|gateway|export|tool|serve]
   terrarium --version
 
 Exit status: 0 all well; 1 an expectation failed, a law broke, or `check` or `explore` found something;
@@ -93,6 +94,20 @@ Usage:
   --from S           the first of them; 1 when left out
   --verbose          prints a line for every seed
   --script           prints the script of every seed
+";
+
+/// `terrarium help export`.
+pub(super) const HELP_EXPORT: &str = "\
+Writes a session as two files. What cannot be exported stays in them as a comment.
+
+Usage:
+  terrarium export FILE [--as docker|javascript|python|java|go] [--to DIR] [--seed N]
+
+  FILE               a script, a saved session or a link
+  --as docker        a compose file for Apache's image, and a shell script of Kafka's commands; this when left out
+  --as LANGUAGE      a script for `terrarium gateway`, and a test that gives it the session's faults
+  --to DIR           the folder for the files; this one when left out. No file is replaced
+  --seed N           a script's seed; 1 when left out
 ";
 
 /// `terrarium help sick`.

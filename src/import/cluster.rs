@@ -148,7 +148,7 @@ fn on_host(spec: &ClusterSpec) -> String {
     let (mut text, mut taken) = (String::new(), Vec::new());
     for entrance in spec.entrances(Place::Host) {
         let Ok((broker, listener)) = spec.route(Place::Host, &entrance) else { continue };
-        if !taken.contains(&entrance.port) {
+        if !taken.contains(&entrance.port) && !super::compose::CHOSEN_PORTS.contains(&entrance.port) {
             taken.push(entrance.port);
             let host = if &*listener.advertised.host == "localhost" { " --host localhost" } else { "" };
             text += &format!("broker {}{host} --port {}\n", broker.id, entrance.port);

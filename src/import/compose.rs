@@ -12,6 +12,9 @@ use crate::sim::{Container, Place};
 /// More services than a machine runs.
 const MAX_SERVICES: usize = 100;
 
+/// The ports that stand for those which Docker chooses.
+pub(super) const CHOSEN_PORTS: std::ops::Range<u16> = 32_768..34_768;
+
 /// The keys of a service that are read, and those that make no difference to Kafka.
 const KEYS: &str = "image build container_name hostname ports environment networks network_mode command entrypoint \
     volumes extends depends_on restart healthcheck expose labels logging user ulimits mem_limit mem_reservation cpus \
@@ -48,6 +51,11 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
     let mut described = Described::default();
     for entry in services.entries().iter().filter(|entry| !entry.key.starts_with("x-") && entry.key != "version") {
         Service::new(entry, services, variables, report).describe(&mut described, report);
+    }
+    if let Some(first) = described.neighbours.first() {
+        let message =
+            format!("These services do not run here: {}.", listed(described.neighbours.iter().map(|it| &it.name)));
+        report.note(first.line, message, "The brokers' addresses in their environment are checked.", None);
     }
     if !described.nodes.iter().any(Node::is_broker) {
         let names = listed(services.entries().iter().map(|entry| &entry.key));
@@ -118,12 +126,11 @@ impl<'a> Service<'a> {
             }
             None if is_zookeeper => described.zookeepers += 1,
             None => {
-                let reason = "Only Kafka is simulated. The brokers' addresses in its environment are checked.";
-                report.note(line, format!("The service {name} does not run here."), reason, None);
                 let names_brokers =
                     |it: &Setting| ["BOOTSTRAP", "BROKER"].iter().any(|word| it.name.to_uppercase().contains(word));
                 described.neighbours.push(Neighbour {
                     name: name.clone(),
+                    line,
                     place: if self.is_on_host() { Place::Host } else { Place::Docker },
                     networks: self.networks(),
                     bootstrap: environment.into_iter().filter(names_brokers).collect(),
@@ -203,11 +210,11 @@ impl<'a> Service<'a> {
             let mut parts = text.trim().trim_end_matches("/tcp").rsplit(':');
             match (parts.next().and_then(range), parts.next().filter(|part| !part.is_empty()).map(range)) {
                 (Some(inner), Some(Some(on_host))) => published.extend(on_host.zip(inner)),
-                (Some(_), None) => {
-                    let message =
-                        format!("Docker publishes port {} at a port of its own choice.", text.trim_matches(':'));
-                    let reason = "That is another one at each start, so it counts as not published here.";
-                    report.note(item.line, message, reason, None);
+                (Some(inner), None) => {
+                    let chosen = CHOSEN_PORTS.start + (self.entry.line as usize + published.len()) as u16 % 2_000;
+                    published.push((chosen, *inner.start()));
+                    let message = format!("Docker chooses the host's port for {}.", text.trim_matches(':'));
+                    report.note(item.line, message, "It is another one at each start, from 32768 on.", None);
                 }
                 _ if text.ends_with("/udp") => {}
                 _ => report.not_understood(item.line, &format!("The port `{text}`"), "Write it as \"9092:9092\"."),

@@ -98,7 +98,7 @@ impl Image {
     pub(super) fn configure(self, node: &mut Node, image: &str, environment: &[Setting], report: &mut Report) {
         if Self::named(image).is_none() {
             let reason = format!("Its environment is read as {}'s image reads it.", self.owner());
-            report.note(node.line, format!("The image of {} is none that is known here.", node.name), &reason, None);
+            report.note(node.line, "This service's image is not known here.".into(), &reason, None);
         }
         node.is_kafka_4 = self.is_kafka_4(image);
         let mut unused = Vec::new();
@@ -113,8 +113,12 @@ impl Image {
             let message = format!("These variables change nothing here: {}.", listed(unused.iter().map(|it| it.0)));
             report.note(*line, message, "They are no configs of a broker.", None);
         }
-        let is_as_shipped = self == Self::ConfluentLocal || (self == Self::Apache && node.settings.is_empty());
-        if is_as_shipped && node.get("listeners").is_none() && node.get("advertised.listeners").is_none() {
+        // An image that is told of no quorum and no ZooKeeper must bring its own.
+        let is_whole =
+            Self::named(image).is_none() && node.get("process.roles").or(node.get("zookeeper.connect")).is_none();
+        let is_as_shipped =
+            is_whole || self == Self::ConfluentLocal || (self == Self::Apache && node.settings.is_empty());
+        if is_as_shipped && !is_whole && node.get("listeners").is_none() && node.get("advertised.listeners").is_none() {
             node.set_default("advertised.listeners", "PLAINTEXT://localhost:9092");
         }
         if is_as_shipped {

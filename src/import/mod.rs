@@ -59,20 +59,26 @@ impl FileKind {
         [".yml", ".yaml", ".properties"].iter().any(|ending| name.ends_with(ending))
     }
 
+    /// What a text looks like, if it looks like any of these.
+    pub fn of_text(text: &str) -> Option<Self> {
+        let has = |starts: &[&str]| text.lines().any(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
+        if has(&["services:", "image:", "environment:"]) {
+            Some(Self::Compose)
+        } else if has(&["node.id", "broker.id", "process.roles", "listeners", "advertised.listeners", "log.dir"]) {
+            Some(Self::Server)
+        } else {
+            let of_client = ["bootstrap.servers", "group.id", "acks", "client.id", "auto.offset.reset"];
+            has(&of_client).then_some(Self::Client)
+        }
+    }
+
     /// What a file holds: by its name if that says it, or else by its text.
     pub fn of(name: &str, text: &str) -> Self {
         let name = name.rsplit(['/', '\\']).next().unwrap_or(name).to_ascii_lowercase();
-        let has = |starts: &[&str]| text.lines().any(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
-        let is_yaml = name.ends_with(".yml") || name.ends_with(".yaml");
-        if is_yaml || (!name.ends_with(".properties") && has(&["services:", "image:", "environment:"])) {
-            Self::Compose
-        } else if name.starts_with("server") || has(&["node.id", "broker.id", "process.roles", "listeners", "log.dir"])
-        {
-            Self::Server
-        } else if has(&["bootstrap.servers", "group.id", "acks", "client.id", "key.", "value.", "auto.offset.reset"]) {
-            Self::Client
-        } else {
-            Self::Server
+        match Self::of_text(text) {
+            _ if name.ends_with(".yml") || name.ends_with(".yaml") => Self::Compose,
+            _ if name == "server.properties" => Self::Server,
+            kind => kind.unwrap_or(Self::Server),
         }
     }
 }
@@ -97,7 +103,7 @@ impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.message, self.reason)?;
         if !self.also.is_empty() {
-            write!(f, " The same in line {}.", listed(self.also.iter()))?;
+            write!(f, " The same in line{} {}.", if self.also.len() > 1 { "s" } else { "" }, listed(self.also.iter()))?;
         }
         self.lesson.map_or(Ok(()), |lesson| write!(f, " See lesson {lesson}."))
     }

@@ -36,6 +36,7 @@ pub(super) struct Node {
 #[derive(Clone, Debug)]
 pub(super) struct Neighbour {
     pub(super) name: String,
+    pub(super) line: u32,
     pub(super) place: Place,
     pub(super) networks: Vec<String>,
     /// Its variables that name brokers.

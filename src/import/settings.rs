@@ -46,6 +46,7 @@ pub(super) fn is_of_kafka(name: &str) -> bool {
 /// The configs that the simulated node gets.
 pub(super) fn kept(node: &Node, listeners: &[Listener], report: &mut Report) -> Vec<(String, String)> {
     let mut kept = logins(node, listeners, report);
+    let has_logins = !kept.is_empty();
     let mut idle: Vec<&Setting> = Vec::new();
     for setting @ Setting { name, value, line } in &node.settings {
         let is_security = ["sasl.", "ssl.", "listener.name."].iter().any(|start| name.starts_with(start));
@@ -59,8 +60,12 @@ pub(super) fn kept(node: &Node, listeners: &[Listener], report: &mut Report) -> 
                 &format!("Kafka {version} removed it. {help}"),
                 lesson,
             );
+        } else if name == "authorizer.class.name" && value.starts_with("kafka.security.") {
+            let reason = "It kept its ACLs in ZooKeeper. KRaft has org.apache.kafka.metadata.authorizer.StandardAuthorizer. \
+                          ACLs are switched off here.";
+            report.warn(*line, format!("{value} no longer exists."), reason, Some("8.3"));
         } else if is_security || name.starts_with("confluent.") {
-            idle.extend(kept.is_empty().then_some(setting).or((!name.contains("sasl.")).then_some(setting)));
+            idle.extend((!has_logins || !name.contains("sasl.")).then_some(setting));
         } else if file_config(name).is_none() {
             report.warn(*line, format!("Kafka has no broker config {name}."), &instead_of(name), None);
         } else if let Err(why) = check_broker_config(name, value) {

@@ -52,7 +52,15 @@ impl Recorded {
         if session.outside().next().is_some() {
             return Err("Clients from outside took part in this session. A lesson has only clients of its own.".into());
         }
-        let deeds = deeds(session);
+        Ok(Self::of_deeds(session, &deeds(session, false)))
+    }
+
+    /// The same with what looks and expects, and without what clients from outside did.
+    pub fn with_checks(session: &Session) -> Self {
+        Self::of_deeds(session, &deeds(session, true))
+    }
+
+    fn of_deeds(session: &Session, deeds: &[Deed]) -> Self {
         let mut out = Self::default();
         let (mut now, mut act) = (SimTime::ZERO, None);
         for (n, deed) in deeds.iter().enumerate() {
@@ -73,7 +81,7 @@ impl Recorded {
         // Without a word of anybody, it is the last thing that the script does.
         let last = || deeds.iter().rposition(|deed| !deed.is_wait).unwrap_or_default();
         out.marks.act = act.unwrap_or_else(last).min(out.lines.len());
-        Ok(out)
+        out
     }
 
     /// Lets time pass until a moment: in tenths of a second, or in seconds if it is long.
@@ -119,7 +127,7 @@ fn stage_of(session: &Session) -> String {
 
 /// All that was done, in order. The session is run once more from its start: only so it is known when each line of its script
 /// ran.
-fn deeds(whole: &Session) -> Vec<Deed> {
+fn deeds(whole: &Session, with_checks: bool) -> Vec<Deed> {
     let end = whole.world().now();
     let mut session = Session::start(whole.source(), whole.seed()).expect("it has run before");
     session.follow(whole);
@@ -138,7 +146,8 @@ fn deeds(whole: &Session) -> Vec<Deed> {
         while script < session.next_line() {
             let line = &lines[script];
             script += 1;
-            if let Some(deed) = deed(&line.kind, &written(&source, line.at.line as usize - 1), now, false) {
+            if let Some(deed) = deed(&line.kind, &written(&source, line.at.line as usize - 1), now, false, with_checks)
+            {
                 open = Some(deeds.len());
                 deeds.push(deed);
             }
@@ -148,7 +157,7 @@ fn deeds(whole: &Session) -> Vec<Deed> {
             let kind = Line::parse(&line.line).ok().filter(|_| line.refused.is_none()).map(|line| line.kind);
             match kind {
                 Some(Statement::Input(input)) => write(&mut deeds, input),
-                Some(kind) => deeds.extend(deed(&kind, &line.line, line.at, true).map(|deed| {
+                Some(kind) => deeds.extend(deed(&kind, &line.line, line.at, true, with_checks).map(|deed| {
                     let origin = Origin::Typed(typed as u32 - 1);
                     let answer = whole.outputs().iter().find(|output| output.origin == origin);
                     Deed { over: answer.map_or(deed.at, |answer| answer.time), ..deed }
@@ -174,17 +183,19 @@ fn written(source: &[&str], at: usize) -> String {
     text
 }
 
-fn deed(kind: &Statement, text: &str, at: SimTime, is_typed: bool) -> Option<Deed> {
+fn deed(kind: &Statement, text: &str, at: SimTime, is_typed: bool, with_checks: bool) -> Option<Deed> {
     let is_wait = match kind {
-        Statement::Note(_)
-        | Statement::Show(_)
+        Statement::Note(_) | Statement::Front(_) | Statement::Input(_) => return None,
+        Statement::Show(_)
         | Statement::Status
         | Statement::Expect(_)
         | Statement::ExpectOutput(_)
         | Statement::ExpectOutputMatches(_)
         | Statement::ExpectError(_)
-        | Statement::Front(_)
-        | Statement::Input(_) => return None,
+            if !with_checks =>
+        {
+            return None;
+        }
         Statement::Run(_) | Statement::RunUntil { .. } => true,
         _ => false,
     };

@@ -316,6 +316,14 @@ impl World {
         }
     }
 
+    /// What the tool on a host was started with.
+    pub fn tool_invocation(&self, host: HostId) -> Option<&crate::tools::Invocation> {
+        match &self.host(host).node {
+            Node::Tool(tool) => Some(tool.invocation()),
+            _ => None,
+        }
+    }
+
     /// What a tool has printed so far.
     pub fn tool_printed(&self, host: HostId) -> Option<&ToolOutput> {
         match &self.host(host).node {

@@ -216,7 +216,7 @@ fn commits_text(commits: Commits) -> &'static str {
 }
 
 /// Every config that changes something, under Kafka's name, as it is in force.
-fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> {
+pub fn producer_configs(config: &ProducerConfig) -> Vec<(&'static str, String)> {
     let acks = if config.acks == -1 { "all".into() } else { config.acks.to_string() };
     let mut all = vec![
         ("acks", acks),
@@ -277,7 +277,7 @@ fn common(config: &CommonClientConfigs) -> Vec<(&'static str, String)> {
 }
 
 /// Every config that changes something and has a value, under Kafka's name, as it is in force.
-fn consumer_configs(config: &ConsumerConfig) -> Vec<(&'static str, String)> {
+pub fn consumer_configs(config: &ConsumerConfig) -> Vec<(&'static str, String)> {
     let classes: Vec<&str> = config.assignors().into_iter().map(Assignor::class_name).collect();
     let isolation = if config.read_committed { "read_committed" } else { "read_uncommitted" };
     let mut all = match config.group_protocol {

@@ -64,6 +64,7 @@ pub use browse::{Format, From, Query, Records, Stored, quoted, send_line, shown}
 pub use catalogue::{Catalogue, KnownConfig, Verdict};
 pub use changes::changes;
 pub use chronicle::{Assignment, Chapter, Chronicle, Leadership, Mark, MarkKind, Outage, ProcessChange};
+pub use client_configs::{consumer_configs, producer_configs};
 pub use compare::{Comparison, Contrast, Pair, PairLane, PairNews, PairPlayer, PairSpeed, PairWish, Side, Sides};
 pub use complete::{Completion, Completions, complete, help, is_command, tool_called};
 pub use cues::Cues;

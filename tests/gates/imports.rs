@@ -17,7 +17,7 @@ enum May {
 }
 
 /// The modules under src/ in their order, and last the three programs.
-const LAYERS: [(&str, May); 27] = [
+const LAYERS: [(&str, May); 28] = [
     ("base", May::Above),
     ("wire", May::Above),
     // The contract of the machines (input, context, effect, fact), which knows none of them.
@@ -43,6 +43,7 @@ const LAYERS: [(&str, May); 27] = [
     ("session", May::Above),
     ("view", May::Above),
     ("lesson", May::Above),
+    ("export", May::Above),
     ("save", May::Above),
     ("link", May::Above),
     ("gateway", May::AboveBut(&["link"])),

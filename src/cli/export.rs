@@ -1,0 +1,65 @@
+//! `terrarium export`.
+
+use super::arguments::{DEFAULT_SEED, ExportArguments};
+use super::run::{name_of, read_bytes, text_of};
+use super::{Console, Status, import};
+use crate::export::{File, export};
+use crate::session::{Session, is_save};
+use std::path::Path;
+
+/// Turns between two times that the trace is dropped.
+const SLICE: u64 = 4_096;
+
+pub(super) fn run(arguments: &ExportArguments, console: &mut Console<'_>) -> Status {
+    match attempt(arguments, console) {
+        Ok(()) => Status::Good,
+        Err(message) => {
+            console.err(&format!("{message}\n"));
+            Status::Wrong
+        }
+    }
+}
+
+fn attempt(arguments: &ExportArguments, console: &mut Console<'_>) -> Result<(), String> {
+    let ExportArguments { file, format, folder, seed } = arguments;
+    let (name, bytes) = (name_of(file), read_bytes(file)?);
+    let session = match is_save(&bytes) {
+        true if seed.is_some() => return Err("terrarium: a saved session has its seed; `--seed` is for scripts".into()),
+        true => Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?,
+        false => {
+            let script = import::script_of(file, text_of(file, bytes)?, console)?;
+            let mut session = Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?;
+            while !session.run_lines(SLICE) {
+                session.take_trace();
+            }
+            if let Some(error) = session.stopped() {
+                return Err(error.in_file(&name));
+            }
+            session
+        }
+    };
+    let files = export(&session, *format);
+    write(folder, &files)?;
+    let names: Vec<&str> = files.iter().map(|file| file.name.as_str()).collect();
+    console.out(&format!("Wrote {} to {}. Run there: {}\n", names.join(" and "), folder.display(), format.command()));
+    Ok(())
+}
+
+/// Writes all files, or none if one would replace another: that may be somebody's own `docker-compose.yml`.
+#[expect(clippy::disallowed_methods, reason = "the command line writes the export to files")]
+fn write(folder: &Path, files: &[File]) -> Result<(), String> {
+    for File { name, text } in files {
+        let path = folder.join(name);
+        if std::fs::read(&path).is_ok_and(|there| there != text.as_bytes()) {
+            return Err(format!(
+                "terrarium: {} is there already; remove it, or give another folder with --to",
+                path.display()
+            ));
+        }
+    }
+    let all = || {
+        std::fs::create_dir_all(folder)?;
+        files.iter().try_for_each(|file| std::fs::write(folder.join(&file.name), &file.text))
+    };
+    all().map_err(|error| format!("terrarium: {} cannot be written to: {error}", folder.display()))
+}

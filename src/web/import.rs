@@ -1,0 +1,221 @@
+//! Bring your config: a compose file or properties that somebody drops, pastes or opens, and what will go wrong with them.
+//!
+//! The text is kept beside the dialog, because the dialog goes away while its cluster opens, and so that it is still there
+//! when somebody comes back to mend a line.
+
+use super::app::{App, Msg};
+use super::desk::Desk;
+use super::dialog;
+use crate::import::{FileKind, Imported, Report, Warning, check_client};
+use crate::link::SetUp;
+use crate::script::{Script, text_of_file};
+use crate::view::{Dialog, View};
+use gloo::events::{EventListener, EventListenerOptions};
+use gloo::utils::document;
+use js_sys::{Function, Reflect};
+use std::cell::RefCell;
+use std::rc::Rc;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlInputElement, HtmlTextAreaElement};
+use yew::prelude::*;
+
+/// The name of a text that came from no file.
+const PASTED: &str = "Your config";
+
+/// What somebody has brought.
+#[derive(Clone, Default)]
+struct Brought {
+    name: String,
+    text: String,
+    /// Its cluster is to open without another press.
+    opens: bool,
+    /// The script that was opened last.
+    opened: Option<String>,
+    /// Counts what was brought, so that the dialog is drawn again.
+    version: u32,
+}
+
+thread_local! {
+    static BROUGHT: RefCell<Brought> = RefCell::default();
+}
+
+fn bring(name: String, text: String, opens: bool) {
+    BROUGHT.with_borrow_mut(|it| *it = Brought { name, text, opens, opened: it.opened.take(), version: it.version + 1 });
+}
+
+fn shown() -> Vec<Msg> {
+    vec![Msg::Go(View::Sandbox), Msg::Open(Dialog::Import)]
+}
+
+/// Reads a file, and opens its cluster.
+pub(super) fn read(file: gloo::file::File, link: html::Scope<App>) {
+    wasm_bindgen_futures::spawn_local(async move {
+        match gloo::file::futures::read_as_bytes(&file).await.ok().and_then(text_of_file) {
+            Some(text) => {
+                bring(file.name(), text, true);
+                link.send_message_batch(shown());
+            }
+            None => gloo::dialogs::alert(&format!("{} cannot be opened: it is no text.", file.name())),
+        }
+    });
+}
+
+/// Opens a config that somebody pastes on the page, outside any field.
+pub(super) fn pastes(ctx: &Context<App>) -> EventListener {
+    let link = ctx.link().clone();
+    EventListener::new_with_options(&document(), "paste", EventListenerOptions::enable_prevent_default(), move |event| {
+        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+        let in_field = target.is_some_and(|it| matches!(it.tag_name().as_str(), "INPUT" | "TEXTAREA"));
+        let text = || {
+            let data = Reflect::get(event, &"clipboardData".into()).ok()?;
+            let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
+            get.call1(&data, &"text/plain".into()).ok()?.as_string()
+        };
+        if let Some(text) = text().filter(|text| !in_field && FileKind::of_text(text).is_some()) {
+            event.prevent_default();
+            bring(PASTED.into(), text, true);
+            link.send_message_batch(shown());
+        }
+    })
+}
+
+/// The dialog.
+pub(super) fn dialog(app: &App, ctx: &Context<App>) -> Html {
+    let link = ctx.link().clone();
+    let file = Callback::from(move |file| read(file, link.clone()));
+    let (version, close) = (BROUGHT.with_borrow(|it| it.version), ctx.link().callback(|()| Msg::Close));
+    html! { <Import desk={app.desk.clone()} set_up={app.desk.set_up()} {version} {file} {close} /> }
+}
+
+#[derive(Properties)]
+struct Props {
+    desk: Rc<Desk>,
+    set_up: Option<Rc<SetUp>>,
+    version: u32,
+    file: Callback<gloo::file::File>,
+    close: Callback<()>,
+}
+
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.desk, &other.desk) && self.set_up == other.set_up && self.version == other.version
+    }
+}
+
+/// What a text comes to: a sentence, what there is to say, and the script of its cluster.
+fn judged(brought: &Brought, set_up: Option<&SetUp>) -> Result<(String, Report, Option<String>), String> {
+    let name = if brought.name.is_empty() { PASTED } else { &brought.name };
+    if FileKind::of(name, &brought.text) == FileKind::Client {
+        let spec = set_up.and_then(|it| Script::parse(&it.script).ok()).map(|script| script.spec);
+        let report = spec.map(|spec| check_client(&brought.text, &spec)).unwrap_or_default();
+        return Ok(("A client’s properties, checked against the set-up of the open cluster.".into(), report, None));
+    }
+    let imported = Imported::read(name, &brought.text, &|_| None);
+    let imported = imported.map_err(|error| format!("Line {}: {}.", error.line, error.message))?;
+    let script = imported.script();
+    Ok((imported.summary, imported.report, Some(script)))
+}
+
+fn open(desk: &Desk, script: &str) {
+    BROUGHT.with_borrow_mut(|it| it.opened = Some(script.to_owned()));
+    desk.begin(Some(script.to_owned()), None);
+}
+
+#[function_component(Import)]
+fn import(props: &Props) -> Html {
+    let (again, field) = (use_force_update(), use_node_ref());
+    let brought = BROUGHT.with_borrow(Brought::clone);
+    let judged = (!brought.text.trim().is_empty()).then(|| judged(&brought, props.set_up.as_deref()));
+    let script = judged.as_ref().and_then(|judged| judged.as_ref().ok()?.2.clone());
+    {
+        let (desk, script, is_client) = (props.desk.clone(), script.clone(), matches!(judged, Some(Ok((_, _, None)))));
+        use_effect_with((props.version, is_client), move |_| {
+            let opens = BROUGHT.with_borrow_mut(|it| std::mem::take(&mut it.opens));
+            match script {
+                Some(script) if opens => open(&desk, &script),
+                _ => desk.ask_for_set_up(),
+            }
+        });
+    }
+    let is_open = script.is_some() && (brought.opens || brought.opened == script);
+    let typed = Callback::from(move |event: InputEvent| {
+        let text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+        // What replaces a file's text may be of another kind than the file's name says.
+        let is_same = |it: &Brought| FileKind::of_text(&it.text) == FileKind::of_text(&text);
+        let name = BROUGHT.with_borrow(|it| if is_same(it) { it.name.clone() } else { PASTED.into() });
+        bring(name, text, false);
+        again.force_update();
+    });
+    let file = props.file.clone();
+    let chosen = Callback::from(move |event: Event| {
+        let files = event.target_unchecked_into::<HtmlInputElement>().files();
+        files.and_then(|files| files.get(0)).into_iter().for_each(|chosen| file.emit(chosen.into()));
+    });
+    let body = html! {
+        <div class="inquiry wide brought">
+            { match &judged {
+                None => html! { <p>{ "Paste a docker-compose.yml or a server.properties, or drop one anywhere on the page. You get that cluster, and a list of what will go wrong. A client’s properties are checked against the open cluster. Nothing leaves this browser." }</p> },
+                Some(Err(why)) => html! { <p class="bad" role="alert">{ why }</p> },
+                Some(Ok((summary, report, _))) => findings(summary, report, is_open, &field),
+            } }
+            <textarea ref={field.clone()} class={classes!(judged.is_none().then_some("first"))} aria-label="The file’s text" spellcheck="false" wrap="off" value={brought.text} oninput={typed} />
+        </div>
+    };
+    let (desk, close, to_open) = (props.desk.clone(), props.close.clone(), script.filter(|_| !is_open));
+    let label = if to_open.is_some() { "Open this cluster" } else if is_open { "Go to the cluster" } else { "Close" };
+    let main = Callback::from(move |_: MouseEvent| {
+        close.emit(());
+        to_open.iter().for_each(|script| open(&desk, script));
+    });
+    let buttons = html! {
+        <>
+            <label class="btn line file">{ "Open a file" }<input type="file" accept=".yml,.yaml,.properties" onchange={chosen} /></label>
+            <button class={classes!("btn", "line", judged.is_some().then_some("first"))} onclick={main}>{ label }</button>
+        </>
+    };
+    dialog::frame("Bring your config", props.close.clone(), body, buttons)
+}
+
+fn findings(summary: &str, report: &Report, is_open: bool, field: &NodeRef) -> Html {
+    let heading = match report.warnings.len() {
+        0 => "Nothing was found that will go wrong".to_owned(),
+        1 => "1 warning".to_owned(),
+        n => format!("{n} warnings"),
+    };
+    let list = |all: &[Warning]| html! { <ul>{ for all.iter().map(|warning| one(warning, field)) }</ul> };
+    html! {
+        <>
+            <p role="status">{ if is_open { "It is open: " } else { "" } }{ summary }</p>
+            <h3>{ heading }</h3>
+            if !report.warnings.is_empty() { <div class="warnings">{ list(&report.warnings) }</div> }
+            if !report.notes.is_empty() {
+                <details><summary>{ format!("Good to know ({})", report.notes.len()) }</summary>{ list(&report.notes) }</details>
+            }
+        </>
+    }
+}
+
+fn one(warning: &Warning, field: &NodeRef) -> Html {
+    let (field, line) = (field.clone(), warning.line);
+    let show = Callback::from(move |_: MouseEvent| field.cast().into_iter().for_each(|field| select_line(&field, line)));
+    let also: String = warning.also.iter().map(|line| format!(", {line}")).collect();
+    html! {
+        <li>
+            <button class="at" title="Show it in the text" onclick={show}>{ format!("line {line}{also}") }</button>
+            <div>
+                <b>{ &warning.message }</b>{ " " }{ &warning.reason }{ " " }
+                if let Some(id) = warning.lesson { <a href={format!("?lesson={id}")} target="_blank">{ format!("Lesson {id}") }</a> }
+            </div>
+        </li>
+    }
+}
+
+/// Selects a line of the text, and scrolls to it.
+fn select_line(field: &HtmlTextAreaElement, line: u32) {
+    let lengths: Vec<u32> = field.value().split('\n').map(|line| line.encode_utf16().count() as u32 + 1).collect();
+    let index = (line as usize).clamp(1, lengths.len()) - 1;
+    let start: u32 = lengths[..index].iter().sum();
+    // A field that is gone needs neither focus nor selection.
+    let _ = (field.focus(), field.set_selection_range(start, start + lengths[index] - 1));
+    field.set_scroll_top(field.scroll_height() * index as i32 / lengths.len() as i32 - field.client_height() / 2);
+}
