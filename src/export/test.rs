@@ -94,6 +94,9 @@ fn steps(session: &Session) -> Vec<Step> {
             None => lines.insert(0, "cluster --network teaching".into()),
         }
     }
+    if !session.script().spec.has_listeners() {
+        lines.iter_mut().for_each(|line| *line = at_any_port(line));
+    }
     let mut is_running = false;
     for text in lines {
         let kind = Line::parse(&text).ok().map(|line| line.kind);
@@ -114,6 +117,17 @@ fn steps(session: &Session) -> Vec<Step> {
     // Each run leaves out at least one more line, or is the last.
     while leave_out_what_fails(&mut steps, session.seed()) {}
     steps
+}
+
+/// A line that finds the brokers at whatever ports the gateway gets. For a tool, a container's name stands for the cluster.
+fn at_any_port(line: &str) -> String {
+    let pattern = |text: &str| regex_lite::Regex::new(text).expect("the pattern is right");
+    if line.contains("kafka-") {
+        let servers =
+            pattern(r#"(--bootstrap-server[ =]+|bootstrap\.servers=)["']?(localhost|127\.0\.0\.1):[\w.,:-]+["']?"#);
+        return servers.replace_all(line, "${1}kafka:9092").into_owned();
+    }
+    pattern(r" --(producer|consumer)-property[ =]bootstrap\.servers=\S+").replace_all(line, "").into_owned()
 }
 
 /// Runs the steps as a script, and marks those that fail. Whether it stopped before its end.

@@ -83,7 +83,11 @@ fn controllers(described: &Described, brokers: &[Broker<'_>], report: &mut Repor
     }
     let is_combined = clashes || (combined == in_file && combined > 0 && quorum(combined) == quorum(brokers.len()));
     let size = quorum(if is_combined { brokers.len() } else { voters });
-    if first.get("zookeeper.connect").is_none() && !(is_combined && size == combined) {
+    let is_as_given = match is_combined {
+        true => size == combined,
+        false => combined == 0 && first.voters().into_iter().eq((FIRST_CONTROLLER_ID..).take(size)),
+    };
+    if first.get("zookeeper.connect").is_none() && !is_as_given {
         let message = match is_combined {
             true => format!("The first {} form the quorum here.", count(size, "broker")),
             false => format!("The quorum is {} here, with ids from {FIRST_CONTROLLER_ID}.", count(size, "controller")),
