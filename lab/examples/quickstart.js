@@ -1,4 +1,5 @@
 // Write a record, then read it. Change anything, and press Run.
+// KafkaJS logs errors while Kafka creates the topic, and retries.
 const { Kafka } = require('kafkajs')
 
 const kafka = new Kafka({ clientId: 'hello', brokers: ['localhost:9092'] })

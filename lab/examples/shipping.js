@@ -1,5 +1,5 @@
-// Reads what `store` writes: run that first. Then try both ways to
-// restart this one, and watch how long nobody reads.
+// Reads what `store` writes: run that first. Then restart
+// this one in both ways, and watch how long nobody reads.
 const { Kafka } = require('kafkajs')
 
 const kafka = new Kafka({ clientId: 'shipping', brokers: ['localhost:9092'] })

@@ -10,6 +10,7 @@ import {
   type QuickJSSyncVariant,
 } from "quickjs-emscripten-core";
 import { Spans, type Act, type Reply, type Span, type Turn } from "../protocol.ts";
+import { writeReply } from "./postcard.ts";
 import { byteLength, restoreSnapshot, takeSnapshot, type Snapshot } from "./snapshot.ts";
 
 const MIB = 1 << 20;
@@ -22,6 +23,18 @@ const SIGKILL = 137;
 
 const ENDLESS = `The program computed for ${TURN_SECONDS} s without a break, and was ended. Is there an endless loop?`;
 const TOO_LARGE = `The program took more than ${MEMORY_MIB} MiB of memory, and was ended.`;
+
+/** What came of a turn. */
+export interface Outcome {
+  /** In postcard. */
+  reply: Uint8Array;
+  hasExited: boolean;
+}
+
+const outcome = (reply: Reply<Uint8Array>): Outcome => ({
+  reply: writeReply(reply),
+  hasExited: reply.acts.some((act) => act.kind === "exit"),
+});
 
 export class Engine {
   /** A limit was hit or QuickJS failed: its state is of no use any more. */
@@ -70,7 +83,7 @@ export class Engine {
   }
 
   /** Runs a turn. `program` is the code and the source of a program that starts in it. */
-  turn(turn: Turn<Uint8Array>, program: { code: string; source: string }): Reply<Uint8Array> {
+  turn(turn: Turn<Uint8Array>, program: { code: string; source: string }): Outcome {
     this.#deadline = performance.now() + TURN_SECONDS * 1000;
     let failure: string | undefined;
     try {
@@ -80,7 +93,7 @@ export class Engine {
       }
       this.#run(turn);
       failure = this.#overstepped();
-      if (!failure) return this.#reply();
+      if (!failure) return outcome(this.#reply());
     } catch (error) {
       failure = this.#overstepped() ?? `The program was ended: ${String(error)}`;
     } finally {
@@ -91,7 +104,7 @@ export class Engine {
       { kind: "print", text: failure, isError: true },
       { kind: "exit", code: SIGKILL },
     ];
-    return { acts: [...this.#lastWords(), ...last], wake: null };
+    return outcome({ acts: [...this.#lastWords(), ...last], wake: null });
   }
 
   /** Calls a function of `Lab` in `realm/main.ts`. */

@@ -1,6 +1,5 @@
 // `host.js`: runs programs for the world, in the world's worker. `src/web/worker/programs.rs` is the other end.
 import { Engine } from "./engine.ts";
-import { writeReply } from "./postcard.ts";
 import { Process, type Program, type Transcript } from "./process.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { translate } from "./translate.ts";
@@ -10,9 +9,6 @@ const ENGINES = 9;
 /** Of so many processes the snapshots are kept. Others start again from their first turn if they are needed. */
 const PROCESSES = 16;
 
-/** Loads a file of the lab. */
-type Load = (name: string) => Promise<ArrayBuffer>;
-
 export class Host {
   #allowed = new Map<string, Program>();
   /** By the digest of their first turn. The one that ran last is last. */
@@ -21,15 +17,14 @@ export class Host {
   #avro: Snapshot | undefined;
 
   private constructor(
-    private readonly load: Load,
     private readonly wasm: WebAssembly.Module,
     private readonly base: Snapshot,
   ) {}
 
-  static async create(load: Load): Promise<Host> {
+  static async create(): Promise<Host> {
     const [binary, realm] = await Promise.all([load("quickjs.wasm"), load("realm.js")]);
     const wasm = await WebAssembly.compile(binary);
-    const host = new Host(load, wasm, await snapshotWith(wasm, realm));
+    const host = new Host(wasm, await snapshotWith(wasm, realm));
     host.#spares = await Promise.all(Array.from({ length: ENGINES }, () => Engine.create(wasm)));
     return host;
   }
@@ -38,7 +33,7 @@ export class Host {
   async allow(source: string): Promise<void> {
     const { code, needsAvro } = translate(source);
     const base = needsAvro
-      ? (this.#avro ??= await snapshotWith(this.wasm, await this.load("avro.js"), this.base))
+      ? (this.#avro ??= await snapshotWith(this.wasm, await load("avro.js"), this.base))
       : this.base;
     this.#allowed.set(source, { source, code, base });
   }
@@ -48,9 +43,9 @@ export class Host {
     const program = this.#allowed.get(source);
     if (!program) return undefined;
     const process = this.#process(digest(0), program);
-    const reply = process.run({ count, digest, turn }, () => this.#spareEngine());
-    if (reply?.acts.some((act) => act.kind === "exit")) this.#takeEngineBack(process);
-    return reply && writeReply(reply);
+    const outcome = process.run({ count, digest, turn }, () => this.#spareEngine());
+    if (outcome?.hasExited) this.#takeEngineBack(process);
+    return outcome?.reply;
   }
 
   #process(id: number, program: Program): Process {
@@ -83,7 +78,8 @@ async function snapshotWith(wasm: WebAssembly.Module, script: ArrayBuffer, base?
   return engine.snapshot(base);
 }
 
-async function fetchBeside(name: string): Promise<ArrayBuffer> {
+/** Loads a file that lies beside this one. */
+async function load(name: string): Promise<ArrayBuffer> {
   // With this file's version, so that no two versions are mixed.
   const response = await fetch(new URL(name + new URL(import.meta.url).search, import.meta.url));
   if (!response.ok) throw new Error(`The lab's file ${name} could not be loaded (HTTP ${response.status}).`);
@@ -94,7 +90,7 @@ let opening: Promise<Host> | undefined;
 
 /** The worker's one host. After a failure, the next call tries again. */
 export function open(): Promise<Host> {
-  return (opening ??= Host.create(fetchBeside).catch((error) => {
+  return (opening ??= Host.create().catch((error) => {
     opening = undefined;
     throw error;
   }));

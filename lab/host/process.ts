@@ -1,7 +1,6 @@
 // One process of a program, at whatever moment the world wants it. The world keeps the transcript of all that the process
 // was told; its state is a snapshot and the turns since.
-import type { Reply } from "../protocol.ts";
-import type { Engine } from "./engine.ts";
+import type { Engine, Outcome } from "./engine.ts";
 import { readTurn } from "./postcard.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -52,18 +51,18 @@ export class Process {
   }
 
   /** Runs the last turn of a transcript. Nothing if it has not caught up yet. */
-  run(transcript: Transcript, spare: () => Engine | undefined): Reply<Uint8Array> | undefined {
+  run(transcript: Transcript, spare: () => Engine | undefined): Outcome | undefined {
     const engine = (this.#engine ??= spare());
     if (!engine) return undefined;
     const begun = performance.now();
     for (let index = this.#rewind(engine, transcript); performance.now() - begun < CATCH_UP_MS; index++) {
       const before = performance.now();
-      const reply = engine.turn(readTurn(transcript.turn(index)), this.program);
-      if (engine.isBroken) return reply;
+      const outcome = engine.turn(readTurn(transcript.turn(index)), this.program);
+      if (engine.isBroken) return outcome;
       this.#place = { done: index + 1, digest: transcript.digest(index) };
       this.#unsavedMs += performance.now() - before;
       if (this.#unsavedMs > SNAPSHOT_MS) this.#save(engine, this.#place);
-      if (index + 1 === transcript.count) return reply;
+      if (index + 1 === transcript.count) return outcome;
     }
     return undefined;
   }

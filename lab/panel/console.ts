@@ -21,7 +21,7 @@ function row(entry: ConsoleEntry, who: string): HTMLElement {
   const isLog = text !== entry.text;
   const line = element(
     "div",
-    { class: `entry is-${tone}` },
+    { class: `console-line is-${tone}` },
     element("time", {}, (entry.at / 1e6).toFixed(3)),
     ...(who ? [element("b", {}, who)] : []),
     element("span", {}, text),

@@ -50,9 +50,10 @@ export class Drafts {
     return draft;
   }
 
+  /** An example as it was written. If its draft was edited, it gets another. */
   addExample(name: string): Draft {
-    const [text, known] = [exampleSource(name) ?? "", this.named(name)];
-    return known?.text === text ? known : this.add(name, text);
+    const text = exampleSource(name) ?? "";
+    return this.all.find((draft) => draft.text === text) ?? this.add(name, text);
   }
 
   remove(draft: Draft): void {

@@ -21,6 +21,12 @@ export const EXAMPLES: Example[] = [
 
 export const exampleSource = (name: string): string | undefined => EXAMPLE_SOURCES[name];
 
+/** Three brokers and nothing else. Kafka's own topics have few partitions, so that they are ready soon. */
+export const EMPTY_CLUSTER = `> # Code lab
+cluster --brokers 3 --controllers combined --network teaching --set default.replication.factor=3 \\
+  --set offsets.topic.num.partitions=3 --set transaction.state.log.num.partitions=3
+`;
+
 export const NEW_PROGRAM = `const { Kafka } = require('kafkajs')
 
 const kafka = new Kafka({ clientId: 'my-app', brokers: ['localhost:9092'] })

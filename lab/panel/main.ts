@@ -30,7 +30,7 @@ class LabElement extends HTMLElement {
   }
 
   attributeChangedCallback(name: string, _old: string | null, value: string | null): void {
-    if (name === "example") panel.openExample(value);
+    if (name === "example") panel.openExample(value, true);
     else if (value !== null) panel.select(Number(value));
   }
 }

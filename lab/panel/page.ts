@@ -6,8 +6,17 @@ export interface Page {
   /** Runs a line of the script language. In the past, that starts a branch. */
   command(line: string): Promise<string>;
   play(): void;
-  /** Starts a schema registry, if the cluster has none. */
-  startRegistry(): Promise<string>;
+}
+
+declare global {
+  interface Window {
+    /** What the panel uses of the page's public API (`src/web/api.rs`). */
+    terrarium: {
+      state(): { scene: Record<"producers" | "consumers", unknown[]> } | null;
+      restart(script: string): void;
+      on(event: "opened", listener: () => void): void;
+    };
+  }
 }
 
 export interface Instance {

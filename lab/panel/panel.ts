@@ -3,7 +3,7 @@ import { Console } from "./console.ts";
 import { element, fill, icon } from "./dom.ts";
 import { Drafts, type Draft } from "./drafts.ts";
 import { Editor } from "./editor.ts";
-import { EXAMPLES, NEW_PROGRAM } from "./examples.ts";
+import { EMPTY_CLUSTER, EXAMPLES, NEW_PROGRAM } from "./examples.ts";
 import { deployCommand, MAX_INSTANCES, normalized, type Instance, type Page } from "./page.ts";
 
 const REGISTRY_CLIENT = "@kafkajs/confluent-schema-registry";
@@ -46,7 +46,9 @@ export class Panel {
   #error = "";
   #isBusy = false;
 
-  constructor(private readonly page: () => Page) {}
+  constructor(private readonly page: () => Page) {
+    window.terrarium.on("opened", () => this.#render());
+  }
 
   show(instances: Instance[]): void {
     this.#instances = instances;
@@ -54,9 +56,10 @@ export class Panel {
     this.#render();
   }
 
-  openExample(id: string | null): void {
+  /** `keepsEdits`: an example that was edited is shown as it is now, as after a reload. */
+  openExample(id: string | null, keepsEdits: boolean): void {
     const programs = EXAMPLES.find((example) => example.id === id)?.programs ?? [];
-    const [first] = programs.map((name) => this.#drafts.addExample(name));
+    const [first] = programs.map((name) => (keepsEdits && this.#drafts.named(name)) || this.#drafts.addExample(name));
     if (first) this.#choose(first);
   }
 
@@ -91,6 +94,7 @@ export class Panel {
     this.#drafts.current = draft;
     this.#error = "";
     this.#render();
+    this.#tabs.querySelector("[aria-current=true]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
   }
 
   #edit(text: string): void {
@@ -165,7 +169,7 @@ export class Panel {
       ...options,
     );
     examples.addEventListener("change", () => {
-      this.openExample(examples.value);
+      this.openExample(examples.value, false);
       examples.value = "";
     });
     const click = () => this.#choose(this.#drafts.add("app", NEW_PROGRAM));
@@ -204,9 +208,16 @@ export class Panel {
 
   #renderNote(): void {
     const [running] = this.#live();
-    const state = [this.#error, this.#waitsForRun(), running && this.#differs() && running.source];
+    const scene = this.#instances.length === 0 ? window.terrarium.state()?.scene : undefined;
+    const isShared = scene !== undefined && scene.producers.length + scene.consumers.length > 0;
+    const state = [this.#error, isShared, this.#waitsForRun(), running && this.#differs() && running.source];
     fill(this.#note, state, () => {
       if (this.#error) return [element("p", { class: "bad" }, this.#error)];
+      if (isShared) {
+        const click = () => window.terrarium.restart(EMPTY_CLUSTER);
+        const empty = element("button", { class: "link", click }, "Begin with an empty cluster");
+        return [element("p", { class: "tip" }, "Your code will run beside the clients on the stage. ", empty)];
+      }
       const notes = this.#waitsForRun()
         ? [element("p", {}, "This program came with the session. It runs only after you press Run.")]
         : [];
@@ -223,9 +234,10 @@ export class Panel {
   #renderStatus(made: [kind: string, line: number][]): void {
     const draft = this.#drafts.current;
     const shown = this.#own().filter((instance, index) => index === 0 || instance.state !== "ended");
-    const states = shown.map((instance) => [shown.length > 1 ? `${instance.name}: ` : "", ...stateOf(instance)]);
-    fill(this.#status, [states, made, draft.name], () => [
-      ...states.map(([who, words, tone]) => element("span", { class: `state ${tone}` }, `${who}${words}`)),
+    const states = shown.map(stateOf);
+    const count = (words: string) => (states.length > 1 ? `${states.filter(([it]) => it === words).length} × ` : "");
+    fill(this.#status, [states, made, draft.name, draft.instances], () => [
+      ...[...new Map(states)].map(([words, tone]) => element("span", { class: `state ${tone}` }, count(words), words)),
       ...made.map(([kind, line]) =>
         element(
           "button",
@@ -233,27 +245,26 @@ export class Panel {
           `${kind}, line ${line}`,
         ),
       ),
+      this.#instanceCount(draft),
     ]);
   }
 
   #renderButtons(): void {
-    const draft = this.#drafts.current;
     const runs = this.#live().length > 0 && !this.#waitsForRun();
     const button = (key: string, look: string, name: string, label: string, detail: string, click: () => void) => {
       const words = element("span", {}, label, element("small", {}, detail));
       const attributes = { class: `btn big ${look}`, "data-key": key, "aria-disabled": String(this.#isBusy), click };
       return element("button", attributes, icon(name, 18), words);
     };
-    fill(this.#buttons, [runs, this.#isBusy, draft.name, draft.instances], () => {
+    fill(this.#buttons, [runs, this.#isBusy], () => {
       const run = () => this.#deploy(false);
-      const buttons = runs
+      return runs
         ? [
             button("run", "primary", "restart", "Restart gracefully", "SIGTERM", run),
             button("kill", "line", "crash", "Kill and restart", "SIGKILL", () => this.#deploy(true)),
             button("stop", "line", "stop", "Stop", "SIGTERM", () => this.#stop()),
           ]
         : [button("run", "primary", "play", "Run", this.#isBusy ? "loading…" : "Ctrl+Enter", run)];
-      return [...buttons, this.#instanceCount(draft)];
     });
   }
 

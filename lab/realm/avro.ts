@@ -3,9 +3,7 @@ import type { Lab } from "./main.ts";
 
 const { modules } = (globalThis as unknown as { lab: Lab }).lab;
 
-modules.set("avsc", () => require("avsc"));
-modules.set("@kafkajs/confluent-schema-registry", () => {
-  // Left to itself, its HTTP client takes Node's `http`, which the lab does not have.
-  require("mappersmith").configs.gateway = require("mappersmith/gateway/fetch").Fetch;
-  return require("@kafkajs/confluent-schema-registry");
-});
+// Left to itself, the registry's HTTP client takes Node's `http`, which the lab does not have.
+require("mappersmith").configs.gateway = require("mappersmith/gateway/fetch").Fetch;
+modules.set("avsc", require("avsc"));
+modules.set("@kafkajs/confluent-schema-registry", require("@kafkajs/confluent-schema-registry"));

@@ -11,7 +11,7 @@ function inUtc(): void {
     methods[`set${unit}`] = methods[`setUTC${unit}`];
   }
   const clock = (date: Date) => date.toUTCString().slice(-12, -4);
-  const texts: Partial<Date> & ThisType<Date> = {
+  const texts: Record<string, () => unknown> & ThisType<Date> = {
     getDay: RealDate.prototype.getUTCDay,
     getTimezoneOffset: () => 0,
     toDateString() {

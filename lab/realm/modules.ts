@@ -20,8 +20,7 @@ const strictEqual = (a: unknown, b: unknown, message?: string) =>
 
 const sleep = (ms?: number, value?: unknown) => new Promise((resolve) => timerFunctions.setTimeout(resolve, ms, value));
 
-/** Libraries come as functions, because they are loaded when they are first asked for. */
-export const modules = new Map<string, () => unknown>(
+export const modules = new Map<string, unknown>(
   Object.entries({
     assert: Object.assign(ok, { ok, strictEqual }),
     buffer,
@@ -43,13 +42,13 @@ export const modules = new Map<string, () => unknown>(
     "dotenv/config": {},
     ip: { address: () => "127.0.0.1" },
     uuid: { v4: crypto.randomUUID },
-  }).map(([name, module]) => [name, () => module]),
+  }),
 );
 
 export function requireModule(name: string): unknown {
   // The examples in KafkaJS's documentation lie in its own repository.
   const module = modules.get(name === "../index" ? "kafkajs" : name.replace(/^node:/, ""));
-  if (module) return module();
+  if (module) return module;
   const names = new Set(["kafkajs", "avsc", "@kafkajs/confluent-schema-registry", ...modules.keys()]);
   const message = `Cannot find module '${name}'. The lab has: ${[...names].join(", ")}.`;
   throw Object.assign(new Error(message), { code: "MODULE_NOT_FOUND" });
@@ -73,5 +72,5 @@ export function addKafkaJs(): void {
     act({ kind: "consumer", line: callingLine(), group: String(config.groupId), heartbeat });
     return made;
   };
-  modules.set("kafkajs", () => kafkajs);
+  modules.set("kafkajs", kafkajs);
 }

@@ -57,6 +57,8 @@ pub struct Heading {
     pub terms: Vec<String>,
     /// What of the cluster is shown.
     pub stage: Stage,
+    /// The example of the code lab that it leads to.
+    pub lab: Option<String>,
 }
 
 /// What of a cluster a lesson shows.
@@ -334,10 +336,11 @@ impl<'a> Reader<'a> {
         let minutes = minutes.parse().map_err(|_| Error::new(at, format!("`{minutes}` is no number of minutes")))?;
         let (terms, _) = own.flag("--terms")?;
         let stage = stage(own.flag("--stage")?)?;
+        let lab = own.maybe("--lab").map(|(example, _)| example);
         own.finish()?;
         let terms =
             terms.split(',').map(|term| term.trim().replace('_', " ")).filter(|term| !term.is_empty()).collect();
-        self.heading = Some(Heading { id, title, minutes, terms, stage });
+        self.heading = Some(Heading { id, title, minutes, terms, stage, lab });
         self.part = Part::SetUp;
         Ok(())
     }

@@ -57,7 +57,9 @@ pub struct Tree {
 impl Fork {
     /// The change in a few words: `acks=all`, `crash broker 2`.
     pub fn change(&self) -> String {
-        self.setting.as_ref().map_or_else(|| self.line.clone(), |it| format!("{}={}", it.name, it.values[1]))
+        // Without its input, such as a program's whole source.
+        let command = self.line.split(" <<").next().unwrap_or_default();
+        self.setting.as_ref().map_or_else(|| command.to_owned(), |it| format!("{}={}", it.name, it.values[1]))
     }
 }
 

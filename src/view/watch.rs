@@ -216,9 +216,10 @@ impl Watch {
 
     /// What can be undone, and done again.
     pub fn undoable(&self) -> Undoable {
+        let first_line = |command: &str| command.lines().next().unwrap_or_default().to_owned();
         Undoable {
-            undo: self.session.log().last().map(|typed| typed.line.clone()),
-            redo: self.undone.last().map(|(line, _)| line.clone()),
+            undo: self.session.log().last().map(|typed| first_line(&typed.line)),
+            redo: self.undone.last().map(|(line, _)| first_line(line)),
         }
     }
 

@@ -36,6 +36,8 @@ pub(super) struct Canvas {
     pub(super) height: f64,
     /// Whether the stage is so narrow that it shows one partition.
     pub(super) narrow: bool,
+    /// Whether it stands beside the code lab. Programs stand at its edges, so all of its width must be seen.
+    beside_code: bool,
     /// How far the stage is zoomed: a place in [`zoom::LEVELS`].
     pub(super) zoom: usize,
     /// By how much it has just been zoomed.
@@ -136,12 +138,13 @@ impl Canvas {
 
     /// How wide the stage is at least, however little of it is seen: a few partitions have room for their records.
     pub(super) fn least_width(&self, large: bool) -> f64 {
-        if self.narrow || large { 0.0 } else { RECORDS }
+        if self.narrow || self.beside_code || large { 0.0 } else { RECORDS }
     }
 
     /// Tells the painter what to show. The lists below the stage may have `lists` pixels of its height.
     pub(super) fn show(&mut self, selected: Option<Selection>, lists: f64, large: bool, still: bool) {
         let glass = self.top.cast::<HtmlElement>().and_then(|canvas| canvas.parent_element());
+        self.beside_code = glass.as_ref().is_some_and(|it| it.closest(".with-code").is_ok_and(|view| view.is_some()));
         let width = glass.map_or(0.0, |e| f64::from(e.client_width()));
         self.narrow = width < NARROW;
         let width = width.max(self.least_width(large));

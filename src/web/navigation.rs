@@ -93,9 +93,10 @@ pub(super) fn address_of_lesson(text: &str) -> String {
     format!("{}#lesson={}", page(), link_of_lesson(text))
 }
 
-/// The address of a session.
+/// The address of a session. One that is shared from the code lab opens there.
 pub(super) fn address_of(link: &str) -> String {
-    format!("{}?sandbox#session={link}", page())
+    let view = if matches!(current().view, View::Lab(_)) { "lab" } else { "sandbox" };
+    format!("{}?{view}#session={link}", page())
 }
 
 /// The address of a step of a lesson.

@@ -82,6 +82,10 @@ impl Runner {
                 let ignored: Vec<String> = ignored.into_iter().filter(|name| !is_built_for_brokers(name)).collect();
                 if self.change(command, by.clone())?.is_some() {
                     self.tell_ignored(&ignored, &by);
+                    if let Command::Program(deployment) = command {
+                        let only = "Its code runs only in the page, after Run is pressed for it in the code lab.";
+                        self.say(&by, Said::Status(format!("Deployed {}. {only}\n", deployment.name)));
+                    }
                 }
             }
             Statement::Tool(invocation) => {

@@ -38,6 +38,9 @@ impl Runner {
         for (_, consumer) in world.consumers() {
             push(&mut text, format_args!("consumer {} · {} delivered", consumer.name(), consumer.delivered()));
         }
+        for (host, program) in world.programs() {
+            push(&mut text, format_args!("program {} · {}", program.name(), world.host_state(host)));
+        }
         let groups: SortedSet<&str> = world.consumers().filter_map(|(_, c)| c.group()).collect();
         for group in groups {
             let (again, never) = (world.duplicates(group), world.unprocessed(group));

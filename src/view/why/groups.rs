@@ -96,12 +96,28 @@ impl Past<'_> {
             let setting = self.node_setting("group.initial.rebalance.delay.ms", self.id_of(began), note.id);
             let text = format!("It waited {span} for more members.");
             out.push(self.missing((began.id, began.at), joined, &out, text).with(setting));
+        } else if let Some(member) = self.timed_out_at(joined) {
+            let timeouts = self.member_host(member, joined.id).and_then(|host| self.member_timeouts(host, joined.id));
+            let text = format!("It waited {span} for a member that was gone, until its session ran out.");
+            let mut waited = self.missing((began.id, began.at), joined, &out, text);
+            waited.setting = timeouts.map(|(session, _)| Setting::known("session.timeout.ms", session));
+            out.push(waited);
         } else if let Some(member) = self.messages.sender(joined.id) {
             let text = format!("{} heard of it with its next heartbeat, {span} later.", self.subject(Some(member)));
             let setting = self.client_setting("heartbeat.interval.ms", Some(member));
             out.push(Cause::new(joined.id, joined.at, CauseKind::Event, text).with(setting));
         }
         out
+    }
+
+    /// The member whose session ran out at the moment of a note, so that its group could go on.
+    fn timed_out_at(&self, note: &Note) -> Option<&str> {
+        let mut together =
+            self.facts_before(note.id).take_while(|(other, _)| (other.at, other.host) == (note.at, note.host));
+        together.find_map(|(_, fact)| match fact {
+            Fact::MemberRemoved { member, reason, .. } if &**reason == "its session ran out" => Some(&**member),
+            _ => None,
+        })
     }
 
     /// Who came or went, so that a group had to be rebalanced.

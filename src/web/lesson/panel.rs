@@ -227,6 +227,7 @@ fn why(ctx: &Context<App>, told: &Told, learner: &Learner) -> Html {
             if sick::case(&told.id).is_none() { <ol class="causes">{ for told.causes.iter().map(|it| cause(ctx, it)) }</ol> }
             { tools(told, f64::MAX) }
             { for explanation }
+            { to_lab(ctx, told) }
             { goals(ctx, told, learner) }
         </>
     }
@@ -337,6 +338,14 @@ fn to_do(app: &App, ctx: &Context<App>, task: &ToldTask) -> Html {
             <div class="typed">{ terminal::within(app, ctx) }</div>
         </>
     }
+}
+
+/// The way to the real program that a lesson is about.
+fn to_lab(ctx: &Context<App>, told: &Told) -> Html {
+    let Some(example) = crate::lesson::lesson(&told.id).and_then(|lesson| lesson.heading.lab.clone()) else {
+        return Html::default();
+    };
+    html! { <button class="btn line wide" onclick={go(ctx, View::Lab(example))}>{ icon("code", 16) }{ "Run the real program in the code lab" }</button> }
 }
 
 fn foot(app: &App, ctx: &Context<App>, told: &Told) -> Html {

@@ -1,0 +1,212 @@
+//! Programs as processes of the world, with a runtime that is a few lines of Rust. KafkaJS in QuickJS is tested in the
+//! browser (`tests/browser/lab.test.mjs`).
+
+use bytes::Bytes;
+use kafka_terrarium::base::{Rng, SimDuration, SimTime};
+use kafka_terrarium::session::{External, Session};
+use kafka_terrarium::sim::TraceKind;
+use kafka_terrarium::sim::program::{Act, Event, Reply, Transcript, Turn};
+use kafka_terrarium::view::{Goal, Instance, Watch};
+
+const CLUSTER: &str = "cluster --brokers 2 --controllers combined --network teaching\n";
+/// An ApiVersions request of version 0, with its length.
+const API_VERSIONS: [u8; 14] = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 255, 255];
+
+/// The source is the address to connect to. The program asks for the broker's versions every second, in two writes, and
+/// prints what happens. On SIGTERM it ends, unless its source says `stubborn`.
+fn pinger(transcript: &Transcript) -> Option<Reply> {
+    let turn: Turn = postcard::from_bytes(transcript.turn(transcript.count() - 1)?).expect("a turn");
+    let (host, port) = transcript.source().split_whitespace().next()?.split_once(':')?;
+    let print = |text: &str| Act::Print { text: text.into(), is_error: false };
+    let ask = || [&API_VERSIONS[..5], &API_VERSIONS[5..]].map(|part| Act::Write(1, Bytes::copy_from_slice(part)));
+    let mut acts = if turn.events.is_empty() { ask().to_vec() } else { Vec::new() };
+    for event in turn.events {
+        match event {
+            Event::Start { .. } => {
+                acts.push(Act::Connect { socket: 1, host: host.into(), port: port.parse().ok()?, http: false });
+            }
+            Event::Connected(_) => acts.extend(ask()),
+            Event::Data(_, bytes) => acts.push(print(&format!("answer {}", bytes[7]))),
+            Event::Refused(_) => acts.extend([print("refused"), Act::Exit(1)]),
+            Event::Closed(_) => acts.push(print("closed")),
+            Event::Terminate if transcript.source().contains("stubborn") => {}
+            Event::Terminate => acts.push(Act::Exit(0)),
+        }
+    }
+    Some(Reply { acts, wake: Some(SimTime((turn.at.0 / 1_000_000 + 1) * 1_000_000)) })
+}
+
+fn cluster() -> Session {
+    let mut session = Session::start(CLUSTER, 1).expect("the script is right");
+    while !session.run_lines(1_000) {}
+    session.set_runtime(Some(pinger));
+    session
+}
+
+fn deploy(name_and_flags: &str, source: &str) -> String {
+    format!("program {name_and_flags} <<END\n{source}\nEND")
+}
+
+fn run(session: &mut Session, lines: &[&str]) {
+    for line in lines {
+        session.command(line).unwrap_or_else(|error| panic!("{line}: {error}"));
+    }
+}
+
+fn console(session: &Session) -> Vec<String> {
+    Instance::all(session.world()).remove(0).console.into_iter().map(|entry| entry.text).collect()
+}
+
+fn answers(session: &Session) -> usize {
+    console(session).iter().filter(|line| *line == "answer 7").count()
+}
+
+fn states(session: &Session) -> Vec<String> {
+    Instance::all(session.world()).iter().map(|it| format!("{} {}", it.name, it.state)).collect()
+}
+
+#[test]
+fn a_program_has_a_host_of_its_own_and_its_packets_their_api() {
+    let mut session = cluster();
+    run(&mut session, &[&deploy("app", "kafka2:9092"), "run 900ms"]);
+    assert_eq!(console(&session), ["started", "answer 7"]);
+    let host = |name| session.world().host_named(name).expect("it is there");
+    let (app, broker) = (host("program app"), host("broker 2"));
+    let sent = session.take_trace().into_iter().find_map(|event| match event.kind {
+        TraceKind::Sent { packet, .. } if packet.from == app => Some((event.at, packet)),
+        _ => None,
+    });
+    let (at, packet) = sent.expect("it has asked");
+    assert_eq!((packet.to, packet.api, packet.correlation_id), (broker, 18, 7));
+    assert!(packet.arrives.since(at) >= session.world().spec().network.latency);
+}
+
+#[test]
+fn nobody_listens_at_another_port() {
+    let mut session = cluster();
+    run(&mut session, &[&deploy("app", "localhost:9999"), "run 1s"]);
+    assert_eq!(console(&session), ["started", "refused", "ended with exit code 1"]);
+    assert_eq!(session.world().host_state(session.world().host_named("program app").expect("a host")), "crashed");
+}
+
+#[test]
+fn faults_reach_a_program() {
+    let mut session = cluster();
+    run(&mut session, &[&deploy("app", "localhost:9092"), "run 500ms", "cut program app broker 1", "run 2s"]);
+    assert_eq!(answers(&session), 1);
+    run(&mut session, &["heal", "run 300ms"]);
+    assert_eq!(answers(&session), 3, "what waited at the cut is answered");
+    run(&mut session, &["pause program app", "run 3s"]);
+    assert_eq!((answers(&session), states(&session)), (3, vec!["app paused".into()]));
+    run(&mut session, &["resume program app", "run 150ms"]);
+    assert_eq!(answers(&session), 4, "its timer is due once");
+    run(&mut session, &["slow link program app broker 1 --latency 1s", "run 1900ms"]);
+    assert_eq!(answers(&session), 4);
+    run(&mut session, &["crash program app", "start program app"]);
+    assert_eq!(console(&session)[5..], ["SIGKILL", "started"]);
+}
+
+#[test]
+fn a_deployment_sends_sigterm_and_after_thirty_seconds_sigkill() {
+    let mut session = cluster();
+    run(&mut session, &[&deploy("app --instances 2", "localhost:9092"), "run 500ms"]);
+    assert_eq!(states(&session), ["app running", "app-2 running"]);
+    run(&mut session, &[&deploy("app", "localhost:9999 stubborn"), "run 1ms"]);
+    assert_eq!(states(&session), ["app running", "app-2 ended"]);
+    assert_eq!(console(&session)[2..], ["SIGTERM", "ended with exit code 0", "started"]);
+    run(&mut session, &[&deploy("app --kill", "localhost:9092 stubborn"), "run 1s", "stop program app", "run 29s"]);
+    assert_eq!(states(&session)[0], "app stopping");
+    run(&mut session, &["run 1s"]);
+    assert_eq!(console(&session).last().expect("a line"), "SIGKILL: it did not end within 30 s of SIGTERM");
+}
+
+#[test]
+fn what_cannot_be_deployed_is_refused() {
+    let mut session = cluster();
+    run(&mut session, &["producer shop --topic t", &deploy("app --instances 8", "localhost:9092")]);
+    for (line, message) in [
+        (deploy("shop", "x"), "there is a client shop already"),
+        (deploy("app-2", "x"), "there is a client app-2 already"),
+        ("consumer app --topic t".into(), "there is a client app already"),
+        (deploy("more", "x"), "at most 8 instances of programs run at once"),
+        ("program more".into(), "the command ends here; `<<END` and the program's source are missing"),
+        ("power-loss program app".into(), "program app has no disk"),
+    ] {
+        assert_eq!(session.command(&line).expect_err(&line).message, message);
+    }
+}
+
+#[test]
+fn a_save_replays_without_a_runtime_and_a_program_that_may_not_run_is_paused() {
+    let mut session = cluster();
+    run(&mut session, &[&deploy("app", "localhost:9092"), "run 1500ms", "restart program app", "run 2s"]);
+    let mut loaded = Session::from_save(&session.to_save()).expect("it loads");
+    assert_eq!(loaded.difference(), None);
+    assert_eq!((loaded.world().trace_hash(), console(&loaded)), (session.world().trace_hash(), console(&session)));
+
+    let before = answers(&loaded);
+    loaded.set_runtime(Some(|_| None));
+    run(&mut loaded, &["run 2s"]);
+    assert_eq!((answers(&loaded), states(&loaded)), (before, vec!["app paused".into()]));
+    let again = Session::from_save(&loaded.to_save()).expect("it loads");
+    assert_eq!((again.difference(), again.world().trace_hash()), (None, loaded.world().trace_hash()));
+}
+
+fn seek(watch: &mut Watch, goal: Goal) {
+    watch.seek(goal);
+    watch.seek_on(u64::MAX).expect("it gets there");
+}
+
+fn play(watch: &mut Watch, span: SimDuration) {
+    let to = watch.position().at + span;
+    while !watch.advance(to).1 {}
+}
+
+#[test]
+fn the_past_is_replayed_and_only_new_history_runs_the_program() {
+    let second = SimDuration::from_secs(1);
+    let (mut watch, _) = Watch::start(cluster());
+    watch.command(&deploy("app", "localhost:9092"), false).expect("it is deployed");
+    play(&mut watch, SimDuration::from_millis(1_500));
+    let middle = watch.position();
+    watch.command("crash broker 1", false).expect("it runs");
+    play(&mut watch, second * 2);
+    let end = watch.position();
+    assert_eq!(console(watch.session()).last().expect("a line"), "closed");
+
+    watch.set_runtime(|_| panic!("the past runs no program"));
+    seek(&mut watch, Goal::Time(SimTime(middle.at.0 - 1_000_000)));
+    assert_eq!(answers(watch.session()), 1);
+    play(&mut watch, second * 3);
+    assert_eq!(watch.position(), end);
+
+    watch.set_runtime(pinger);
+    seek(&mut watch, Goal::Undo);
+    assert_eq!(watch.position().hash, middle.hash);
+    play(&mut watch, second * 2);
+    assert_eq!(console(watch.session()), ["started", "answer 7", "answer 7", "answer 7", "answer 7"]);
+}
+
+/// A save may hold any bytes as a program's writes.
+#[test]
+fn any_bytes_that_a_program_writes_are_survived() {
+    let mut session = cluster();
+    session.set_runtime(Some(|transcript| {
+        let mut rng = Rng::stream(transcript.digest(transcript.count() - 1)?, "bytes");
+        let socket = rng.below(3) as u32;
+        let mut frame = API_VERSIONS.to_vec();
+        frame[rng.below(14) as usize] = rng.below(256) as u8;
+        let act = match rng.below(6) {
+            0 => Act::Connect { socket, host: "localhost".into(), port: 9092, http: rng.below(4) == 0 },
+            1 => Act::Busy(SimDuration(rng.below(2_000))),
+            _ => Act::Write(socket, frame.into()),
+        };
+        let turn: Turn = postcard::from_bytes(transcript.turn(transcript.count() - 1)?).ok()?;
+        Some(Reply { acts: vec![act], wake: Some(turn.at + SimDuration::from_millis(20)) })
+    }));
+    run(&mut session, &[&deploy("app", "noise"), "run 10s"]);
+    let turns = session.outside().filter(|came| matches!(came.what, External::Program { .. })).count();
+    assert!(turns >= 500, "{turns}");
+    assert_eq!(states(&session), ["app running"]);
+    assert!(session.world().is_up());
+}
