@@ -5,6 +5,7 @@
 //! requests, times requests out and refreshes metadata.
 
 pub mod admin;
+mod application;
 pub mod assignor;
 mod avro;
 mod config;
@@ -18,6 +19,7 @@ pub mod process;
 mod producer;
 pub mod registry;
 
+pub use application::{ApplicationKind, ApplicationProcess, ProcessReport, TaskHealth, TaskReport};
 pub use avro::{AVRO_DESERIALIZER, AvroConfig};
 pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{

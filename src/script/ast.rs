@@ -149,6 +149,8 @@ pub enum Node {
     Copier(String),
     /// The instance of a program with this name.
     Program(String),
+    /// The process of an application: `worker w1`, `instance counts-1`, `mirror mm`.
+    Process(crate::client::ApplicationKind, String),
     /// `registry`: the schema registry.
     Registry,
     /// `outside`: all clients that are not of this world, such as those of a gateway.

@@ -361,6 +361,10 @@ impl<'a> Looker<'a> {
             Node::Copier(name) => (format!("copier {name}"), format!("there is no copier {name}")),
             Node::Program(name) => (format!("program {name}"), format!("there is no program {name}")),
             Node::Registry => (REGISTRY.into(), NO_REGISTRY.into()),
+            Node::Process(kind, name) => {
+                let host = format!("{} {name}", kind.process_word());
+                (host.clone(), format!("there is no {host}"))
+            }
             Node::Outside => ("outside".into(), "nobody has come from outside: that is what a gateway is for".into()),
             Node::Found(function) => match self.value(function) {
                 Value::Number(id) => {

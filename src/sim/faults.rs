@@ -155,6 +155,11 @@ impl World {
         let name = |host: HostId| self.host_name(host);
         match *fault {
             Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
+                if matches!(self.host(host).node, Node::Application(_)) =>
+            {
+                refuse(format!("{} has no disk that can fail here; it can crash, stop and pause", name(host)))
+            }
+            Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
                 if self.registry == Some(host) =>
             {
                 refuse("the registry has no disk: it keeps its schemas in the topic _schemas".into())
@@ -170,7 +175,10 @@ impl World {
             | Fault::Restart(host)
             | Fault::SlowDisk(host, _)
             | Fault::Disk(host, ..)
-                if !matches!(self.host(host).node, Node::Server(_) | Node::Registry(_) | Node::Program(_)) =>
+                if !matches!(
+                    self.host(host).node,
+                    Node::Server(_) | Node::Registry(_) | Node::Application(_) | Node::Program(_)
+                ) =>
             {
                 refuse(format!("{} is no node of the cluster: it has no disk and is closed, not stopped", name(host)))
             }
@@ -276,8 +284,10 @@ impl World {
     pub(super) fn stop(&mut self, id: HostId, cause: EventId) {
         self.with_host(id, Some(cause), |host, ctx| {
             host.disk.set_clock(ctx.now());
-            if let Node::Program(program) = &mut host.node {
-                program.terminate(ctx.now());
+            match &mut host.node {
+                Node::Program(program) => program.terminate(ctx.now()),
+                Node::Application(process) => process.stop(ctx),
+                _ => {}
             }
             let has_ended = match &mut host.node {
                 Node::Server(server) => server.stop(ctx, &mut host.disk),

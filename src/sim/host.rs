@@ -5,7 +5,7 @@ use super::outside::Outside;
 use super::program::Program;
 use crate::base::{ConnId, EventId, Rng, SimDuration, SimTime};
 use crate::client::registry::Registry;
-use crate::client::{Consumer, Copier, Producer};
+use crate::client::{ApplicationProcess, Consumer, Copier, Producer};
 use crate::machine::{Ctx, Input};
 use crate::server::Server;
 use crate::storage::Disk;
@@ -82,6 +82,7 @@ pub(super) enum Node {
     Copier(Box<Copier>),
     Tool(Box<Tool>),
     Outside(Outside),
+    Application(Box<dyn ApplicationProcess>),
     Registry(Box<Registry>),
     Program(Box<Program>),
 }
@@ -122,7 +123,7 @@ impl Node {
             Self::Consumer(consumer) => Some(consumer.name()),
             Self::Copier(copier) => Some(copier.name()),
             Self::Program(program) => Some(program.name()),
-            Self::Server(_) | Self::Tool(_) | Self::Registry(_) | Self::Outside(_) => None,
+            Self::Server(_) | Self::Tool(_) | Self::Registry(_) | Self::Application(_) | Self::Outside(_) => None,
         }
     }
 }
@@ -168,6 +169,7 @@ impl Host {
             Node::Tool(tool) => tool.handle(input, ctx),
             Node::Registry(registry) => registry.handle(input, ctx),
             Node::Outside(outside) => outside.handle(input),
+            Node::Application(process) => process.handle(input, ctx),
             Node::Program(program) => {
                 program.handle(&input, ctx);
                 self.crashed = program.has_failed();
@@ -197,6 +199,7 @@ impl Host {
             Node::Tool(tool) => tool.next_deadline(),
             Node::Registry(registry) => registry.next_deadline(),
             Node::Outside(_) => None,
+            Node::Application(process) => process.next_deadline(),
             Node::Program(program) => program.next_deadline(),
         }
     }

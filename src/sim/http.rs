@@ -46,6 +46,7 @@ impl Node {
     fn http_port(&self) -> Option<u16> {
         match self {
             Self::Registry(registry) => Some(registry.port()),
+            Self::Application(process) => process.http_port(),
             _ => None,
         }
     }

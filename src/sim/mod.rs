@@ -7,6 +7,7 @@
 //!
 //! `World: Clone` is a snapshot. Hosts, logs and connections are shared until one of the two worlds changes them.
 
+mod application;
 mod apply;
 mod command;
 mod disk_faults;
@@ -30,6 +31,7 @@ mod told;
 mod trace;
 mod world;
 
+pub use application::process_of;
 pub use command::{Applied, Command, CommandError, Restart};
 pub use docker::{Container, GATEWAY_LISTENER, Place, Route, Unreachable, is_loopback};
 pub use faults::Fault;

@@ -22,6 +22,7 @@ fn name(named: &Named, session: &Session) -> String {
     let id = match &named.node {
         Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => return name.clone(),
         Node::Registry => return "the registry".into(),
+        Node::Process(kind, name) => return format!("{} {name}", kind.process_word()),
         Node::Outside => return "outside".into(),
         Node::Broker(id) | Node::Controller(id) => Some(*id),
         Node::Found(_) => {

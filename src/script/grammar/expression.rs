@@ -2,6 +2,7 @@
 
 use crate::base::{SimDuration, TopicPartition};
 use crate::check::LAWS;
+use crate::client::ApplicationKind;
 use crate::script::ast::{Named, Node};
 use crate::script::cursor::{Cursor, Token};
 use crate::script::error::{Error, Position, nearest};
@@ -406,6 +407,7 @@ fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
     let mut ahead = *cursor;
     if let (Token::Word(word), _) = ahead.token()? {
         let is_kind = ["broker", "controller", "producer", "consumer", "copier", "program"].contains(&word.as_str());
+        let is_kind = is_kind || ApplicationKind::of_process_word(&word).is_some();
         let follows = ahead.peek_token()?.0;
         if word == REGISTRY
             || follows == Token::Sign("(")
@@ -442,7 +444,12 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
         "program" => with_place(argument(cursor, "a program's name")?, Node::Program),
         "registry" => (Node::Registry, at),
         "outside" => (Node::Outside, at),
-        _ => return Err(Error::new(at, format!("`{word}` where a host belongs; {NODES}"))),
+        _ => {
+            let unknown = || Error::new(at, format!("`{word}` where a host belongs; {NODES}"));
+            let kind = ApplicationKind::of_process_word(&word).ok_or_else(unknown)?;
+            let (name, at) = argument(cursor, &format!("the {word}'s name"))?;
+            (Node::Process(kind, name), at)
+        }
     };
     Ok(Named { node, at })
 }

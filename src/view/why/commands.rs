@@ -59,6 +59,7 @@ impl Past<'_> {
             }
             Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client(name),
             Node::Registry => self.host_named(crate::sim::REGISTRY),
+            Node::Process(kind, name) => self.host_named(&format!("{} {name}", kind.process_word())),
             Node::Outside => self.host_named("outside"),
             Node::Found(function) => match &function.kind {
                 ExpressionKind::Query(Query::Leader(tp)) => self.broker(self.partition(tp, id)?.leader?),
