@@ -293,7 +293,9 @@ impl<'a, 'b> Shell<'a, 'b> {
     fn say(&mut self, said: &Said, seen: Seen) {
         match said {
             Said::Tool(tool) => {
-                self.console.out(&tool.stdout[seen.0..]);
+                // What curl prints ends without a line end, and the prompt needs a line of its own.
+                let end = if tool.stdout.is_empty() || tool.stdout.ends_with('\n') { "" } else { "\n" };
+                self.console.out(&format!("{}{end}", &tool.stdout[seen.0..]));
                 self.console.err(&tool.stderr[seen.1..]);
             }
             Said::Value(value) => self.console.out(&format!("{value}\n")),

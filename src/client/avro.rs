@@ -95,8 +95,8 @@ pub(super) struct Codec {
     ids: SortedMap<String, i32>,
     schemas: SortedMap<i32, Arc<Schema>>,
     call: Option<(Question, HttpCall)>,
-    /// The question that failed last, and why, until whoever asked it has heard.
-    failure: Option<(Question, String)>,
+    /// The question that failed last, when and why. It counts for that moment only: who asked may have given up since.
+    failure: Option<(Question, SimTime, String)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -145,7 +145,7 @@ impl Codec {
         if let Some(outcome) = self.call.as_mut().and_then(|(_, call)| call.handle(input, ctx)) {
             let (question, _) = self.call.take().expect("it has just ended");
             let learned = outcome.map_err(unanswered).and_then(|response| self.learn(&question, &response));
-            self.failure = learned.err().map(|why| (question, why));
+            self.failure = learned.err().map(|why| (question, ctx.now(), why));
         }
         is_own
     }
@@ -166,7 +166,7 @@ impl Codec {
 
     /// Asks the registry, unless it has just refused this question or has another to answer.
     fn ask(&mut self, question: Question, request: HttpRequest, ctx: &mut Ctx<'_>) -> Stopped {
-        if let Some((_, why)) = self.failure.take_if(|(failed, _)| *failed == question) {
+        if let Some((.., why)) = self.failure.take_if(|(failed, at, _)| *failed == question && *at == ctx.now()) {
             return Some(why);
         }
         if self.call.is_none() {

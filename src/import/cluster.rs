@@ -37,7 +37,9 @@ pub(super) fn import(name: &str, described: &Described, mut report: Report) -> R
     }
     let quorum = controllers.map_or("controllers in the brokers' processes".into(), |n| count(n, "controller"));
     let topics = if commands.is_empty() { String::new() } else { format!(", {}", count(commands.len(), "topic")) };
-    let summary = format!("{}, {quorum}{topics}.", count(brokers.len(), "broker"));
+    commands.extend(described.registry.as_ref().map(|(_, port)| format!("registry --port {port}\n")));
+    let registry = if described.registry.is_some() { ", a schema registry" } else { "" };
+    let summary = format!("{}, {quorum}{topics}{registry}.", count(brokers.len(), "broker"));
     Ok(Imported { summary, report: report.in_order(), set_up, on_host: on_host(&spec), commands: commands.concat() })
 }
 

@@ -8,6 +8,7 @@ use super::{Report, error, listed, topics};
 use crate::base::nearest;
 use crate::script::Error;
 use crate::sim::{Container, Place};
+use crate::wire::http::Url;
 
 /// More services than a machine runs.
 const MAX_SERVICES: usize = 100;
@@ -52,9 +53,10 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
     for entry in services.entries().iter().filter(|entry| !entry.key.starts_with("x-") && entry.key != "version") {
         Service::new(entry, services, variables, report).describe(&mut described, report);
     }
-    if let Some(first) = described.neighbours.first() {
-        let message =
-            format!("These services do not run here: {}.", listed(described.neighbours.iter().map(|it| &it.name)));
+    let registry = described.registry.as_ref().map(|(name, _)| name);
+    let others = || described.neighbours.iter().filter(|it| Some(&it.name) != registry);
+    if let Some(first) = others().next() {
+        let message = format!("These services do not run here: {}.", listed(others().map(|it| &it.name)));
         report.note(first.line, message, "The brokers' addresses in their environment are checked.", None);
     }
     if !described.nodes.iter().any(Node::is_broker) {
@@ -126,6 +128,13 @@ impl<'a> Service<'a> {
             }
             None if is_zookeeper => described.zookeepers += 1,
             None => {
+                if image_name.contains("cp-schema-registry") && described.registry.is_none() {
+                    let listeners = environment.iter().rfind(|it| it.name == "SCHEMA_REGISTRY_LISTENERS");
+                    let url = listeners.and_then(|it| Url::parse(it.value.trim()).ok());
+                    described.registry = Some((name.clone(), url.map_or(8081, |url| url.endpoint.port.max(1))));
+                    let reason = "Of its settings only the port is used. The brokers' addresses in them are checked.";
+                    report.note(line, format!("The service {name} runs as a schema registry for Avro."), reason, None);
+                }
                 let names_brokers =
                     |it: &Setting| ["BOOTSTRAP", "BROKER"].iter().any(|word| it.name.to_uppercase().contains(word));
                 described.neighbours.push(Neighbour {

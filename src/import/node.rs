@@ -50,6 +50,8 @@ pub(super) struct Described {
     pub(super) zookeepers: usize,
     pub(super) neighbours: Vec<Neighbour>,
     pub(super) topics: Vec<Topic>,
+    /// The service that is its schema registry, and the port, if it has one.
+    pub(super) registry: Option<(String, u16)>,
 }
 
 impl Node {

@@ -161,7 +161,7 @@ impl Offers {
         let is_known = |about: &About| causes.explain(about, world).is_some_and(|why| !why.causes.is_empty());
         let known = all.into_iter().filter(|(_, about)| is_known(about));
         self.chains = known.map(|(words, about)| (words, about.to_string())).collect();
-        let topics = world.topics().into_iter().filter(|topic| !topic.name.starts_with("__"));
+        let topics = world.topics().into_iter().filter(|topic| !topic.name.starts_with('_'));
         self.stages =
             topics.map(|topic| (format!("the records of `{}`", topic.name), format!("topic:{}", topic.name))).collect();
         self.stages.extend(
@@ -174,7 +174,7 @@ impl Offers {
 
 /// The first partitions of topics that somebody made.
 fn partitions(world: &World) -> Vec<TopicPartition> {
-    let topics = world.topics().into_iter().filter(|topic| !topic.name.starts_with("__"));
+    let topics = world.topics().into_iter().filter(|topic| !topic.name.starts_with('_'));
     let mut all: Vec<TopicPartition> =
         topics.flat_map(|topic| (0..topic.partitions).map(move |n| TopicPartition::new(&*topic.name, n))).collect();
     all.order();

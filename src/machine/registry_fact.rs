@@ -1,5 +1,6 @@
 //! What happens in a schema registry, and in the serializers that ask it.
 
+use crate::base::TopicPartition;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -42,6 +43,15 @@ pub enum RegistryFact {
     NotSerialized {
         /// The topic that it was for.
         topic: Arc<str>,
+        /// Why.
+        reason: String,
+    },
+    /// A consumer's deserializer cannot read a record: an exception comes out of `poll`.
+    NotDeserialized {
+        /// The record's partition.
+        partition: TopicPartition,
+        /// Its offset.
+        offset: i64,
         /// Why.
         reason: String,
     },

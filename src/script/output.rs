@@ -64,7 +64,9 @@ impl Output {
             Origin::Script | Origin::Typed(_) => String::new(),
             Origin::At => format!("at {} ", self.time.since(SimTime::ZERO)),
         };
-        Some(format!("{moment}{}\n{said}", self.text))
+        // What curl prints ends without a line end.
+        let end = if said.is_empty() || said.ends_with('\n') { "" } else { "\n" };
+        Some(format!("{moment}{}\n{said}{end}", self.text))
     }
 }
 

@@ -98,7 +98,7 @@ fn configured<T>(
 ) -> Result<(T, Vec<Endpoint>), Throwable> {
     // Every tool has serializers of its own, and `partitioner` is librdkafka's.
     let is_own = |name: &str| matches!(name, "bootstrap.servers" | "partitioner") || name.ends_with("serializer");
-    let others = properties.iter().filter(|(name, _)| !is_own(name));
+    let others = properties.iter().filter(|(name, value)| !is_own(name) || value == crate::client::AVRO_DESERIALIZER);
     for (name, value) in others {
         match set(&mut config, name, value) {
             // Kafka's clients log it and go on.

@@ -76,6 +76,8 @@ pub enum Tab {
     Groups,
     /// Records in logs.
     Records,
+    /// The schema registry's subjects, while there is one.
+    Schemas,
     /// Metrics.
     Metrics,
     /// The stage as tables.
@@ -86,13 +88,14 @@ pub enum Tab {
 
 impl Tab {
     /// All of them, in their order.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Timeline,
         Self::Inspector,
         Self::Log,
         Self::Messages,
         Self::Groups,
         Self::Records,
+        Self::Schemas,
         Self::Metrics,
         Self::Tables,
         Self::Terminal,
@@ -107,6 +110,7 @@ impl Tab {
             Self::Messages => "messages",
             Self::Groups => "groups",
             Self::Records => "records",
+            Self::Schemas => "schemas",
             Self::Metrics => "metrics",
             Self::Tables => "tables",
             Self::Terminal => "terminal",

@@ -9,7 +9,7 @@ use super::why::Loss;
 use super::writes::{Write, Writes};
 use crate::base::{EventId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
 use crate::check::LawReport;
-use crate::machine::{Assigned, Fact, TransactionCall};
+use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall};
 use crate::sim::{TraceEvent, TraceKind};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -40,6 +40,8 @@ pub enum MarkKind {
     Fault,
     /// A log was compacted.
     Compacted,
+    /// A subject has a new version.
+    Registered,
     /// A partition has deleted its oldest records.
     Dropped,
     /// An ISR grew.
@@ -62,6 +64,8 @@ pub enum MarkKind {
     Assigned,
     /// A transaction took too long, and is aborted.
     TransactionTimedOut,
+    /// A schema was refused, or a record that does not fit one.
+    WrongSchema,
     /// A producer was shut out by another.
     ProducerFenced,
     /// An ISR shrank.
@@ -96,7 +100,7 @@ impl MarkKind {
 impl Mark {
     /// Whether it is about one of Kafka's own topics, whose affairs are no story.
     pub(super) fn is_internal(&self) -> bool {
-        self.about.as_ref().and_then(Selection::partition).is_some_and(|tp| tp.topic.starts_with("__"))
+        self.about.as_ref().and_then(Selection::partition).is_some_and(|tp| tp.topic.starts_with('_'))
     }
 }
 
@@ -190,6 +194,7 @@ impl Chapter {
                     | Fact::GroupAssigned { .. }
                     | Fact::GroupTargeted { .. }
                     | Fact::GroupEmpty { .. }
+                    | Fact::Registry(_)
                     | Fact::FatalFault { .. }
                     | Fact::LogDirFailed { .. }
                     | Fact::TransactionCalled { .. }
@@ -277,10 +282,18 @@ fn kind(event: &TraceEvent, before: &Before) -> Option<MarkKind> {
         TraceKind::Fact(Fact::Truncated { .. }) => MarkKind::Cut,
         TraceKind::Fact(Fact::LogCleaned { partition, records: (before, after), .. }) => {
             // Coordinators' logs are compacted all the time.
-            (after < before && !partition.topic.starts_with("__")).then_some(MarkKind::Compacted)?
+            (after < before && !partition.topic.starts_with('_')).then_some(MarkKind::Compacted)?
         }
         TraceKind::Fact(Fact::GroupRebalancing { .. }) => MarkKind::Rebalance,
         TraceKind::Fact(Fact::GroupAssigned { .. } | Fact::GroupTargeted { .. }) => MarkKind::Assigned,
+        TraceKind::Fact(Fact::Registry(fact)) => match fact {
+            RegistryFact::Registered { .. } => MarkKind::Registered,
+            RegistryFact::Refused { .. } | RegistryFact::NotDeserialized { .. } => MarkKind::WrongSchema,
+            // A producer with a workload may fail many times a second.
+            RegistryFact::NotSerialized { .. } | RegistryFact::Loaded { .. } | RegistryFact::LevelSet { .. } => {
+                return None;
+            }
+        },
         TraceKind::Fact(Fact::FatalFault { .. }) => MarkKind::Halted,
         TraceKind::Fact(Fact::LogDirFailed { .. }) => MarkKind::LogDirFailed,
         TraceKind::Fact(Fact::TransactionCalled { call: TransactionCall::SendOffsets, .. }) => return None,
@@ -321,7 +334,9 @@ fn about(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
         | Fact::GroupAssigned { group, .. }
         | Fact::GroupTargeted { group, .. } => Selection::Group(group.clone()),
         Fact::FatalFault { .. } | Fact::LogDirFailed { .. } => Selection::Broker(broker?),
-        Fact::TransactionCalled { .. } | Fact::ProducerFenced { .. } => Selection::Client(event.host?.0),
+        Fact::TransactionCalled { .. } | Fact::ProducerFenced { .. } | Fact::Registry(_) => {
+            Selection::Client(event.host?.0)
+        }
         _ => return None,
     })
 }

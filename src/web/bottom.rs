@@ -21,6 +21,7 @@ fn label(tab: Tab) -> &'static str {
         Tab::Messages => "Messages",
         Tab::Groups => "Groups",
         Tab::Records => "Records",
+        Tab::Schemas => "Schemas",
         Tab::Metrics => "Metrics",
         Tab::Tables => "Tables",
         Tab::Terminal => "Terminal",
@@ -29,7 +30,12 @@ fn label(tab: Tab) -> &'static str {
 
 /// The lists that there is a tab for.
 pub(super) fn offered(app: &App) -> Vec<Tab> {
-    Tab::ALL.into_iter().filter(|tab| *tab != Tab::Inspector || app.canvas.width < DETAILS).collect()
+    let has_registry = app.desk.with(|player| player.scene().registry.is_some()).unwrap_or_default();
+    Tab::ALL
+        .into_iter()
+        .filter(|tab| *tab != Tab::Schemas || has_registry)
+        .filter(|tab| *tab != Tab::Inspector || app.canvas.width < DETAILS)
+        .collect()
 }
 
 /// The lower panel.
@@ -43,6 +49,7 @@ pub(super) fn bottom(app: &App, ctx: &Context<App>) -> Html {
         Tab::Messages => panels::messages(app, ctx),
         Tab::Groups => groups::groups(app, ctx),
         Tab::Records => browser(app, ctx),
+        Tab::Schemas => super::schemas::schemas(app),
         Tab::Metrics => metrics::metrics(app),
         Tab::Tables => panels::tables(app, ctx),
         Tab::Inspector => details::details(app, ctx),
@@ -77,8 +84,10 @@ fn tall(app: &App) -> f64 {
 /// Whether the list is tall: as the person wants it, else where a long one would have little room.
 fn is_tall(app: &App) -> bool {
     let tab = app.address.tab;
-    let is_long =
-        matches!(tab, Tab::Messages | Tab::Groups | Tab::Records | Tab::Metrics | Tab::Tables | Tab::Inspector);
+    let is_long = matches!(
+        tab,
+        Tab::Messages | Tab::Groups | Tab::Records | Tab::Schemas | Tab::Metrics | Tab::Tables | Tab::Inspector
+    );
     app.tall.unwrap_or(is_long && app.canvas.height < 1_000.0)
 }
 
@@ -155,7 +164,7 @@ pub(super) fn segments(app: &App, ctx: &Context<App>) -> Html {
     }
     let selected = app.partition();
     let around = |scene: &crate::view::Scene| {
-        let own = |tp: &&crate::base::TopicPartition| !tp.topic.starts_with("__") || selected.as_ref() == Some(*tp);
+        let own = |tp: &&crate::base::TopicPartition| !tp.topic.starts_with('_') || selected.as_ref() == Some(*tp);
         let all: Vec<_> = scene.partitions.keys().filter(own).collect();
         let at = selected.as_ref().and_then(|tp| all.iter().position(|of| *of == tp)).unwrap_or(0);
         all.into_iter().skip(at.saturating_sub(12)).take(25).cloned().collect::<Vec<_>>()

@@ -94,6 +94,10 @@ fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
                     html! { <button class="btn line wide" onclick={open}>{ icon("code", 16) }<span>{ "Its code and console" }</span></button> }
                 }
                 Role::Producer => button(producer, format!("Configure {name}")),
+                Role::Registry => {
+                    let open = ctx.link().callback(|_| Msg::Tab(crate::view::Tab::Schemas));
+                    html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Its schemas" }</span></button> }
+                }
                 Role::Consumer => button(consumer, format!("Configure {name}")),
                 Role::Copier => html! {
                     <>

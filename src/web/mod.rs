@@ -51,6 +51,7 @@ mod rebalancing;
 mod records;
 mod sandbox;
 mod scenarios;
+mod schemas;
 mod sessions;
 mod share;
 mod sick;

@@ -92,6 +92,8 @@ pub(super) fn face(kind: MarkKind) -> (&'static str, &'static str) {
         MarkKind::Resumed => ("check", "round"),
         MarkKind::Transaction => ("check", "round"),
         MarkKind::TransactionTimedOut | MarkKind::ProducerFenced => ("lock", "round warned"),
+        MarkKind::Registered => ("book", "round"),
+        MarkKind::WrongSchema => ("book", "round warned"),
         MarkKind::Controller => ("target", "round"),
         MarkKind::Unfenced => ("check", "round"),
         MarkKind::Rebalance => ("swap", "round rebalance"),

@@ -3,6 +3,7 @@
 //! Avro is compared with Apache Avro's Java library: `Record.java` has written what that does into `avro.jsonl`.
 
 mod avro;
+mod clients;
 mod http;
 mod rest;
 

@@ -22,7 +22,9 @@ impl Shell {
         if let Err(error) = Line::parse(line).and_then(|line| runner.type_line(&line)) {
             return error.message;
         }
-        while runner.running_tools().next().is_some() || line.contains('|') && runner.outputs().len() == before {
+        while runner.running_tools().next().is_some()
+            || line.contains(" | ") && !line.starts_with("send") && runner.outputs().len() == before
+        {
             runner.advance_to(runner.world().now() + SimDuration::from_millis(5));
         }
         let said = |output: &kafka_terrarium::script::Output| match &output.said {

@@ -10,7 +10,7 @@ use super::{Asked, Consumer, FetchFrom, OffsetReset, Position, topic_name};
 use crate::base::{Endpoint, OrdMap, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
 use crate::client::avro::{Codec, Coded};
 use crate::client::metadata::Metadata;
-use crate::machine::{Ctx, Fact, Mutant};
+use crate::machine::{Ctx, Fact, Mutant, RegistryFact};
 use crate::network::Limits;
 use crate::wire::messages::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
 use crate::wire::messages::fetch_response::{FetchableTopicResponse, PartitionData};
@@ -84,8 +84,9 @@ impl Consumer {
             records.extend(taken.into_iter().map(in_hand));
         }
         // The records before it are handed over first: the next poll meets it again.
-        if let Some(message) = thrown.filter(|_| records.is_empty()) {
-            self.throw(message, ctx);
+        if let Some((message, fact)) = thrown.filter(|_| records.is_empty()) {
+            ctx.fact(Fact::Registry(fact));
+            (self.last_error, self.failed, self.again) = (Some(message), true, true);
         }
         self.delivered += records.len() as u64;
         records
@@ -409,7 +410,7 @@ fn deserialize(
     deserializer: &mut Codec,
     (tp, position): (&TopicPartition, &mut Position),
     count: usize,
-    thrown: &mut Option<String>,
+    thrown: &mut Option<(String, RegistryFact)>,
     ctx: &mut Ctx<'_>,
 ) -> usize {
     for (n, Buffered { offset, record, .. }) in position.buffered.iter_mut().take(count).enumerate() {
@@ -417,9 +418,11 @@ fn deserialize(
         match deserializer.deserialize(record, ctx) {
             Ok(read) => *record = Arc::new(read),
             Err(Coded::Waits) => return n,
-            Err(Coded::Failed(part, why)) => {
+            Err(Coded::Failed(part, reason)) => {
                 let part = part.to_uppercase();
-                *thrown = Some(format!("Error deserializing {part} for partition {tp} at offset {offset}: {why}"));
+                let message = format!("Error deserializing {part} for partition {tp} at offset {offset}: {reason}");
+                *thrown =
+                    Some((message, RegistryFact::NotDeserialized { partition: tp.clone(), offset: *offset, reason }));
                 return n;
             }
         }

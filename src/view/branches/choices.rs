@@ -29,7 +29,7 @@ impl WhatIfChoices {
 
 fn owners(scene: &Scene) -> Vec<(String, Owner, &'static str)> {
     let mut all = Vec::new();
-    for name in scene.topics.keys().filter(|name| !name.starts_with("__")) {
+    for name in scene.topics.keys().filter(|name| !name.starts_with('_')) {
         all.push((format!("topic {name}"), Owner::Topic(name.clone()), "min.insync.replicas"));
     }
     for name in scene.producers.keys() {

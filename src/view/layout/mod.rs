@@ -139,7 +139,10 @@ impl Layout {
 
 /// Whether a topic is Kafka's own.
 pub(in crate::view) fn is_internal(topic: &str) -> bool {
-    matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
+    matches!(
+        topic,
+        "__consumer_offsets" | "__transaction_state" | "__share_group_state" | crate::client::registry::SCHEMAS_TOPIC
+    )
 }
 
 #[cfg(test)]

@@ -107,23 +107,27 @@ pub(in crate::view) fn registry_text(fact: &RegistryFact, who: &str) -> (Weight,
             let schemas = if *versions == 1 { "1 schema".into() } else { format!("{versions} schemas") };
             (Notable, format!("{who} has read {schemas} from _schemas, and is ready."))
         }
-        RegistryFact::Registered { subject, version, id } => {
-            (Notable, format!("{who} keeps version {version} of {subject}, under the id {id}."))
-        }
+        RegistryFact::Registered { subject, version, id } => (
+            Notable,
+            format!("{who} keeps version {version} of {subject}. Records in this schema begin with its id, {id}."),
+        ),
         RegistryFact::Refused { subject, version, level, reason } => (
             Alarm,
             format!(
-                "{who} refuses a schema for {subject}: it is not {level} compatible with version {version}. {reason}."
+                "{who} refuses a schema for {subject}. It is not {level} compatible with version {version}: {reason}."
             ),
         ),
         RegistryFact::LevelSet { subject, level } => {
             let whose = subject.as_deref().unwrap_or("all subjects");
             (Notable, format!("{who} sets the compatibility of {whose} to {level}."))
         }
+        RegistryFact::NotDeserialized { partition, offset, reason } => {
+            (Alarm, format!("{who} cannot read offset {offset} of {partition}. {}.", reason.trim_end_matches('!')))
+        }
         RegistryFact::NotSerialized { topic, reason } => {
             // The registry's details are told where it refuses.
             let reason = reason.split(", details:").next().unwrap_or_default();
-            (Alarm, format!("{who} cannot serialize a record for {topic}, and does not send it. {reason}."))
+            (Alarm, format!("{who} cannot serialize a record for {topic}. {reason}."))
         }
     }
 }

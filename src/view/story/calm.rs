@@ -92,7 +92,7 @@ fn copies_left(scene: &Scene, down: &[i32]) -> String {
 pub(super) fn calm(now: &Now<'_>) -> Story {
     let scene = now.scene;
     let told = |headline: String, detail: String| Story::new(StoryWeight::Calm, headline, detail);
-    let topics: Vec<&Arc<str>> = scene.topics.keys().filter(|topic| !topic.starts_with("__")).collect();
+    let topics: Vec<&Arc<str>> = scene.topics.keys().filter(|topic| !topic.starts_with('_')).collect();
     let brokers = capital(&number(scene.brokers.len(), "broker"));
     let are = if scene.brokers.len() == 1 { "is" } else { "are" };
     let Some(topic) = topics.first() else {

@@ -45,6 +45,10 @@ pub(super) fn news(now: &Now<'_>) -> Option<Story> {
             let who = last.text.split_once(" is fenced").map_or("A producer", |(who, _)| who);
             news(format!("{who} is *fenced*."), "Another producer has taken its transactional id.".into())
         }
+        MarkKind::Registered | MarkKind::WrongSchema => {
+            let (what, why) = last.text.split_once(". ")?;
+            news(format!("{what}."), why.to_owned())
+        }
         MarkKind::LogDirFailed => news(format!("Broker {} has *lost a disk*.", ids.first()?), last.text.clone()),
         MarkKind::Halted => {
             let reason = last.text.split_once(": ").map_or("", |(_, reason)| reason);
@@ -75,9 +79,9 @@ fn rank(now: &Now<'_>, mark: &Mark) -> Option<u8> {
         MarkKind::Controller => 6,
         MarkKind::Assigned => 5,
         MarkKind::Resumed | MarkKind::Halted => 4,
-        MarkKind::ProducerFenced => 4,
+        MarkKind::ProducerFenced | MarkKind::WrongSchema => 4,
         MarkKind::Fenced | MarkKind::LogDirFailed | MarkKind::TransactionTimedOut => 3,
-        MarkKind::Transaction => 2,
+        MarkKind::Transaction | MarkKind::Registered => 2,
         // While a partition moves its new copies come into sync one by one.
         MarkKind::IsrGrows if tp.is_some_and(|tp| now.scene.partitions.get(tp).is_some_and(|p| p.is_moving())) => {
             return None;

@@ -84,7 +84,7 @@ impl<'a> Moment<'a> {
     pub fn partition(&self) -> Option<&'a TopicPartition> {
         let partitions = &self.scene.partitions;
         let selected = self.selected.and_then(Selection::partition).filter(|tp| partitions.contains_key(tp));
-        let own = || partitions.keys().find(|tp| !tp.topic.starts_with("__"));
+        let own = || partitions.keys().find(|tp| !tp.topic.starts_with('_'));
         selected.or_else(own).or_else(|| partitions.keys().next())
     }
 
@@ -187,6 +187,10 @@ impl<'a> Moment<'a> {
         };
         Some(match name {
             "brokers" => all(scene.brokers.len(), "broker"),
+            "schemas" => match &scene.registry {
+                Some(registry) => format!("The registry has {}", count(registry.latest().count() as i64, "subject")),
+                None => "This cluster has no registry".into(),
+            },
             "running brokers" => running(&mut scene.brokers.keys().map(|id| scene.broker_process(*id).is_up())),
             "brokers in service" => running(&mut scene.brokers.values().map(|view| !view.fenced)),
             "controllers" => all(scene.controllers.len(), "controller"),

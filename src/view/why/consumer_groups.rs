@@ -25,7 +25,7 @@ impl Past<'_> {
         });
         let of_topics = || {
             let changed = since.iter().find(|(_, fact)| match fact {
-                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => !partition.topic.starts_with("__"),
+                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => !partition.topic.starts_with('_'),
                 Fact::TopicDeleted { .. } => true,
                 _ => false,
             });

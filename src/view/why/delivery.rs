@@ -46,7 +46,7 @@ impl Past<'_> {
         self.batch(tp, offset).map(|(note, _)| note.id)
     }
 
-    fn batch(&self, tp: &TopicPartition, offset: i64) -> Option<(&Note, &Fact)> {
+    pub(super) fn batch(&self, tp: &TopicPartition, offset: i64) -> Option<(&Note, &Fact)> {
         self.facts_before(END).find(|(_, fact)| match fact {
             Fact::Appended { partition, base_offset, last_offset, .. } => {
                 partition == tp && (*base_offset..=*last_offset).contains(&offset)
@@ -56,7 +56,7 @@ impl Past<'_> {
     }
 
     /// A leader wrote records to its log.
-    fn written(&self, note: &Note, fact: &Fact) -> Vec<Cause> {
+    pub(super) fn written(&self, note: &Note, fact: &Fact) -> Vec<Cause> {
         let Fact::Appended { partition: tp, base_offset, last_offset, .. } = fact else { return Vec::new() };
         let is_send = |statement: &Statement| matches!(statement, Statement::Change(Command::Send { .. }));
         let sent = self.command_before(note.id, is_send).filter(|sent| note.at.since(sent.at) < AT_ONCE);

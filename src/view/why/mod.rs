@@ -19,6 +19,7 @@ mod quotas;
 mod reading;
 mod records;
 mod retention;
+mod schemas;
 mod sending;
 mod settings;
 mod silence;
@@ -32,7 +33,7 @@ pub(crate) use past::long;
 pub(in crate::view) use records::Loss;
 
 use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
-use crate::machine::Fact;
+use crate::machine::{Fact, RegistryFact};
 use crate::sim::{TraceEvent, World};
 use crate::wire::ErrorCode;
 use messages::Messages;
@@ -319,6 +320,9 @@ impl Past<'_> {
                 | Fact::PartitionsRevoked { .. }
                 | Fact::PartitionsLost { .. } => self.group_changed(note, fact),
                 Fact::CoordinatorLoaded { partition, groups: 1.., .. } => self.coordinator_moved(note, partition),
+                Fact::Registry(RegistryFact::NotDeserialized { partition, offset, reason }) => {
+                    self.not_deserialized(note, partition, *offset, reason)
+                }
                 Fact::Processed { .. } => self.read_again(note, fact),
                 Fact::OffsetReset { .. } => self.passed_over(note, fact),
                 Fact::SegmentsDeleted { .. } | Fact::LogStartMoved { .. } => self.dropped(note, fact),

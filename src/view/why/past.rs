@@ -5,7 +5,7 @@ use super::retention::takes;
 use super::{About, Cause, CauseKind};
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition, Vector};
 use crate::broker::group::coordinator_partition;
-use crate::machine::Fact;
+use crate::machine::{Fact, RegistryFact};
 use crate::sim::{TraceEvent, TraceKind, World, client_of};
 use crate::view::groups::member_client;
 use crate::view::narrate::capital;
@@ -340,6 +340,12 @@ impl<'a> Past<'a> {
             About::Client(name) => {
                 let host = self.client(name)?;
                 let news = self.before(end).find(|note| note.host == Some(host) && is_news(&note.what));
+                // A consumer that could not read a record has closed for that reason.
+                let is_unread = |what: &What| matches!(what, What::Fact(fact) if matches!(**fact, Fact::Registry(RegistryFact::NotDeserialized { .. })));
+                let own = self.before(end).filter(|note| note.host == Some(host));
+                let unread =
+                    own.take_while(|note| !matches!(note.what, What::Started)).find(|note| is_unread(&note.what));
+                let news = unread.or(news);
                 let throttled = self.last_throttled(host, end).map(|note| note.id);
                 news.map(|note| note.id).max(self.link_impaired(host)).max(throttled)
             }

@@ -163,9 +163,9 @@ fn place(view: &BrokerView) -> String {
 
 /// What a broker leads: by name while that fits, else counted.
 fn leads(scene: &Scene, broker: i32, view: &BrokerView, fits: impl Fn(&str) -> bool) -> String {
-    let one_topic = scene.topics.keys().filter(|t| !t.starts_with("__")).count() == 1 && scene.partitions.len() <= 60;
+    let one_topic = scene.topics.keys().filter(|t| !t.starts_with('_')).count() == 1 && scene.partitions.len() <= 60;
     if one_topic && view.leads > 0 {
-        let led = scene.partitions.iter().filter(|(tp, p)| p.leader == Some(broker) && !tp.topic.starts_with("__"));
+        let led = scene.partitions.iter().filter(|(tp, p)| p.leader == Some(broker) && !tp.topic.starts_with('_'));
         let names: Vec<String> = led.map(|(tp, _)| format!("P{}", tp.partition)).collect();
         let text = names.join(" ");
         if !names.is_empty() && fits(&text) {
