@@ -131,7 +131,9 @@ impl<'a> Service<'a> {
                 if image_name.contains("cp-schema-registry") && described.registry.is_none() {
                     let listeners = environment.iter().rfind(|it| it.name == "SCHEMA_REGISTRY_LISTENERS");
                     let url = listeners.and_then(|it| Url::parse(it.value.trim()).ok());
-                    described.registry = Some((name.clone(), url.map_or(8081, |url| url.endpoint.port.max(1))));
+                    let port = url.map_or(8081, |url| url.endpoint.port.max(1));
+                    let published = self.ports(&mut Report::default()).into_iter().find(|(_, inner)| *inner == port);
+                    described.registry = Some((name.clone(), published.map_or(port, |(on_host, _)| on_host)));
                     let reason = "Of its settings only the port is used. The brokers' addresses in them are checked.";
                     report.note(line, format!("The service {name} runs as a schema registry for Avro."), reason, None);
                 }

@@ -104,7 +104,7 @@ impl Image {
         let mut unused = Vec::new();
         for Setting { name, value, line } in environment {
             match self.config_of(name, *line, report) {
-                Some(name) => node.settings.push(Setting { name, value: value.trim().to_owned(), line: *line }),
+                Some(name) => node.settings.push(Setting::given(name, value, *line, report)),
                 None if name.starts_with("KAFKA_CREATE_TOPICS") => {}
                 None => unused.push((name, *line)),
             }

@@ -194,9 +194,10 @@ impl Imported {
     }
 }
 
-/// A text without a byte order mark, and with the line ends of Unix.
+/// A text without a byte order mark, with the line ends of Unix, and with empty lines for the fences of Markdown.
 fn plain(text: &str) -> String {
-    text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n")
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    text.split('\n').map(|line| if line.starts_with("```") { "" } else { line }).collect::<Vec<_>>().join("\n")
 }
 
 fn error(line: u32, message: impl Into<String>) -> Error {

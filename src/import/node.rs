@@ -14,6 +14,19 @@ pub(super) struct Setting {
     pub(super) line: u32,
 }
 
+impl Setting {
+    /// A config as a file gives it. Quotes around its value are a mistake that is reported, and mended.
+    pub(super) fn given(name: String, value: &str, line: u32, report: &mut Report) -> Self {
+        let value = value.trim();
+        let inner = ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote));
+        if inner.is_some() {
+            let reason = "Kafka takes them as a part of the value. Remove them, as is done here.";
+            report.warn(line, "The value stands in quotes.".into(), reason, None);
+        }
+        Self { name, value: inner.unwrap_or(value).to_owned(), line }
+    }
+}
+
 /// A broker, a controller, or both in one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Node {
@@ -115,7 +128,7 @@ pub(super) fn settings_of(text: &str, report: &mut Report) -> Vec<Setting> {
             let message = format!("{name} is set in line {} already.", settings.remove(index).line);
             report.note(line, message, "The last value counts.", None);
         }
-        settings.push(Setting { name, value: value.trim().to_owned(), line });
+        settings.push(Setting::given(name, &value, line, report));
     }
     settings
 }

@@ -92,6 +92,13 @@ fn each_image_has_its_own_ways() {
 }
 
 #[test]
+fn a_schema_registry_runs_at_its_published_port() {
+    let service = "  schemas:\n    image: confluentinc/cp-schema-registry:7.6.0\n    ports: ['18081:8081']\n";
+    let script = read("c.yml", &format!("{BITNAMI}{service}")).script();
+    run(&format!("{script}run 8s\ncurl -s http://localhost:18081/config\nexpect output matches \"BACKWARD\""));
+}
+
+#[test]
 fn a_servers_properties_give_its_quorum() {
     let imported = read("server.properties", SERVER);
     assert_warns(
@@ -113,6 +120,13 @@ fn a_file_gives_the_same_cluster_however_it_was_saved() {
     let plain = read("c.yml", THREE_BROKERS);
     let windows = format!("\u{feff}{}", THREE_BROKERS.replace('\n', "\r\n"));
     assert_eq!(read("c.yml", &windows), plain);
+    assert_eq!(read("c.yml", &format!("```yaml\n{THREE_BROKERS}```\n")).script(), plain.script());
+    let quoted = read("server.properties", &SERVER.replace("node.id=2", "node.id=\"2\""));
+    assert_eq!(quoted.script(), read("server.properties", SERVER).script());
+    assert_eq!(
+        (quoted.report.warnings[0].line, &*quoted.report.warnings[0].message),
+        (3, "The value stands in quotes.")
+    );
     for blanks in ["\t", "\u{a0}\u{a0}"] {
         let odd = read("c.yml", &BITNAMI.replace("  ", blanks));
         assert_eq!(odd.script(), read("c.yml", BITNAMI).script());
