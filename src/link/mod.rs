@@ -6,6 +6,7 @@
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::check::jepsen::Judgement;
 use crate::explore::{Options, Progress, Promise};
+use crate::export::{File, Format};
 use crate::lesson::{Elsewhere, Made, Told, Wrong};
 use crate::save::Mark;
 use crate::session::{Course, Rebalancing, Trial};
@@ -202,6 +203,8 @@ pub enum ToWorker {
         /// The source.
         source: String,
     },
+    /// Make files of the session, to take home.
+    ExportAs(Format),
 }
 
 /// What a person does to a session. The page puts it down in its journal before it asks for it, because writing there takes
@@ -392,6 +395,8 @@ pub enum ToPage {
         /// Why, in a sentence.
         message: String,
     },
+    /// The session as files.
+    ExportedAs(Format, Vec<File>),
 }
 
 /// What the explorer needs of a session.

@@ -56,6 +56,8 @@ pub(super) enum Msg {
     Preference(Preference),
     /// Open a dialog; one that is open is closed.
     Open(Dialog),
+    /// Go on to a step of a dialog.
+    Step(dialog::Step),
     /// Close the dialog.
     Close,
     /// Leave what lies on top: a menu, a tool, a dialog, the presentation.
@@ -149,6 +151,8 @@ pub(super) struct App {
     pub(super) tall: Option<bool>,
     pub(super) put_away: SortedSet<usize>,
     dialogs: dialog::Focus,
+    /// The step that the dialog has gone on to.
+    pub(super) step: Option<dialog::Step>,
     menu_shown: bool,
     /// The selection that was scrolled to last.
     revealed: Option<Selection>,
@@ -211,6 +215,7 @@ impl Component for App {
             tall: None,
             put_away: SortedSet::new(),
             dialogs: dialog::Focus::default(),
+            step: None,
             menu_shown: false,
             revealed: None,
             reading: None,
@@ -378,6 +383,10 @@ impl App {
                 self.canvas.tell(Painter::repaint);
             }
             Msg::Open(dialog) => self.open(dialog),
+            Msg::Step(step) => {
+                self.dialogs.has_stepped = self.step.replace(step).is_none();
+                self.address.dialog = Some(step.begin(&self.desk));
+            }
             Msg::Close => self.address.dialog = None,
             Msg::Leave => {
                 if !self.choice.leave() && self.address.dialog.take().is_none() {
@@ -525,6 +534,7 @@ impl App {
             return;
         }
         self.choice.menu = None;
+        self.step = None;
         dialog::ask(&dialog, &self.desk);
         self.address.dialog = Some(dialog);
     }

@@ -6,6 +6,7 @@ mod answers;
 mod branches;
 mod breakpoints;
 mod exploring;
+mod exporting;
 mod lessons;
 mod life;
 mod lines;
@@ -54,6 +55,7 @@ pub(crate) struct Desk {
     branching: branches::Branching,
     breakpoints: breakpoints::Breakpoints,
     explorer: exploring::Explorer,
+    exported: exporting::Exported,
     life: life::Life,
     /// Whether anybody sees the session: unseen, it stands still.
     watched: Cell<bool>,
@@ -114,6 +116,7 @@ impl Desk {
             branching: branches::Branching::default(),
             breakpoints: breakpoints::Breakpoints::default(),
             explorer: exploring::Explorer::default(),
+            exported: exporting::Exported::default(),
             life: life::Life::default(),
             watched: Cell::new(true),
             lines: lines::Lines::default(),
@@ -191,6 +194,7 @@ impl Desk {
             ToPage::Ready => self.ask(&self.opening()),
             ToPage::Lesson(told) => self.taught(*told),
             ToPage::Recorded(lesson) => self.say(&Event::Recorded(lesson)),
+            ToPage::ExportedAs(format, files) => self.has_exported(format, files),
             ToPage::Made(made) => self.is_made(*made),
             ToPage::Checked { done, of, over, wrong } => self.is_checked(Checked { done, of, over, wrong }),
             ToPage::Searched { permille, over, found } => self.is_searched(Searched { permille, over, found }),

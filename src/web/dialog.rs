@@ -1,16 +1,42 @@
 //! Dialogs: what must be answered or closed before the page goes on. At most one is open, as the address says.
 
+mod export;
+pub(super) mod import;
+
 use super::app::{App, Msg};
 use super::compose::Compose;
 use super::configs::Configs;
 use super::desk::{Desk, Phase};
 use super::explorer::Explorer;
 use super::{branches, breakpoints, help, laws, rebalancing, scenarios, sessions, share, stage, terms, what_if};
+use crate::export::Format;
 use crate::link::ToWorker;
 use crate::view::{Addition, Dialog, Draft, Question};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
+
+/// What a dialog leads on to. The address names the dialog, so a reload comes back to that.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    /// From the choice of a new cluster: a config that somebody brings.
+    Import,
+    /// From the sessions: the open one as files to take home.
+    Export(Format),
+}
+
+impl Step {
+    /// Asks the worker for what it shows, and gives the dialog that it belongs to.
+    pub(super) fn begin(self, desk: &Desk) -> Dialog {
+        match self {
+            Self::Import => Dialog::Cluster,
+            Self::Export(format) => {
+                desk.export_as(format);
+                Dialog::Sessions
+            }
+        }
+    }
+}
 
 /// Asks the worker for what a dialog shows when it opens.
 pub(super) fn ask(dialog: &Dialog, desk: &Desk) {
@@ -42,6 +68,11 @@ fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
     let (run, ask) = (ctx.link().callback(Msg::Do), ctx.link().callback(Msg::Ask));
     let close = ctx.link().callback(|()| Msg::Close);
     let verdict = app.desk.verdict();
+    match (dialog, app.step) {
+        (Dialog::Cluster, Some(Step::Import)) => return import::dialog(app, ctx),
+        (Dialog::Sessions, Some(Step::Export(format))) => return export::dialog(format, app, ctx),
+        _ => {}
+    }
     match dialog {
         Dialog::Keys => help::help(ctx),
         Dialog::Terms => terms::list(close),
@@ -109,12 +140,18 @@ pub(super) struct Focus {
     top: Option<Dialog>,
     /// What had the focus before the first dialog opened.
     before: Option<HtmlElement>,
+    /// The dialog has gone on to a step, and what had the focus is gone.
+    pub(super) has_stepped: bool,
 }
 
 impl Focus {
     /// Something else may lie on top now.
     pub(super) fn settle(&mut self, top: Option<Dialog>, canvas: &NodeRef) {
+        let has_stepped = std::mem::take(&mut self.has_stepped);
         if top == self.top {
+            if has_stepped {
+                focus_first();
+            }
             return;
         }
         let focused = gloo::utils::document().active_element().and_then(|e| e.dyn_into::<HtmlElement>().ok());

@@ -1,7 +1,9 @@
 //! Lessons of one's own: made here, or opened from a file or a link. They stay in this browser.
 
 use super::app::{App, Msg};
+use super::dialog::import;
 use super::{keep, navigation, sick};
+use crate::import::FileKind;
 use crate::lesson::{Draft, Field, lesson, lesson_of_file, lesson_of_link};
 use crate::view::View;
 use gloo::events::{EventListener, EventListenerOptions};
@@ -100,8 +102,8 @@ pub(super) enum Own {
     Remove(String),
 }
 
-/// Opens a lesson's file that somebody drops on the page. Other files are left to the browser.
-pub(super) fn drops(ctx: &Context<App>) -> [EventListener; 2] {
+/// Opens a lesson's file or a config that somebody drops on the page. Other files are left to the browser.
+pub(super) fn drops(ctx: &Context<App>) -> [EventListener; 3] {
     let of = |event: &Event, name: &str| {
         let data = js_sys::Reflect::get(event, &"dataTransfer".into()).ok()?;
         js_sys::Reflect::get(&data, &name.into()).ok()
@@ -116,15 +118,18 @@ pub(super) fn drops(ctx: &Context<App>) -> [EventListener; 2] {
     let link = ctx.link().clone();
     let drop = move |event: &Event| {
         let file = of(event, "files").and_then(|files| files.dyn_into::<FileList>().ok()?.get(0));
-        if let Some(file) = file.filter(|file| file.name().ends_with(".lesson")) {
-            event.prevent_default();
-            link.send_message(Msg::Own(Own::Read(file.into())));
+        match file {
+            Some(file) if file.name().ends_with(".lesson") => link.send_message(Msg::Own(Own::Read(file.into()))),
+            Some(file) if FileKind::is_named(&file.name()) => import::read(file.into(), link.clone()),
+            _ => return,
         }
+        event.prevent_default();
     };
     let options = EventListenerOptions::enable_prevent_default;
     [
         EventListener::new_with_options(&document(), "dragover", options(), over),
         EventListener::new_with_options(&document(), "drop", options(), drop),
+        import::pastes(ctx),
     ]
 }
 

@@ -20,6 +20,7 @@ pub(super) fn sessions(app: &App, ctx: &Context<App>) -> Html {
     let keep = ask(ctx, "Keep a copy of the session as", &app.desk.title(), |title| ToWorker::Keep { title });
     let rename = ask(ctx, "The session’s title", &app.desk.title(), |title| ToWorker::Rename { key: None, title });
     let share = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Share));
+    let take_home = ctx.link().callback(|_: MouseEvent| Msg::Step(dialog::Step::Export(Default::default())));
     let import = {
         let link = ctx.link().clone();
         Callback::from(move |event: Event| {
@@ -38,6 +39,7 @@ pub(super) fn sessions(app: &App, ctx: &Context<App>) -> Html {
                 <button class="btn line" onclick={share}>{ "Share a link" }</button>
                 <button class="btn line" onclick={wish(|| ToWorker::Record)}>{ "Make a lesson of it" }</button>
                 <button class="btn line" onclick={wish(|| ToWorker::ExportCurrent)}>{ "Export as a file" }</button>
+                <button class="btn line" onclick={take_home} title="As files for Docker, or as a test">{ "Take it home" }</button>
                 <label class="btn line file">{ "Import a file" }<input type="file" accept=".save" onchange={import} /></label>
             </div>
             if let Some(trouble) = trouble { <p class="bad" role="alert">{ format!("That was not done: {trouble}.") }</p> }

@@ -1,6 +1,10 @@
 //! Your own config in the simulation, and a session out of it: listeners, compose files, properties and exports.
 
-#![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "the tests start the program, and give it files")]
+#![allow(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    reason = "the tests start the program, and give it files"
+)]
 
 mod export;
 mod import;

@@ -24,6 +24,12 @@ impl Worker {
         lesson.into_iter().for_each(|lesson| self.tell(&ToPage::Recorded(lesson)));
     }
 
+    /// Makes files of the session, to take home.
+    pub(super) fn export_as(&self, format: crate::export::Format) {
+        let files = self.run.borrow().as_ref().map(|run| crate::export::export(run.whole(), format));
+        files.into_iter().for_each(|files| self.tell(&ToPage::ExportedAs(format, files)));
+    }
+
     /// Runs a lesson that somebody writes, if its script has changed, and tells what is still missing.
     pub(super) fn make(self: Rc<Self>, text: String, at_end: bool) {
         self.early.take();

@@ -194,6 +194,7 @@ impl Worker {
             ToWorker::Remove { key } => wasm_bindgen_futures::spawn_local(self.remove(key)),
             ToWorker::Import { bytes } => wasm_bindgen_futures::spawn_local(self.import(bytes)),
             ToWorker::ExportCurrent => self.export_current(),
+            ToWorker::ExportAs(format) => self.export_as(format),
             ToWorker::Share => self.share(),
             ToWorker::Follow { link } => wasm_bindgen_futures::spawn_local(self.follow(link)),
             ToWorker::Export { key } => wasm_bindgen_futures::spawn_local(self.export(key)),

@@ -1,19 +1,21 @@
 //! Take it home: the session as files for Docker, or as a test.
 
-use super::app::{App, Msg};
-use super::{dialog, download};
+use super::Step;
 use crate::export::{File, Format};
-use crate::view::Dialog;
+use crate::web::app::{App, Msg};
+use crate::web::{dialog, download};
 use yew::prelude::*;
 
 pub(super) fn dialog(format: Format, app: &App, ctx: &Context<App>) -> Html {
     let choice = |other: Format| {
-        let choose = ctx.link().callback(move |_: MouseEvent| Msg::Open(Dialog::Export(other)));
+        let choose = ctx.link().callback(move |_: MouseEvent| Msg::Step(Step::Export(other)));
         html! { <button aria-pressed={(other == format).to_string()} onclick={choose}>{ other.name() }</button> }
     };
     let about = match format {
         Format::Docker => "The same cluster with Apache’s image, and all that was done as Kafka’s own commands.",
-        _ => "A test that starts this cluster on your machine, and lets your application live through the same faults. It needs the program terrarium.",
+        _ => {
+            "A test that starts this cluster on your machine, and lets your application live through the same faults. It needs the program terrarium."
+        }
     };
     let files = app.desk.exported(format);
     let body = html! {

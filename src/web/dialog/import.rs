@@ -3,13 +3,14 @@
 //! The text is kept beside the dialog, because the dialog goes away while its cluster opens, and so that it is still there
 //! when somebody comes back to mend a line.
 
-use super::app::{App, Msg};
-use super::desk::Desk;
-use super::dialog;
+use super::Step;
 use crate::import::{FileKind, Imported, Report, Warning, check_client};
 use crate::link::SetUp;
 use crate::script::{Script, text_of_file};
-use crate::view::{Dialog, View};
+use crate::view::View;
+use crate::web::app::{App, Msg};
+use crate::web::desk::Desk;
+use crate::web::dialog;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::utils::document;
 use js_sys::{Function, Reflect};
@@ -40,15 +41,16 @@ thread_local! {
 }
 
 fn bring(name: String, text: String, opens: bool) {
-    BROUGHT.with_borrow_mut(|it| *it = Brought { name, text, opens, opened: it.opened.take(), version: it.version + 1 });
+    BROUGHT
+        .with_borrow_mut(|it| *it = Brought { name, text, opens, opened: it.opened.take(), version: it.version + 1 });
 }
 
 fn shown() -> Vec<Msg> {
-    vec![Msg::Go(View::Sandbox), Msg::Open(Dialog::Import)]
+    vec![Msg::Go(View::Sandbox), Msg::Step(Step::Import)]
 }
 
 /// Reads a file, and opens its cluster.
-pub(super) fn read(file: gloo::file::File, link: html::Scope<App>) {
+pub(in crate::web) fn read(file: gloo::file::File, link: html::Scope<App>) {
     wasm_bindgen_futures::spawn_local(async move {
         match gloo::file::futures::read_as_bytes(&file).await.ok().and_then(text_of_file) {
             Some(text) => {
@@ -61,22 +63,27 @@ pub(super) fn read(file: gloo::file::File, link: html::Scope<App>) {
 }
 
 /// Opens a config that somebody pastes on the page, outside any field.
-pub(super) fn pastes(ctx: &Context<App>) -> EventListener {
+pub(in crate::web) fn pastes(ctx: &Context<App>) -> EventListener {
     let link = ctx.link().clone();
-    EventListener::new_with_options(&document(), "paste", EventListenerOptions::enable_prevent_default(), move |event| {
-        let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
-        let in_field = target.is_some_and(|it| matches!(it.tag_name().as_str(), "INPUT" | "TEXTAREA"));
-        let text = || {
-            let data = Reflect::get(event, &"clipboardData".into()).ok()?;
-            let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
-            get.call1(&data, &"text/plain".into()).ok()?.as_string()
-        };
-        if let Some(text) = text().filter(|text| !in_field && FileKind::of_text(text).is_some()) {
-            event.prevent_default();
-            bring(PASTED.into(), text, true);
-            link.send_message_batch(shown());
-        }
-    })
+    EventListener::new_with_options(
+        &document(),
+        "paste",
+        EventListenerOptions::enable_prevent_default(),
+        move |event| {
+            let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+            let in_field = target.is_some_and(|it| matches!(it.tag_name().as_str(), "INPUT" | "TEXTAREA"));
+            let text = || {
+                let data = Reflect::get(event, &"clipboardData".into()).ok()?;
+                let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
+                get.call1(&data, &"text/plain".into()).ok()?.as_string()
+            };
+            if let Some(text) = text().filter(|text| !in_field && FileKind::of_text(text).is_some()) {
+                event.prevent_default();
+                bring(PASTED.into(), text, true);
+                link.send_message_batch(shown());
+            }
+        },
+    )
 }
 
 /// The dialog.
@@ -162,7 +169,13 @@ fn import(props: &Props) -> Html {
         </div>
     };
     let (desk, close, to_open) = (props.desk.clone(), props.close.clone(), script.filter(|_| !is_open));
-    let label = if to_open.is_some() { "Open this cluster" } else if is_open { "Go to the cluster" } else { "Close" };
+    let label = if to_open.is_some() {
+        "Open this cluster"
+    } else if is_open {
+        "Go to the cluster"
+    } else {
+        "Close"
+    };
     let main = Callback::from(move |_: MouseEvent| {
         close.emit(());
         to_open.iter().for_each(|script| open(&desk, script));
@@ -197,7 +210,8 @@ fn findings(summary: &str, report: &Report, is_open: bool, field: &NodeRef) -> H
 
 fn one(warning: &Warning, field: &NodeRef) -> Html {
     let (field, line) = (field.clone(), warning.line);
-    let show = Callback::from(move |_: MouseEvent| field.cast().into_iter().for_each(|field| select_line(&field, line)));
+    let show =
+        Callback::from(move |_: MouseEvent| field.cast().into_iter().for_each(|field| select_line(&field, line)));
     let also: String = warning.also.iter().map(|line| format!(", {line}")).collect();
     html! {
         <li>

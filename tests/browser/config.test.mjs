@@ -1,0 +1,79 @@
+// A config that somebody brings, and a session that they take home.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { becomes, withPage } from "./harness.mjs";
+import { begun, opened } from "./terrarium.mjs";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const viewport = { width: 1440, height: 900 };
+/** @param {string} name */
+const file = (name) => readFileSync(new URL(`../config/files/${name}`, import.meta.url), "utf8");
+/** @param {Page} page @param {string} name */
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+
+/** Drops a file on the page. @param {Page} page @param {string} name @param {string} text */
+const drop = (page, name, text) =>
+  page.evaluate(
+    ([named, content]) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([content], named));
+      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+    },
+    [name, text],
+  );
+
+test("a compose file that is dropped on the course opens, and can be mended", () =>
+  withPage(
+    async (page) => {
+      await page.getByRole("heading").first().waitFor();
+      await drop(page, "docker-compose.yml", file("mistakes.yml"));
+      await page.getByRole("heading", { name: "8 warnings" }).waitFor();
+      await page.locator(".scen", { hasText: "docker-compose.yml" }).waitFor();
+      assert.equal(await page.getByRole("link", { name: "Lesson 11.1" }).first().getAttribute("href"), "?lesson=11.1");
+      await button(page, "line 12").click();
+      const text = page.getByRole("textbox", { name: "The file’s text" });
+      const selected = () => text.evaluate((it) => it.value.slice(it.selectionStart, it.selectionEnd).trim());
+      await becomes(selected, "KAFKA_NUM_PARTITION: 3");
+      await page.keyboard.insertText("      KAFKA_NUM_PARTITIONS: 3");
+      await page.getByRole("heading", { name: "7 warnings" }).waitFor();
+      await button(page, "Open this cluster").waitFor();
+    },
+    { viewport, front: true },
+  ));
+
+test("a pasted file opens, and a client's properties are checked against its cluster", () =>
+  withPage(
+    async (page) => {
+      await opened(page);
+      await page.evaluate((text) => {
+        const clipboardData = new DataTransfer();
+        clipboardData.setData("text/plain", text);
+        document.body.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+      }, file("three-brokers.yml"));
+      await page.locator(".scen", { hasText: "Your config" }).waitFor();
+      await button(page, "Go to the cluster").click();
+      await button(page, "New cluster").click();
+      await button(page, "Bring your config").click();
+      await page.getByRole("textbox", { name: "The file’s text" }).fill("bootstrap.servers=localhost:9092\n");
+      await page.getByText("Use localhost:29092.").waitFor();
+    },
+    { viewport },
+  ));
+
+test("a session is taken home", () =>
+  withPage(
+    async (page) => {
+      await begun(page, "cluster --brokers 2 --controllers 1\nrun 1s\ncrash broker 2\nrun 1s\n");
+      await page.locator(".scen").click();
+      await button(page, "Take it home").click();
+      await page.getByRole("region", { name: "session.sh" }).getByText("docker compose kill broker-2").waitFor();
+      await button(page, "Python").click();
+      const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Save test_session.py").click()]);
+      assert.equal(download.suggestedFilename(), "test_session.py");
+      assert.match(readFileSync(await download.path(), "utf8"), /command\("crash broker 2"\)/);
+    },
+    { viewport },
+  ));
