@@ -20,6 +20,7 @@
 //! | [`broker`] | request handling, replication |
 //! | [`server`] | a node's process: broker, controller or both |
 //! | [`client`] | producer, consumer, admin |
+//! | [`mirror`] | MirrorMaker 2: copies topics from one cluster to another, and translates offsets |
 //! | [`tools`] | Kafka's command-line tools: programs over the admin client, and applications around a client of records |
 //! | [`sim`] | the world: scheduler, network, commands, trace, snapshots |
 //! | [`script`] | the command language: scenario files, tests, the page's terminal |
@@ -51,6 +52,7 @@ pub mod import;
 pub mod lesson;
 pub mod link;
 pub mod machine;
+pub mod mirror;
 pub mod network;
 pub mod quorum;
 pub mod save;

@@ -11,6 +11,11 @@ pub trait Evidence {
     /// The `node.id` of a host that is a node of the cluster.
     fn node(&self, host: HostId) -> Option<i32>;
 
+    /// The cluster of a host: 0, or 1 for a second one.
+    fn cluster(&self, _host: HostId) -> usize {
+        0
+    }
+
     /// A broker's log of a partition, as it lies on its disk, whether its process runs or not.
     fn log(&self, broker: i32, partition: &TopicPartition) -> Option<&Log>;
 

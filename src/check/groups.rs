@@ -61,7 +61,7 @@ struct Again {
 }
 
 /// Offsets, both ends included.
-type Span = (i64, i64);
+pub(super) type Span = (i64, i64);
 
 /// Records that a member passed over when it began behind them.
 #[derive(Clone, Debug)]
@@ -341,6 +341,12 @@ impl Groups {
     /// How often a group's applications worked on a record that was worked on before.
     pub(super) fn duplicates(&self, group: &str) -> u64 {
         self.groups.get(group).map_or(0, |group| group.duplicates)
+    }
+
+    /// The offsets of a partition that a group has worked on, in order, and what its members have committed there.
+    pub(super) fn work(&self, group: &str, tp: &TopicPartition) -> Option<(Vec<Span>, i64)> {
+        let done = self.groups.get(group)?.partitions.get(tp)?;
+        Some((done.worked.iter().map(|(span, _)| *span).collect(), done.committed))
     }
 
     /// How many records before the committed offsets none of a group's applications worked on.

@@ -22,6 +22,7 @@
 //! | `fenced-silent` | a producer whose epoch is over writes nothing to a partition that knows so |
 //! | `copied-once` | each record that a copier has read is once in what its transactions have committed |
 //! | `newest-kept` | compaction leaves the newest committed record of each key |
+//! | `mirror-skips-nothing` | no record that a group has yet to read lies before its translated offset |
 //!
 //! Kafka can be told to lose records. Such a loss is a broken `acked-lost` all the same, and it says which setting
 //! allowed it ([`Allowance`]); a loss that nothing allowed is told apart ([`Laws::unexplained_loss`]). What an unclean
@@ -40,6 +41,7 @@ mod fencing;
 mod groups;
 pub mod jepsen;
 mod loss;
+mod mirrors;
 mod order;
 mod partition;
 mod quorum;
@@ -52,15 +54,17 @@ mod writers;
 pub use compaction::newest_committed;
 pub use evidence::Evidence;
 pub use loss::Allowance;
-pub use verdicts::{Breach, LAWS};
+pub use mirrors::Failover;
+pub use verdicts::{Breach, LAWS, MIRROR_LAW};
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
-use crate::machine::Fact;
+use crate::machine::{Fact, MirrorFact};
 use crate::wire::records;
 use compaction::Cleanings;
 use copies::Copies;
 use fencing::Fencing;
 use groups::Groups;
+use mirrors::Mirrors;
 use order::SendOrder;
 use partition::{Known, Look, PartitionLaw};
 use quorum::QuorumLaw;
@@ -80,7 +84,8 @@ pub struct Laws {
     /// The id of each topic that is or was there, by its name.
     topics: OrdMap<Arc<str>, Uuid>,
     partitions: OrdMap<TopicPartition, Arc<PartitionLaw>>,
-    quorum: QuorumLaw,
+    /// One for each cluster.
+    quorums: [QuorumLaw; 2],
     next_polled: OrdMap<(HostId, TopicPartition), i64>,
     groups: Groups,
     readers: Readers,
@@ -89,6 +94,7 @@ pub struct Laws {
     fencing: Fencing,
     copies: Copies,
     cleanings: Cleanings,
+    mirrors: Mirrors,
 }
 
 /// A law and whether it holds.
@@ -156,6 +162,22 @@ impl Laws {
     /// Why a group's applications worked on records again, or never, as sentences.
     pub fn causes(&self, group: &str) -> Vec<String> {
         self.groups.causes(group)
+    }
+
+    /// What a group did with mirrored records on both clusters.
+    pub fn failover(&self, group: &str) -> Failover {
+        self.mirrors.failover(group, &self.groups)
+    }
+
+    /// How many committed offsets of a topic no mirror has copied yet; none if there is no such topic.
+    pub fn mirror_lag(&self, topic: &Arc<str>, evidence: &dyn Evidence) -> Option<u64> {
+        let lag = |tp: &TopicPartition| {
+            let copied = self.mirrors.copied_to(tp).unwrap_or(0);
+            let lags =
+                evidence.logs(tp).into_iter().map(|log| log.high_watermark() - copied.max(log.log_start_offset()));
+            lags.fold(0, i64::max) as u64
+        };
+        self.topics.get(topic).map(|_| self.partitions.range(all_of(topic)).map(|(tp, _)| lag(tp)).sum())
     }
 
     /// The first loss of acknowledged records that no setting allowed.
@@ -256,12 +278,20 @@ impl Laws {
             Fact::LogsRecovered { .. } => self.restarted(host, evidence),
             Fact::CleaningBegan { .. } | Fact::LogCleaned { .. } => self.cleaning(host, fact, evidence),
             Fact::QuorumRole { role, epoch, .. } if &**role == "Leader" => {
-                self.quorum.leads(host, *epoch, &mut self.verdicts);
+                self.quorums[evidence.cluster(host)].leads(host, *epoch, &mut self.verdicts);
             }
             Fact::MetadataCommitted { base_offset, last_offset, epoch, crc } => {
-                self.quorum.committed(*base_offset, (*last_offset, *epoch, *crc), &mut self.verdicts);
+                self.quorums[evidence.cluster(host)].committed(
+                    *base_offset,
+                    (*last_offset, *epoch, *crc),
+                    &mut self.verdicts,
+                );
             }
             Fact::TopicCreated { topic, id } => self.topic_created(topic, *id),
+            Fact::Mirror(fact) => {
+                let lost = matches!(fact, MirrorFact::Checkpoint { to, .. } if self.may_have_lost(&to.topic));
+                self.mirrors.observe(fact, lost, &mut self.verdicts);
+            }
             Fact::TopicDeleted { topic } => self.forget(topic),
             Fact::PartitionChanged { .. } => self.partition_changed(fact, evidence),
             _ => {}
@@ -371,6 +401,7 @@ impl Laws {
         }
         self.copies.forget(topic);
         self.cleanings.forget(topic);
+        self.mirrors.forget(topic);
     }
 
     /// A broker begins to compact a log, or has done so.

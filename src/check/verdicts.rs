@@ -24,10 +24,14 @@ pub(super) enum Law {
     FencedSilent,
     CopiedOnce,
     NewestKept,
+    MirrorSkipsNothing,
 }
 
 /// How many laws there are.
-pub(super) const COUNT: usize = 16;
+pub(super) const COUNT: usize = 17;
+
+/// The law that only a world with two clusters has.
+pub const MIRROR_LAW: &str = "mirror-skips-nothing";
 
 /// Every law by name, with its promise in a few words; in the order of `Law`.
 pub const LAWS: [(&str, &str); COUNT] = [
@@ -47,6 +51,7 @@ pub const LAWS: [(&str, &str); COUNT] = [
     ("fenced-silent", "Fenced producers write nothing"),
     ("copied-once", "Copiers copy each record once"),
     ("newest-kept", "Compaction keeps the newest"),
+    (MIRROR_LAW, "A mirrored group skips nothing"),
 ];
 
 /// How a law was first broken.

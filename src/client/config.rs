@@ -53,6 +53,8 @@ pub struct CommonClientConfigs {
     pub avro: AvroConfig,
     /// No config of Kafka's: whether it runs in a container or on the host, if it was told. The world reads it.
     pub is_in_docker: Option<bool>,
+    /// No config of Kafka's either: the cluster whose brokers the world makes its bootstrap servers.
+    pub cluster: Option<String>,
 }
 
 impl Default for CommonClientConfigs {
@@ -73,6 +75,7 @@ impl Default for CommonClientConfigs {
             sasl_jaas_config: None,
             avro: AvroConfig::default(),
             is_in_docker: None,
+            cluster: None,
         }
     }
 }

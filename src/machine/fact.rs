@@ -771,4 +771,6 @@ pub enum Fact {
     },
     /// Something about schemas.
     Registry(super::RegistryFact),
+    /// A MirrorMaker did something.
+    Mirror(super::MirrorFact),
 }

@@ -12,11 +12,15 @@
 //!
 //! This module stands below brokers and clients so that neither needs to know the other or the world.
 
+mod cluster_names;
 mod fact;
+mod mirror_fact;
 mod mutant;
 mod registry_fact;
 
+pub use cluster_names::{qualified, qualified_partition, split_topic};
 pub use fact::{Assigned, Fact, LogStartMove, PositionFrom, SegmentDeletion, TransactionCall};
+pub use mirror_fact::MirrorFact;
 pub use mutant::Mutant;
 pub use registry_fact::RegistryFact;
 
@@ -144,6 +148,18 @@ impl<'a> Ctx<'a> {
     /// Takes back that the process ends: the client that has ended is not alone in it.
     pub fn stay(&mut self) {
         self.effects.retain(|effect| !matches!(effect, Effect::Exit));
+    }
+
+    /// Acts, and puts a cluster's name in front of the names in the facts that come of it: for a process that talks to two.
+    pub fn in_cluster<T>(&mut self, cluster: Option<&str>, act: impl FnOnce(&mut Self) -> T) -> T {
+        let before = self.effects.len();
+        let result = act(self);
+        for effect in self.effects.iter_mut().skip(before) {
+            if let (Effect::Fact(fact), Some(cluster)) = (effect, cluster) {
+                fact.qualify(cluster);
+            }
+        }
+        result
     }
 
     /// Tells the trace.

@@ -41,4 +41,6 @@ pub enum Mutant {
     CleanerIgnoresTransactions,
     /// A member of a group takes all partitions of its topics, whatever it was assigned.
     MemberTakesEverything,
+    /// A MirrorMaker takes a group's offset on the source for its offset on the target.
+    MirrorKeepsOffsets,
 }

@@ -249,6 +249,15 @@ impl<'a> Looker<'a> {
             Query::NodeState(node) => self.state(node, at),
             Query::Time => Value::Duration(self.world.now().since(SimTime::ZERO)),
             Query::Controller => self.world.active_controller().map_or(Value::None, number),
+            Query::ControllerOf(name) => match self.world.cluster_named(name) {
+                Ok(cluster) => self.world.active_controller_of(cluster).map_or(Value::None, number),
+                Err(error) => self.miss(at, error.0),
+            },
+            Query::MirrorLag(name) => {
+                self.world.mirror_lag(name).map_or_else(|| self.miss(at, no_topic(self.world, name)), count)
+            }
+            Query::MirrorDuplicates(group) => count(self.world.failover(group).duplicates),
+            Query::MirrorSkipped(group) => count(self.world.failover(group).skipped),
             Query::Assigned(name) => match self.world.consumer(name) {
                 Some(consumer) => {
                     let name = |tp: TopicPartition| Value::Name(tp.to_string());
@@ -268,7 +277,7 @@ impl<'a> Looker<'a> {
                 Some(consumer) => {
                     let positions = consumer.positions().into_iter();
                     positions
-                        .filter(|(known, _)| known == tp)
+                        .filter(|(known, _)| *known == *self.world.split_partition(tp).1)
                         .map(|(_, at)| Value::Number(at))
                         .next()
                         .unwrap_or(Value::None)
@@ -280,7 +289,7 @@ impl<'a> Looker<'a> {
             Query::Skipped(group) => count(self.world.skipped(group)),
             Query::Lag(group, tp) => self.group(group, at, |world, info| lag(world, info, tp.as_ref())),
             Query::Committed(group, tp) => {
-                self.group(group, at, |_, info| committed(info, tp).map_or(Value::None, Value::Number))
+                self.group(group, at, |world, info| committed(world, info, tp).map_or(Value::None, Value::Number))
             }
             Query::Members(group) => self.group(group, at, |world, _| {
                 let info = world.group(group).expect("it was just found");
@@ -398,7 +407,7 @@ fn no_producer(world: &World, name: &str) -> String {
 
 /// How many acknowledged records a topic has lost; none if there is no such topic.
 fn lost_in(world: &World, topic: &str) -> Option<u64> {
-    world.law_state().lost_in(topic)
+    world.law_state().lost_in(&world.trace_name(topic))
 }
 
 fn no_topic(world: &World, name: &str) -> String {
@@ -422,9 +431,14 @@ fn no_group(world: &World, name: &str) -> String {
     no_such("group", name, &groups)
 }
 
+/// Whether a group's partition is the one that was named. The group says which cluster is meant.
+fn is_same(world: &World, own: &TopicPartition, named: &TopicPartition) -> bool {
+    world.split_partition(own).1 == world.split_partition(named).1
+}
+
 /// The offset that a group has committed for a partition.
-fn committed(group: &GroupInfo, tp: &TopicPartition) -> Option<i64> {
-    group.committed.iter().find(|(partition, _)| partition == tp).map(|(_, offset)| *offset)
+fn committed(world: &World, group: &GroupInfo, tp: &TopicPartition) -> Option<i64> {
+    group.committed.iter().find(|(partition, _)| is_same(world, partition, tp)).map(|(_, offset)| *offset)
 }
 
 /// How many records lie between what a group has committed and the leader's high watermark: of one partition, or of all
@@ -434,7 +448,7 @@ fn lag(world: &World, group: &GroupInfo, tp: Option<&TopicPartition>) -> Value {
         let leader = world.partition(partition)?.leader?;
         Some(world.replica(leader, partition)?.high_watermark() - offset)
     };
-    let asked = group.committed.iter().filter(|(partition, _)| tp.is_none_or(|tp| tp == partition));
+    let asked = group.committed.iter().filter(|(partition, _)| tp.is_none_or(|tp| is_same(world, partition, tp)));
     let lags: Vec<Option<i64>> = asked.map(of).collect();
     match lags.is_empty() {
         true => Value::None,

@@ -175,6 +175,14 @@ pub enum Query {
     Controller,
     /// `coordinator(group)`: the id of the broker that coordinates the group.
     Coordinator(String),
+    /// `controller(cluster)`: the active controller of one of two clusters.
+    ControllerOf(String),
+    /// `mirror-lag(topic)`: its committed records that no mirror has copied yet.
+    MirrorLag(String),
+    /// `mirror-duplicates(group)`: records that it worked on in both clusters.
+    MirrorDuplicates(String),
+    /// `mirror-skipped(group)`: records that it is past in the copy, and worked on in neither cluster.
+    MirrorSkipped(String),
 }
 
 /// What an expression comes to.

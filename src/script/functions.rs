@@ -15,7 +15,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
 }
 
 /// Every function. `tp` is a partition such as `orders-0`.
-pub const FUNCTIONS: [Function; 42] = [
+pub const FUNCTIONS: [Function; 45] = [
     function("leader", "tp", "the broker that leads it"),
     function("isr", "tp", "the brokers whose copies are in sync"),
     function("elr", "tp", "the brokers that may lead although they are out of sync"),
@@ -54,7 +54,10 @@ pub const FUNCTIONS: [Function; 42] = [
     function("generation", "group", "how often it was rebalanced"),
     function("coordinator", "group", "the broker that looks after it"),
     function("versions", "subject", "how many versions of it the schema registry has"),
-    function("controller", "", "the active controller"),
+    function("mirror-lag", "topic", "its records that no mirror has copied yet"),
+    function("mirror-duplicates", "group", "records that it worked on in both clusters"),
+    function("mirror-skipped", "group", "mirrored records that it is past and never worked on"),
+    function("controller", "[cluster]", "the active controller"),
     function("state", "NODE or group", "what it is doing"),
     function("time", "", "the time since the start"),
     function("law", "name", "with `holds` behind it: whether a law does"),

@@ -20,7 +20,8 @@ impl World {
     /// # Errors
     /// When it cannot be done; nothing of it has been then.
     pub fn apply(&mut self, line: &str, command: &Command) -> Result<Applied, CommandError> {
-        let applied = self.carry_out(line, command);
+        let command = self.addressed(command)?;
+        let applied = self.carry_out(line, &command);
         self.drop_stale_alarms();
         applied
     }
@@ -82,6 +83,7 @@ impl World {
             Command::ToolInput(host, input) => self.type_into_tool(line, *host, input),
             Command::Fault(fault) => self.carry_out_fault(line, fault),
             Command::Registry { name, config } => self.start_registry(line, name, config),
+            Command::Clusters(command) => self.carry_out_on_clusters(line, command),
             Command::Broker(broker) => self.join(line, broker),
             Command::Controller(controller) => self.join_controller(line, controller),
             Command::Program(deployment) => self.deploy(line, deployment),
@@ -320,10 +322,9 @@ impl World {
         Ok(())
     }
 
-    /// The bootstrap servers that clients are given: every broker.
+    /// The bootstrap servers that clients are given: every broker of the first cluster.
     pub(super) fn bootstrap(&self) -> Vec<Endpoint> {
-        let listeners: Vec<Endpoint> =
-            self.brokers().filter_map(|(_, server)| server.broker_listener().cloned()).collect();
+        let listeners = self.addresses(super::Cluster::First);
         if listeners.is_empty() { vec![ClusterSpec::first_listener()] } else { listeners }
     }
 

@@ -117,6 +117,8 @@ pub enum Command {
         /// Its settings.
         config: RegistryConfig,
     },
+    /// Starts a MirrorMaker, or lets something happen to a whole cluster or to the link between two.
+    Clusters(super::ClusterCommand),
 }
 
 /// A client that is to be started again.

@@ -17,7 +17,7 @@ impl World {
     /// Whether a broker has taken the directory with its log of a partition offline.
     pub fn is_log_offline(&self, host: HostId, tp: &TopicPartition) -> bool {
         let disk = &self.host(host).disk;
-        disk.is_offline(disk.dir_of(tp))
+        disk.is_offline(disk.dir_of(&self.split_partition(tp).1))
     }
 
     /// The directory with this path; all of them without one.

@@ -94,6 +94,12 @@ impl World {
     pub(super) fn carry_out_fault(&mut self, line: &str, fault: &Fault) -> Result<Applied, CommandError> {
         self.check_fault(fault)?;
         let cause = self.commanded(line);
+        self.inflict(fault, cause);
+        Ok(Applied::Done)
+    }
+
+    /// Carries out a fault that makes sense.
+    pub(super) fn inflict(&mut self, fault: &Fault, cause: EventId) {
         match *fault {
             Fault::Crash(host) => self.end(host, End::Crash, cause),
             Fault::PowerLoss(host) => self.end(host, End::PowerLoss, cause),
@@ -146,7 +152,6 @@ impl World {
             Fault::SlowCpu(host, factor) => self.host_mut(host).slow_cpu = factor,
             Fault::Skew(host, micros) => self.host_mut(host).skew_us = micros,
         }
-        Ok(Applied::Done)
     }
 
     /// Refuses what makes no sense, before anything is done.

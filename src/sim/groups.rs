@@ -1,10 +1,12 @@
 //! Looking at groups, as their coordinators have them.
 
+use super::clusters::Cluster;
 use super::world::World;
 use crate::base::{Countdown, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::consumer::{ConsumerGroup, ConsumerMember, Partitions};
 use crate::broker::group::{ClassicGroup, ClassicMember, GroupShard};
+use crate::machine::qualified;
 use crate::wire::StrBytes;
 use crate::wire::consumer_protocol::Assignment;
 use serde::{Deserialize, Serialize};
@@ -92,20 +94,33 @@ impl World {
 
     fn group_with(&self, group: &str, most_members: usize) -> Option<GroupInfo> {
         let shard = self.group_shard(group)?;
-        let id = StrBytes::from_string(group.to_owned());
+        let (cluster, own) = self.split_name(group);
+        let id = StrBytes::from_string(own.to_owned());
         let offset = |(topic, partition, offset): (&StrBytes, i32, i64)| {
             (TopicPartition::new(topic.as_str(), partition), offset)
         };
         let committed = shard.committed_offsets(&id).map(offset).collect();
-        match shard.consumer_group(&id) {
-            Some(known) => Some(self.consumer_group(shard, known, committed, most_members)),
-            None => Some(classic_group(shard, shard.group(&id)?, committed, most_members)),
+        let mut info = match shard.consumer_group(&id) {
+            Some(known) => self.consumer_group((cluster, shard), known, committed, most_members),
+            None => classic_group(shard, shard.group(&id)?, committed, most_members),
+        };
+        if let prefix @ Some(_) = self.prefix(cluster) {
+            let targets = |target: &mut (i32, Vec<TopicPartition>)| {
+                target.1.iter_mut().for_each(|tp| tp.topic = qualified(prefix, &tp.topic))
+            };
+            info.members.iter_mut().filter_map(|member| member.target.as_mut()).for_each(targets);
+            let assigned = info.members.iter_mut().flat_map(|member| &mut member.assigned);
+            assigned
+                .chain(info.committed.iter_mut().map(|(tp, _)| tp))
+                .for_each(|tp| tp.topic = qualified(prefix, &tp.topic));
+            info.id = qualified(prefix, own);
         }
+        Some(info)
     }
 
     fn consumer_group(
         &self,
-        shard: &GroupShard,
+        (cluster, shard): (Cluster, &GroupShard),
         group: &ConsumerGroup,
         committed: Vec<(TopicPartition, i64)>,
         most_members: usize,
@@ -115,8 +130,8 @@ impl World {
             instance: member.instance.as_ref().map(text),
             client: text(&member.client_id),
             host: text(&member.client_host),
-            assigned: self.named(&member.assigned),
-            target: Some((member.epoch, self.named(&group.target(&member.member_id)))),
+            assigned: self.named(cluster, &member.assigned),
+            target: Some((member.epoch, self.named(cluster, &group.target(&member.member_id)))),
             awaits_join: false,
             awaits_sync: false,
             session: shard.session(group.group_id(), &member.member_id),
@@ -136,20 +151,22 @@ impl World {
     }
 
     /// Partitions by the names of their topics, as far as those still exist.
-    fn named(&self, partitions: &Partitions) -> Vec<TopicPartition> {
-        let topics = self.cluster_metadata().map(|metadata| metadata.topics());
+    fn named(&self, cluster: Cluster, partitions: &Partitions) -> Vec<TopicPartition> {
+        let topics = self.metadata_of(cluster).map(|metadata| metadata.topics());
         let name = |id| topics.and_then(|topics| topics.by_id(id)).map(|topic| Arc::<str>::from(&*topic.name));
         partitions.each().filter_map(|(topic, index)| Some(TopicPartition::new(name(topic)?, index))).collect()
     }
 
     /// Every group that a running broker coordinates, by id.
     pub fn groups(&self) -> Vec<GroupInfo> {
-        let shards = self.servers().filter_map(|(_, server)| server.broker()).flat_map(Broker::group_shards);
+        let shards =
+            |cluster| self.servers_of(cluster).filter_map(|(_, server)| server.broker()).flat_map(Broker::group_shards);
         let of = |shard: &GroupShard| {
             let classic = shard.groups().map(|group| group.group_id().to_string());
             classic.chain(shard.consumer_groups().map(|group| group.group_id().to_string())).collect::<Vec<_>>()
         };
-        let ids: SortedSet<String> = shards.flat_map(of).collect();
+        let ids = |cluster| shards(cluster).flat_map(of).map(move |id| qualified(self.prefix(cluster), &id));
+        let ids: SortedSet<Arc<str>> = self.clusters().flat_map(ids).collect();
         ids.iter().filter_map(|id| self.group(id)).collect()
     }
 }

@@ -1,13 +1,15 @@
 //! Looking at a world: every number that is shown is read here from a machine's state.
 
+use super::clusters::Cluster;
 use super::host::{Host, Node};
 use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::{GroupShard, coordinator_partition};
-use crate::check::{Breach, Evidence, LawReport};
+use crate::check::{Breach, Evidence, LawReport, MIRROR_LAW};
 use crate::client::{Consumer, Producer};
 use crate::cluster::{Controller, PartitionRegistration};
+use crate::machine::qualified;
 use crate::server::Server;
 use crate::storage::Log;
 use crate::tools::ToolOutput;
@@ -198,16 +200,26 @@ impl World {
 
     /// The active controller: of several that hold themselves for it, the one of the latest epoch.
     pub fn active_controller(&self) -> Option<i32> {
-        let active = self.controllers().into_iter().filter(|controller| controller.is_active);
+        self.active_controller_of(Cluster::First)
+    }
+
+    /// The same of either cluster.
+    pub fn active_controller_of(&self, cluster: Cluster) -> Option<i32> {
+        let active = self.controllers().into_iter().filter(|it| it.is_active && self.cluster_of(it.host) == cluster);
         active.max_by_key(|controller| controller.epoch).map(|controller| controller.id)
     }
 
     /// The cluster's metadata as far as it is committed: what the controller says that has applied most of it, or when
     /// none runs, the broker.
     pub fn cluster_metadata(&self) -> Option<&Controller> {
-        let controllers = self.servers().filter_map(|(_, server)| server.controller());
+        self.metadata_of(Cluster::First)
+    }
+
+    /// The same of either cluster.
+    pub fn metadata_of(&self, cluster: Cluster) -> Option<&Controller> {
+        let controllers = self.servers_of(cluster).filter_map(|(_, server)| server.controller());
         let controller = controllers.max_by_key(|controller| controller.metadata_end());
-        let brokers = || self.servers().filter_map(|(_, server)| server.broker());
+        let brokers = || self.servers_of(cluster).filter_map(|(_, server)| server.broker());
         let broker = || brokers().max_by_key(|broker| broker.metadata_offset()).map(Broker::metadata_image);
         controller.map(crate::controller::QuorumController::metadata).or_else(broker)
     }
@@ -269,9 +281,15 @@ impl World {
 
     /// Every topic, by name.
     pub fn topics(&self) -> Vec<TopicInfo> {
-        let Some(metadata) = self.cluster_metadata() else { return Vec::new() };
+        self.clusters().flat_map(|cluster| self.topics_of(cluster)).collect()
+    }
+
+    fn topics_of(&self, cluster: Cluster) -> Vec<TopicInfo> {
+        let Some(metadata) = self.metadata_of(cluster) else { return Vec::new() };
         let info = |topic: &crate::cluster::TopicInfo| TopicInfo {
-            name: topic.name.clone(),
+            name: self
+                .prefix(cluster)
+                .map_or_else(|| topic.name.clone(), |prefix| qualified(Some(prefix), &topic.name)),
             id: topic.id,
             partitions: topic.partitions.len() as i32,
             replication_factor: topic.partitions.get(&0).map_or(0, |p| p.replicas.len() as i16),
@@ -292,20 +310,23 @@ impl World {
             last_known_elr: partition.last_known_elr.clone(),
             adding: partition.adding_replicas.clone(),
             removing: partition.removing_replicas.clone(),
-            min_insync_replicas: self.cluster_metadata()?.min_isr(&tp.topic),
+            min_insync_replicas: self.metadata_for(&tp.topic).map(|(metadata, topic)| metadata.min_isr(topic))?,
             recovering: partition.leader_recovery_state == crate::cluster::LeaderRecoveryState::Recovering,
         })
     }
 
     /// A partition as the metadata has it.
     pub(super) fn known_partition(&self, tp: &TopicPartition) -> Option<&PartitionRegistration> {
-        let topic = self.cluster_metadata()?.topics().by_name(&tp.topic)?;
+        let (metadata, topic) = self.metadata_for(&tp.topic)?;
+        let topic = metadata.topics().by_name(topic)?;
         topic.partitions.get(&tp.partition).map(|partition| &**partition)
     }
 
     /// A broker's log of a partition, if it holds one; also while its process does not run.
     pub fn replica(&self, broker_id: i32, tp: &TopicPartition) -> Option<&Log> {
-        self.host(self.host_of_node(broker_id)?).disk.log(tp)
+        let (cluster, tp) = self.split_partition(tp);
+        let host = self.host_of_node(broker_id).filter(|host| self.cluster_of(*host) == cluster)?;
+        self.host(host).disk.log(&tp)
     }
 
     /// What a tool printed and how it ended, once it has.
@@ -335,14 +356,15 @@ impl World {
     /// The broker that coordinates a group, or would: the leader of the group's partition of `__consumer_offsets`, as
     /// the controller knows it. None while there is no such topic or no leader.
     pub fn coordinator(&self, group: &str) -> Option<i32> {
-        let topic = self.cluster_metadata()?.topics().by_name("__consumer_offsets")?;
+        let (metadata, group) = self.metadata_for(group)?;
+        let topic = metadata.topics().by_name("__consumer_offsets")?;
         let partition = topic.partitions.get(&coordinator_partition(group, topic.partitions.len() as i32))?;
         partition.has_leader().then_some(partition.leader)
     }
 
     /// The shard of a group at the broker that the controller knows as its coordinator, once that has loaded it.
     pub(super) fn group_shard(&self, group: &str) -> Option<&GroupShard> {
-        self.broker(self.coordinator(group)?)?.group_shard(group)
+        self.broker(self.coordinator(group)?)?.group_shard(self.split_name(group).1)
     }
 
     /// How many acknowledged records are in no committed log.
@@ -363,22 +385,22 @@ impl World {
 
     /// How often a group's applications worked on a record that one of them had worked on before.
     pub fn duplicates(&self, group: &str) -> u64 {
-        self.law_state().duplicates(group)
+        self.law_state().duplicates(&self.trace_name(group))
     }
 
     /// How many records before its committed offsets none of a group's applications worked on.
     pub fn unprocessed(&self, group: &str) -> u64 {
-        self.law_state().unprocessed(group)
+        self.law_state().unprocessed(&self.trace_name(group))
     }
 
     /// How many of those its members passed over: by `auto.offset.reset`, a seek, or an offset that somebody set.
     pub fn skipped(&self, group: &str) -> u64 {
-        self.law_state().skipped(group)
+        self.law_state().skipped(&self.trace_name(group))
     }
 
     /// Why a group's applications worked on records again, or never.
     pub fn duplicate_causes(&self, group: &str) -> Vec<String> {
-        self.law_state().causes(group)
+        self.law_state().causes(&self.trace_name(group))
     }
 
     /// The first loss of acknowledged records that no setting allowed, if there was one.
@@ -399,6 +421,7 @@ impl World {
     /// Each law and whether it holds. Losses that somebody allowed break none.
     pub fn laws(&self) -> Vec<LawReport> {
         let mut laws = self.law_state().report();
+        laws.retain(|law| self.spec().second.is_some() || law.name != MIRROR_LAW);
         if let Some(loss) = self.first_loss().filter(|_| self.allows_losses()) {
             laws.iter_mut().filter(|law| law.breach.as_ref() == Some(loss)).for_each(|law| law.breach = None);
         }
@@ -418,12 +441,17 @@ impl Evidence for World {
         }
     }
 
+    fn cluster(&self, host: HostId) -> usize {
+        self.cluster_of(host) as usize
+    }
+
     fn log(&self, broker: i32, partition: &TopicPartition) -> Option<&Log> {
         self.replica(broker, partition)
     }
 
     fn logs(&self, partition: &TopicPartition) -> Vec<&Log> {
-        self.brokers().filter_map(|(host, _)| self.host(host).disk.log(partition)).collect()
+        let (cluster, partition) = self.split_partition(partition);
+        self.servers_of(cluster).filter_map(|(host, _)| self.host(host).disk.log(&partition)).collect()
     }
 
     fn reads_committed(&self, host: HostId) -> bool {
@@ -431,6 +459,6 @@ impl Evidence for World {
     }
 
     fn allows_unclean_election(&self, topic: &str) -> bool {
-        self.cluster_metadata().is_some_and(|metadata| metadata.unclean_election_enabled(topic))
+        self.metadata_for(topic).is_some_and(|(metadata, topic)| metadata.unclean_election_enabled(topic))
     }
 }

@@ -9,6 +9,7 @@
 
 mod application;
 mod apply;
+mod clusters;
 mod command;
 mod disk_faults;
 mod docker;
@@ -18,6 +19,7 @@ mod history;
 mod host;
 mod http;
 mod looking;
+mod mirrors;
 mod net;
 mod nodes;
 mod outside;
@@ -32,6 +34,7 @@ mod trace;
 mod world;
 
 pub use application::process_of;
+pub use clusters::{Cluster, ClusterCommand, LinkFault, NodesFault};
 pub use command::{Applied, Command, CommandError, Restart};
 pub use docker::{Container, GATEWAY_LISTENER, Place, Route, Unreachable, is_loopback};
 pub use faults::Fault;

@@ -1,5 +1,6 @@
 //! The cluster's nodes: what each is set up with at the world's start, and brokers that join a cluster that runs.
 
+use super::clusters::Cluster;
 use super::command::{Applied, CommandError};
 use super::host::{Host, Node};
 use super::spec::{BrokerSpec, ClusterSpec};
@@ -42,25 +43,28 @@ impl World {
     pub(super) fn join(&mut self, line: &str, new: &NewBroker) -> Result<Applied, CommandError> {
         let id = new.id;
         self.check_new_node(id)?;
-        let listener = self.free_listener(new)?;
+        let cluster = self.cluster_for(id, |spec| spec.brokers.iter().map(|broker| broker.id).min());
+        let listener = self.free_listener(new, cluster)?;
         let broker = BrokerSpec {
             rack: new.rack.clone(),
             configs: new.configs.clone(),
             ..BrokerSpec::new(id, listener.clone())
         };
-        let setup = broker_setup(self.spec(), self.seed(), &broker);
-        Ok(self.start_node(line, format!("broker {id}"), listener, setup))
+        let setup = broker_setup(self.spec_of(cluster), self.seed(), &broker);
+        Ok(self.start_node(line, (format!("broker {id}"), cluster), listener, setup))
     }
 
     /// A controller joins: it reads the metadata log as an observer, until somebody makes it a voter.
     pub(super) fn join_controller(&mut self, line: &str, new: &NewController) -> Result<Applied, CommandError> {
         self.check_new_node(new.id)?;
+        let cluster = self.cluster_for(new.id, |spec| Some(spec.first_controller_id));
         let known: Vec<(i32, Endpoint)> = self
-            .servers()
+            .servers_of(cluster)
             .filter_map(|(_, server)| Some((server.id(), server.controller_listener()?.clone())))
             .collect();
-        let is_dynamic = self.servers().filter_map(|(_, server)| server.raft()).any(|raft| raft.replica().is_dynamic());
-        if !is_dynamic && !self.spec().has_dynamic_quorum {
+        let is_dynamic =
+            self.servers_of(cluster).filter_map(|(_, server)| server.raft()).any(|raft| raft.replica().is_dynamic());
+        if !is_dynamic && !self.spec_of(cluster).has_dynamic_quorum {
             let ids: Vec<String> = known.iter().map(|(id, _)| id.to_string()).collect();
             return Err(CommandError(format!(
                 "If process.roles contains the 'controller' role, the node id {} must be included in the set of voters \
@@ -80,9 +84,9 @@ impl World {
             voters: known,
             is_dynamic: true,
             formatted: None,
-            ..node_setup(self.spec(), self.seed(), new.id, &new.configs)
+            ..node_setup(self.spec_of(cluster), self.seed(), new.id, &new.configs)
         };
-        Ok(self.start_node(line, format!("controller {}", new.id), listener, setup))
+        Ok(self.start_node(line, (format!("controller {}", new.id), cluster), listener, setup))
     }
 
     fn check_new_node(&self, id: i32) -> Result<(), CommandError> {
@@ -92,11 +96,18 @@ impl World {
         Err(CommandError(format!("there is a {name} already{starts}")))
     }
 
-    fn start_node(&mut self, line: &str, name: String, listener: Endpoint, setup: ServerSetup) -> Applied {
+    fn start_node(
+        &mut self,
+        line: &str,
+        (name, cluster): (String, Cluster),
+        listener: Endpoint,
+        setup: ServerSetup,
+    ) -> Applied {
         let id = setup.id;
         let node = Node::Server(Box::new(Server::new(setup)));
         let cause = self.commanded(line);
         let host = self.add_host_because(Host::new(name, node, self.seed(), self.now()), Some(cause));
+        self.place(host, cluster);
         Arc::make_mut(&mut self.nodes).insert(id, host);
         self.listeners.insert(listener, host);
         self.with_host(host, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
@@ -130,10 +141,10 @@ impl World {
     }
 
     /// Where a broker that joins listens.
-    fn free_listener(&self, new: &NewBroker) -> Result<Endpoint, CommandError> {
+    fn free_listener(&self, new: &NewBroker, cluster: Cluster) -> Result<Endpoint, CommandError> {
         let host = new.host.clone().unwrap_or_else(|| "localhost".into());
         let Some(port) = new.port else {
-            let ports = self.brokers().filter_map(|(_, server)| Some(server.broker_listener()?.port));
+            let ports = self.addresses(cluster).into_iter().map(|address| address.port);
             let mut endpoint = Endpoint { host, port: ports.max().unwrap_or(9091).wrapping_add(1) };
             while self.listeners.contains_key(&endpoint) || self.spec().uses_port(endpoint.port) {
                 endpoint.port = endpoint.port.wrapping_add(1);
@@ -186,6 +197,8 @@ fn node_setup(spec: &ClusterSpec, seed: u64, id: i32, own: &[(String, String)]) 
     let set = shipped.iter().chain(&spec.configs).chain(own);
     let file: ConfigMap = set.map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect();
     let voters = spec.voters();
+    // Only a second cluster has other controllers than from the usual id on.
+    let is_second = spec.first_controller_id != super::FIRST_CONTROLLER_ID;
     let is_first = voters.iter().any(|(voter, _)| *voter == id);
     ServerSetup {
         id,
@@ -196,7 +209,7 @@ fn node_setup(spec: &ClusterSpec, seed: u64, id: i32, own: &[(String, String)]) 
         is_dynamic: spec.has_dynamic_quorum,
         formatted: (spec.has_dynamic_quorum && is_first).then(|| first_voters(&voters, directory)),
         voters,
-        cluster_id: crate::cluster::uuid_text(uuid("cluster id")).into(),
+        cluster_id: crate::cluster::uuid_text(uuid(if is_second { "second cluster id" } else { "cluster id" })).into(),
         directory_id: directory(id),
         file: Arc::new(file),
     }

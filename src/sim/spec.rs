@@ -23,6 +23,13 @@ pub struct ClusterSpec {
     pub start_ms: i64,
     /// The metadata log says who the quorum's voters are (`kraft.version` 1), and they can change.
     pub has_dynamic_quorum: bool,
+    /// What commands call it in a world with two clusters.
+    pub name: Arc<str>,
+    /// Id of its first controller that is a node of its own.
+    pub first_controller_id: i32,
+    /// The world's second cluster. No node of it has an id or a port of the first's. Its `network` is the link between the
+    /// two; within it, messages travel as within the first.
+    pub second: Option<Box<ClusterSpec>>,
 }
 
 /// One broker.
@@ -129,6 +136,9 @@ impl ClusterSpec {
             network: NetworkProfile::TEACHING,
             start_ms: Self::DEFAULT_START_MS,
             has_dynamic_quorum: false,
+            name: "A".into(),
+            first_controller_id: FIRST_CONTROLLER_ID,
+            second: None,
         }
     }
 
@@ -157,7 +167,7 @@ impl ClusterSpec {
             }
             Controllers::Separate(count) => {
                 let first = self.brokers.first().map_or(&to_come, |broker| &broker.listener);
-                (0..count).map(|n| (FIRST_CONTROLLER_ID + i32::from(n), first)).collect()
+                (0..count).map(|n| (self.first_controller_id + i32::from(n), first)).collect()
             }
         };
         let mut voters: Vec<(i32, Endpoint)> = Vec::with_capacity(own.len());

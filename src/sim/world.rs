@@ -1,5 +1,6 @@
 //! The world itself: clock, scheduler, hosts, connections.
 
+use super::clusters::Cluster;
 use super::faults::Link;
 use super::host::{Alarm, Host, Node};
 use super::net::{Cargo, Connection, Connections, InFlight, Side};
@@ -11,11 +12,12 @@ use super::spec::{ClusterSpec, NetworkProfile};
 use super::told::Told;
 use super::trace::{Packet, TraceEvent, TraceKind};
 use crate::base::{
-    ConnId, Endpoint, EventId, HostId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, TraceHasher, Vector,
+    ConnId, Endpoint, EventId, HostId, OrdSet, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, TraceHasher,
+    Vector,
 };
 use crate::broker::BrokerProcess;
 use crate::check::{Allowance, Laws};
-use crate::machine::{Ctx, Effect, Fact, Input, Mutant};
+use crate::machine::{Ctx, Effect, Fact, Input, Mutant, qualified_partition};
 use crate::server::Server;
 use crate::wire::http::HTTP_API;
 use crate::wire::{Message, request_head};
@@ -58,7 +60,10 @@ pub struct World {
     /// What allows records to be lost.
     pub(super) permissions: Vector<Arc<dyn Permission>>,
     pub(super) requests: Requests,
-    told: Told,
+    /// One for each cluster.
+    told: [Told; 2],
+    /// The hosts on the side of a second cluster.
+    pub(super) in_second: OrdSet<HostId>,
     mutant: Option<Mutant>,
     /// The hosts of the cluster's nodes.
     pub(super) nodes: Arc<SortedMap<i32, HostId>>,
@@ -100,12 +105,16 @@ impl World {
             laws: Laws::default(),
             permissions: Vector::new(),
             requests: Requests::default(),
-            told: Told::default(),
+            told: Default::default(),
+            in_second: OrdSet::default(),
             mutant: None,
             nodes: Arc::default(),
             effects: Vec::new(),
         };
-        let setups = node_setups(&world.spec.clone(), seed);
+        let mut setups = node_setups(&world.spec, seed);
+        let of_first = setups.len();
+        setups.extend(world.spec.second.iter().flat_map(|second| node_setups(second, seed)));
+        (of_first..setups.len()).for_each(|host| world.place(HostId(host as u32), Cluster::Second));
         world.nodes = Arc::new(setups.iter().zip(0..).map(|(setup, host)| (setup.id, HostId(host))).collect());
         for setup in setups {
             let name = match setup.broker {
@@ -357,9 +366,13 @@ impl World {
         }
     }
 
-    fn tell(&mut self, host: HostId, fact: Fact, cause: Option<EventId>) {
-        if self.told.is_repeated(host, &fact) {
+    fn tell(&mut self, host: HostId, mut fact: Fact, cause: Option<EventId>) {
+        let cluster = self.cluster_of(host);
+        if self.told[cluster as usize].is_repeated(host, &fact) {
             return;
+        }
+        if let Some(prefix) = self.prefix(cluster).filter(|_| !self.is_mirror(host)) {
+            fact.qualify(prefix);
         }
         let event = self.emit(Some(host), cause, TraceKind::Fact(fact));
         let mut laws = std::mem::take(&mut self.laws);
@@ -372,7 +385,9 @@ impl World {
     /// Tells the laws what a power loss or a new disk has left of a node's logs.
     pub(super) fn tell_logs_cut(&mut self, event: EventId, node: (i32, Allowance), ends: &[(TopicPartition, i64)]) {
         let mut laws = std::mem::take(&mut self.laws);
-        laws.logs_cut(event, node, ends, self);
+        let prefix = self.host_of_node(node.0).and_then(|host| self.prefix(self.cluster_of(host)));
+        let ends: Vec<_> = ends.iter().map(|(tp, end)| (qualified_partition(prefix, tp), *end)).collect();
+        laws.logs_cut(event, node, &ends, self);
         self.laws = laws;
     }
 
@@ -418,6 +433,7 @@ impl World {
 
     fn connect(&mut self, client: HostId, conn: ConnId, to: &Endpoint, cause: Option<EventId>) {
         let (host, socket) = self.find_listener(client, to, cause);
+        host.into_iter().for_each(|server| self.follow(client, server));
         let to = &socket;
         let listens = |id: &HostId| {
             let host = self.host(*id);
@@ -587,7 +603,12 @@ impl World {
     /// the world adds nothing to it but what a fault asks for.
     pub(super) fn way(&self, from: HostId, to: Option<HostId>) -> NetworkProfile {
         let is_outside = self.outside.is_some() && (self.outside == Some(from) || self.outside == to);
-        let network = if is_outside { NetworkProfile::NONE } else { self.spec.network };
+        let crosses = |to: &HostId| self.cluster_of(from) != self.cluster_of(*to);
+        let network = match &self.spec.second {
+            _ if is_outside => NetworkProfile::NONE,
+            Some(second) if to.as_ref().is_some_and(crosses) => second.network,
+            _ => self.spec.network,
+        };
         let link = to.and_then(|to| self.links.get(&(from, to)));
         NetworkProfile { latency: link.and_then(|link| link.latency).unwrap_or(network.latency), ..network }
     }

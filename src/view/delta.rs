@@ -78,6 +78,8 @@ pub struct Delta {
     pub controllers: MapDelta<i32, ControllerView>,
     /// The quorum, if it changed.
     pub quorum: Option<QuorumView>,
+    /// What is known of two clusters, if it changed.
+    pub clusters: Option<Option<super::scene::TwoClusters>>,
     /// Topics.
     pub topics: MapDelta<Arc<str>, TopicView>,
     /// Partitions.
@@ -109,6 +111,7 @@ impl Delta {
             brokers: MapDelta::between(&old.brokers, &new.brokers),
             controllers: MapDelta::between(&old.controllers, &new.controllers),
             quorum: (old.quorum != new.quorum).then(|| new.quorum.clone()),
+            clusters: (old.clusters != new.clusters).then(|| new.clusters.clone()),
             topics: MapDelta::between(&old.topics, &new.topics),
             partitions: MapDelta::between(&old.partitions, &new.partitions),
             replicas: MapDelta::between(&old.replicas, &new.replicas),
@@ -142,6 +145,9 @@ impl Delta {
         if let Some(registry) = self.registry {
             scene.registry = registry;
         }
+        if let Some(clusters) = self.clusters {
+            scene.clusters = clusters;
+        }
         if let Some(laws) = self.laws {
             scene.laws = laws;
         }
@@ -152,6 +158,7 @@ impl Delta {
         self.brokers.is_empty()
             && self.controllers.is_empty()
             && self.quorum.is_none()
+            && self.clusters.is_none()
             && self.topics.is_empty()
             && self.partitions.is_empty()
             && self.replicas.is_empty()
@@ -169,6 +176,10 @@ impl Delta {
     pub fn reshapes(&self, scene: &Scene) -> bool {
         self.brokers.adds(&scene.brokers)
             || self.controllers.adds(&scene.controllers)
+            || self
+                .clusters
+                .as_ref()
+                .is_some_and(|new| new.as_ref().map(|it| &it.second) != scene.clusters.as_ref().map(|it| &it.second))
             || !self.topics.is_empty()
             || !self.partitions.is_empty()
             || self.producers.adds(&scene.producers)

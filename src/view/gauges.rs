@@ -115,23 +115,30 @@ impl Gauges {
 
     fn controllers(&mut self, scene: &Scene, now: f64) {
         let bean = |name: &str| format!("kafka.controller:type=KafkaController,name={name}");
-        if let Some(active) = scene.quorum.active.filter(|id| scene.controller_process(*id).is_up()) {
+        let is_active =
+            |id: &&i32| scene.quorum_of(**id).active == Some(**id) && scene.controller_process(**id).is_up();
+        for active in scene.controllers.keys().filter(is_active) {
+            let side = scene.side_of_node(*active);
+            let brokers = || scene.brokers.values().filter(|b| scene.side_of_host(b.host) == side);
+            let partitions =
+                || scene.partitions.iter().filter(|(tp, _)| scene.side_of_name(&tp.topic) == side).map(|(_, p)| p);
+            let topics = scene.topics.keys().filter(|name| scene.side_of_name(name) == side);
             let of = format!("controller {active}");
-            let fenced = scene.brokers.values().filter(|b| b.epoch.is_some() && b.fenced).count();
-            let serving = scene.brokers.values().filter(|b| b.epoch.is_some() && !b.fenced).count();
-            let offline = scene.partitions.values().filter(|p| p.leader.is_none()).count();
-            let preferred = scene.partitions.values().filter(|p| p.leader != p.replicas.first().copied()).count();
+            let fenced = brokers().filter(|b| b.epoch.is_some() && b.fenced).count();
+            let serving = brokers().filter(|b| b.epoch.is_some() && !b.fenced).count();
+            let offline = partitions().filter(|p| p.leader.is_none()).count();
+            let preferred = partitions().filter(|p| p.leader != p.replicas.first().copied()).count();
             self.put(&bean("ActiveBrokerCount"), &of, now, serving as f64);
             self.put(&bean("FencedBrokerCount"), &of, now, fenced as f64);
-            self.put(&bean("GlobalTopicCount"), &of, now, scene.topics.len() as f64);
-            self.put(&bean("GlobalPartitionCount"), &of, now, scene.partitions.len() as f64);
+            self.put(&bean("GlobalTopicCount"), &of, now, topics.count() as f64);
+            self.put(&bean("GlobalPartitionCount"), &of, now, partitions().count() as f64);
             self.put(&bean("OfflinePartitionsCount"), &of, now, offline as f64);
             self.put(&bean("PreferredReplicaImbalanceCount"), &of, now, preferred as f64);
         }
         for (id, view) in &scene.controllers {
             if scene.controller_process(*id).is_up() {
                 let of = format!("controller {id}");
-                let active = f64::from(u8::from(scene.quorum.active == Some(*id)));
+                let active = f64::from(u8::from(scene.quorum_of(*id).active == Some(*id)));
                 self.put(&bean("ActiveControllerCount"), &of, now, active);
                 self.attribute("kafka.server:type=raft-metrics", &of, "current-epoch", now, f64::from(view.epoch));
                 self.attribute("kafka.server:type=raft-metrics", &of, "log-end-offset", now, view.leo as f64);

@@ -327,7 +327,7 @@ fn broker(scene: &Scene, id: i32, now: f64) -> Sheet {
         out.row("Broker epoch", epoch);
     }
     if up && !scene.controllers.is_empty() {
-        let behind = (scene.quorum.hw - view.metadata_offset).max(0);
+        let behind = (scene.quorum_of(id).hw - view.metadata_offset).max(0);
         let text = if behind > 0 {
             format!("{} ({behind} behind)", view.metadata_offset)
         } else {
@@ -375,11 +375,11 @@ fn controller(scene: &Scene, id: i32, now: f64) -> Sheet {
     let mut out = Sheet { title: format!("Controller {id}"), ..Sheet::default() };
     let Some(view) = scene.controllers.get(&id) else { return out };
     process(&mut out, scene, view.host, now);
-    let active = scene.quorum.active == Some(id) && scene.controller_process(id).is_up();
+    let active = scene.quorum_of(id).active == Some(id) && scene.controller_process(id).is_up();
     if active && out.state.is_none() {
         out.state = Some(("Active".into(), Tone::Plain));
     }
-    out.lead = match scene.quorum.active {
+    out.lead = match scene.quorum_of(id).active {
         _ if active => "It leads the metadata log: brokers register, beat and ask here.".into(),
         Some(leader) => format!("It follows controller {leader}, and would stand for election if that fell silent."),
         None => "The quorum has no leader: nothing about the cluster can change.".into(),
@@ -388,12 +388,12 @@ fn controller(scene: &Scene, id: i32, now: f64) -> Sheet {
     out.row("Quorum epoch", view.epoch);
     out.row("Metadata log ends at", view.leo);
     out.row("Committed up to", view.hw.map_or("not known yet".into(), |hw| hw.to_string()));
-    let others = scene.controllers.iter().map(|(other, c)| {
+    let others = scene.controllers.iter().filter(|(other, _)| scene.side_of_node(**other) == scene.side_of_node(id)).map(|(other, c)| {
         let tone = if scene.controller_process(*other).is_up() { Tone::Plain } else { Tone::Quiet };
         (vec![other.to_string(), c.role.to_string(), c.epoch.to_string(), c.leo.to_string()], tone)
     });
     out.tables.push(Table { title: "Quorum", head: vec!["", "role", "epoch", "LEO"], rows: others.collect() });
-    if let Some(record) = &scene.quorum.record {
+    if let Some(record) = &scene.quorum_of(id).record {
         out.row("Last record", format!("@{} {}", record.offset, record.words));
     }
     out

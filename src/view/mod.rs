@@ -28,6 +28,7 @@ mod judging;
 mod lags;
 mod layout;
 mod members;
+mod mirroring;
 mod narrate;
 mod observe;
 mod packet;
@@ -94,7 +95,7 @@ pub use scene::{
     BrokerPhase, BrokerView, Cell, ConsumerView, ControllerView, CutView, Election, GroupState, GroupView, Health,
     Holding, HostView, LawView, LinkView, MemberInfo, PartitionView, Process, ProducerView, ProgramView, QuorumRecord,
     QuorumView, RaftRole, ReplicaKey, ReplicaView, Role, Scene, SetConfig, Standing, TAIL, TopicView, TransactionPart,
-    TransactionStage, acks_label,
+    TransactionStage, TwoClusters, acks_label,
 };
 pub use segments::SegmentView;
 pub use select::{Selection, Toward, group_word, process_word, rows};

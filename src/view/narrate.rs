@@ -186,6 +186,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         | Fact::CommitFailed { .. } => return member_text(fact, who),
         Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
         Fact::Registry(fact) => super::scene::registry::registry_text(fact, who),
+        Fact::Mirror(fact) => super::mirroring::fact_text(fact, who),
         Fact::Unreachable { address, reason } => (Alarm, format!("{who} cannot reach {address}: {reason}.")),
         Fact::FrameRefused { reason, .. } => (Alarm, format!("{who} closes a connection: {reason}.")),
         Fact::Refused { partition, error } => (Alarm, format!("{who} refuses a request for {partition}: {error}.")),

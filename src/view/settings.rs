@@ -5,7 +5,7 @@ use super::catalogue::{Catalogue, KnownConfig};
 use super::client_configs;
 use crate::base::SortedMap;
 use crate::cluster::{ConfigMap, ConfigSource, ResourceType};
-use crate::sim::World;
+use crate::sim::{Cluster, World};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -80,7 +80,7 @@ impl Settings {
         let mut out = Self { owner: owner.clone(), own: SortedMap::new(), under: SortedMap::new() };
         match owner {
             Owner::Topic(topic) => out.topic(world, topic),
-            Owner::Brokers => out.own = set_on(world, ResourceType::Broker, ""),
+            Owner::Brokers => out.own = set_on(world, Cluster::First, ResourceType::Broker, ""),
             Owner::Broker(id) => out.broker(world, *id),
             Owner::Producer(name) => out.client(world.producer_to_be(name).map(client_configs::producer), true),
             Owner::Consumer(name) => out.client(world.consumer_to_be(name).map(client_configs::consumer), false),
@@ -97,8 +97,9 @@ impl Settings {
     }
 
     fn topic(&mut self, world: &World, topic: &str) {
-        self.own = set_on(world, ResourceType::Topic, topic);
-        let effective = world.cluster_metadata().map(|m| m.effective_topic_configs(&ConfigMap::new()));
+        let (cluster, topic) = world.split_name(topic);
+        self.own = set_on(world, cluster, ResourceType::Topic, topic);
+        let effective = world.metadata_of(cluster).map(|m| m.effective_topic_configs(&ConfigMap::new()));
         for config in effective.into_iter().flatten() {
             let place = match config.source {
                 ConfigSource::DynamicBroker | ConfigSource::DynamicDefaultBroker => CLUSTER_WIDE,
@@ -121,12 +122,14 @@ impl Settings {
     }
 
     fn broker(&mut self, world: &World, id: i32) {
-        self.own = set_on(world, ResourceType::Broker, &id.to_string());
-        let file = world.brokers().find(|(_, server)| server.id() == id).map(|(_, server)| server.file());
+        let broker = world.brokers().find(|(_, server)| server.id() == id);
+        let cluster = broker.map_or(Cluster::First, |(host, _)| world.cluster_of(host));
+        self.own = set_on(world, cluster, ResourceType::Broker, &id.to_string());
+        let file = broker.map(|(_, server)| server.file());
         for (name, value) in file.iter().flat_map(|file| file.iter()) {
             self.under.insert(name.clone(), (value.clone(), FILE.into()));
         }
-        for (name, value) in set_on(world, ResourceType::Broker, "") {
+        for (name, value) in set_on(world, cluster, ResourceType::Broker, "") {
             self.under.insert(name, (value, CLUSTER_WIDE.into()));
         }
     }
@@ -135,8 +138,8 @@ impl Settings {
 const CLUSTER_WIDE: &str = "the cluster-wide default";
 const FILE: &str = "the broker’s file";
 
-fn set_on(world: &World, kind: ResourceType, name: &str) -> SortedMap<Arc<str>, Arc<str>> {
-    let set = world.cluster_metadata().and_then(|metadata| metadata.configs().of(kind, name));
+fn set_on(world: &World, cluster: Cluster, kind: ResourceType, name: &str) -> SortedMap<Arc<str>, Arc<str>> {
+    let set = world.metadata_of(cluster).and_then(|metadata| metadata.configs().of(kind, name));
     set.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 

@@ -157,8 +157,15 @@ impl Wait {
 }
 
 fn election(scene: &Scene) -> Option<Wait> {
-    let since = scene.quorum.leaderless_since?;
-    let up = scene.controllers.iter().filter(|(id, _)| scene.controller_process(**id) == Process::Running);
+    // Nobody waits for an election in a cluster that is down.
+    let is_awaited = |id: &&i32| scene.clusters.is_none() || scene.controller_process(**id).is_up();
+    let leaderless = |id: &i32| Some((scene.side_of_node(*id), scene.quorum_of(*id).leaderless_since?));
+    let (side, since) = scene.controllers.keys().filter(is_awaited).find_map(leaderless)?;
+    let up = scene
+        .controllers
+        .iter()
+        .filter(|(id, _)| scene.side_of_node(**id) == side)
+        .filter(|(id, _)| scene.controller_process(**id) == Process::Running);
     let next = up.filter_map(|(id, view)| Some((view.patience?, *id))).min();
     let kind = WaitKind::Election { next: next.map(|(_, id)| id) };
     Some(match next {

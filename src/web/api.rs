@@ -236,7 +236,7 @@ fn controller(scene: &Scene, id: i32) -> ControllerState {
         id,
         process: process_word(scene.controller_process(id)).unwrap_or("running"),
         role: view.role.to_string(),
-        active: scene.quorum.active == Some(id),
+        active: scene.quorum_of(id).active == Some(id),
         epoch: view.epoch,
     }
 }

@@ -128,7 +128,7 @@ fn brokers(ctx: &Context<App>, scene: &Scene) -> Html {
 fn controllers(ctx: &Context<App>, scene: &Scene) -> Html {
     let row = |(id, view): (&i32, &crate::view::ControllerView)| {
         let state = process_word(scene.controller_process(*id)).unwrap_or("running");
-        let active = if scene.quorum.active == Some(*id) { ", active" } else { "" };
+        let active = if scene.quorum_of(*id).active == Some(*id) { ", active" } else { "" };
         html! {
             <tr key={*id}>{ head(ctx, format!("Controller {id}"), Selection::Controller(*id)) }<td>{ state }</td>
                 <td>{ format!("{}{active}", view.role) }</td><td class="r">{ view.epoch }</td><td class="r">{ view.leo }</td></tr>

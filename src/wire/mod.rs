@@ -32,6 +32,7 @@ mod message;
 mod metadata_log;
 #[rustfmt::skip]
 pub mod metadata_records;
+pub mod mirror_records;
 pub mod quota;
 mod record_codec;
 pub mod records;

@@ -26,6 +26,8 @@ pub struct ConsumerChanges {
     pub properties: Vec<(String, String)>,
     /// Whether it runs in a container or on the host.
     pub is_in_docker: Option<bool>,
+    /// The cluster that it talks to, by name.
+    pub cluster: Option<String>,
 }
 
 impl ConsumerChanges {
@@ -54,6 +56,7 @@ impl ConsumerChanges {
         application.poison = self.poison.clone().or(application.poison.take());
         application.dies = self.dies;
         config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);
+        config.common.cluster = self.cluster.clone().or(config.common.cluster);
         config.validate()?;
         Ok(config)
     }

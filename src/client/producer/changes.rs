@@ -22,6 +22,8 @@ pub struct ProducerChanges {
     pub properties: Vec<(String, String)>,
     /// Whether it runs in a container or on the host.
     pub is_in_docker: Option<bool>,
+    /// The cluster that it talks to, by name.
+    pub cluster: Option<String>,
 }
 
 impl ProducerChanges {
@@ -33,6 +35,7 @@ impl ProducerChanges {
         let mut config = before.clone();
         self.properties.iter().try_for_each(|(name, value)| config.set(name, value))?;
         config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);
+        config.common.cluster = self.cluster.clone().or(config.common.cluster);
         config.validate()?;
         Ok(config)
     }

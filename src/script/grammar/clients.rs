@@ -10,8 +10,17 @@ use crate::script::error::Error;
 use crate::sim::{Command, Restart};
 use crate::tools::ToolInput;
 
-const PRODUCER_FLAGS: [&str; 8] =
-    ["--topic", "--rate", "--burst", "--keys", "--value-size", "--compression-type", "--producer-property", "--in"];
+const PRODUCER_FLAGS: [&str; 9] = [
+    "--topic",
+    "--rate",
+    "--burst",
+    "--keys",
+    "--value-size",
+    "--compression-type",
+    "--producer-property",
+    "--in",
+    "--cluster",
+];
 
 /// What `producer` was given.
 #[derive(Default)]
@@ -79,6 +88,7 @@ impl GivenProducer {
         let changes = &mut self.changes;
         match name.text.as_str() {
             "--topic" => flags::once(&mut changes.topic, flag.value(cursor, "a topic's name")?.text, &name),
+            "--cluster" => flags::once(&mut changes.cluster, flag.value(cursor, "a cluster's name")?.text, &name),
             "--in" => flags::once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
             "--rate" => {
                 let rate = workload::rate(&flag.value(cursor, "a rate such as 5/s")?)?;

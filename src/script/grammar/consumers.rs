@@ -11,7 +11,7 @@ use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::sim::Command;
 
-const FLAGS: [&str; 11] = [
+const FLAGS: [&str; 12] = [
     "--topic",
     "--include",
     "--assign",
@@ -23,6 +23,7 @@ const FLAGS: [&str; 11] = [
     "--dies",
     "--consumer-property",
     "--in",
+    "--cluster",
 ];
 
 /// How long `poll` polls when nothing comes and no duration follows.
@@ -90,6 +91,7 @@ impl Given {
                 let all = all.text.split(',').map(|text| partition(text, &all)).collect::<Result<_, _>>()?;
                 flags::once(&mut self.partitions, all, &name)
             }
+            "--cluster" => flags::once(&mut changes.cluster, flag.value(cursor, "a cluster's name")?.text, &name),
             "--in" => flags::once(&mut changes.is_in_docker, listeners::is_in_docker(flag, cursor)?, &name),
             "--group" => flags::once(&mut changes.group, flag.value(cursor, "a group's name")?.text, &name),
             "--work" => flags::once(&mut changes.work, parse_duration(&flag.value(cursor, "a duration")?)?, &name),

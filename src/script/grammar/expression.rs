@@ -334,7 +334,11 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "generation" => Query::Generation(group(cursor)?),
         "state" => state(cursor)?,
         "time" => Query::Time,
-        "controller" => Query::Controller,
+        "controller" if cursor.peek_token()?.0 == Token::Sign(")") => Query::Controller,
+        "controller" => Query::ControllerOf(argument(cursor, "a cluster's name")?.0),
+        "mirror-lag" => Query::MirrorLag(argument(cursor, "a topic's name")?.0),
+        "mirror-duplicates" => Query::MirrorDuplicates(group(cursor)?),
+        "mirror-skipped" => Query::MirrorSkipped(group(cursor)?),
         "coordinator" => Query::Coordinator(group(cursor)?),
         unknown => return Err(unknown_function(unknown, at)),
     })

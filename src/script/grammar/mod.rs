@@ -2,6 +2,7 @@
 
 mod breaks;
 mod clients;
+mod clusters;
 mod consumers;
 mod copiers;
 mod expression;
@@ -24,7 +25,7 @@ use crate::sim::Command;
 use crate::tools::ToolInput;
 
 /// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 46] = [
+const VERBS: [&str; 47] = [
     "cluster",
     "broker",
     "producer",
@@ -32,6 +33,7 @@ const VERBS: [&str; 46] = [
     "copier",
     "registry",
     "program",
+    "mirror",
     "send",
     "begin",
     "abort",
@@ -187,12 +189,19 @@ fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::SetUp>, nested: 
 
 /// Reads a command that is not part of the set-up, from behind its verb on.
 fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    if let Some(fault) = clusters::fault(verb, cursor)? {
+        return Ok(fault);
+    }
     match verb.text.as_str() {
         "producer" => clients::producer(verb, cursor),
         "consumer" => consumers::consumer(verb, cursor),
         "copier" => copiers::copier(verb, cursor),
         "program" => programs::program(cursor),
         "registry" => registry::registry(cursor),
+        "mirror" => clusters::mirror(verb, cursor),
+        file if file.ends_with("connect-mirror-maker.sh") || file.ends_with("connect-mirror-maker") => {
+            clusters::mirror_maker(cursor)
+        }
         "send" => clients::send(cursor),
         "begin" => clients::begin(cursor),
         "abort" => clients::abort(cursor),

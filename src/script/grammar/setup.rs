@@ -1,7 +1,7 @@
 //! The set-up: `cluster …`, `broker N …` and `controller N …`; and those of a broker or controller that joins later.
 
 use super::flags::{self, Flag};
-use super::{listeners, parse_duration};
+use super::{clusters, listeners, parse_duration};
 use crate::base::{Endpoint, SimDuration};
 use crate::broker::check_broker_config;
 use crate::cluster::config_defs::is_built_for_brokers;
@@ -14,8 +14,11 @@ use crate::sim::{
 };
 use std::sync::Arc;
 
-const CLUSTER_FLAGS: [&str; 8] =
-    ["--brokers", "--controllers", "--racks", "--network", "--date", "--set", "--first-id", "--quorum"];
+const CLUSTER_FLAGS: [&str; 9] =
+    ["--brokers", "--controllers", "--racks", "--network", "--date", "--set", "--first-id", "--quorum", "--name"];
+/// A second cluster shares the first's network and date.
+const SECOND_FLAGS: [&str; 8] =
+    ["--name", "--brokers", "--controllers", "--racks", "--link", "--set", "--first-id", "--quorum"];
 const BROKER_FLAGS: [&str; 4] = ["--rack", "--host", "--port", "--set"];
 
 /// How many brokers a cluster has that does not say, and how many controllers: enough to replicate and to elect.
@@ -44,6 +47,7 @@ struct Given {
     start_ms: Option<i64>,
     first_id: Option<i32>,
     has_dynamic_quorum: Option<bool>,
+    name: Option<String>,
     set: Vec<(String, String)>,
     /// The word that sets `authorizer.class.name`.
     authorizer: Option<Word>,
@@ -55,11 +59,12 @@ impl SetUp {
         let ignored = ignored(*cursor);
         match verb.text.as_str() {
             "cluster" if self.over => Err(verb.error("`cluster` after other commands; it comes first")),
-            "cluster" if self.spec.is_some() => Err(verb.error("a second `cluster`; a script has one cluster")),
+            "cluster" if self.spec.is_some() => self.second_cluster(verb, cursor),
             "cluster" => self.cluster(cursor),
             "controller" => self.controller(cursor),
             _ => self.broker(cursor),
         }?;
+        self.spec.as_ref().map_or(Ok(()), |spec| check_apart(verb, spec))?;
         Ok(Statement::SetUp { ignored })
     }
 
@@ -82,11 +87,47 @@ impl SetUp {
         Ok(())
     }
 
+    /// `cluster --name B …`. Its ids begin at the next ten after the first's, and its ports at the next hundred.
+    fn second_cluster(&mut self, verb: &Word, cursor: &mut Cursor<'_>) -> Result<(), Error> {
+        let first = self.spec.as_mut().expect("this is the second");
+        if first.second.is_some() {
+            return Err(verb.error("a third `cluster`; a world has two at most"));
+        }
+        let mut given = Given::default();
+        while let Some(flag) = flags::next(cursor, "cluster", &SECOND_FLAGS)? {
+            given.take(flag, cursor)?;
+        }
+        if given.name.as_deref().is_none_or(|name| *name == *first.name) {
+            return Err(verb.error("a second `cluster` needs a name of its own, as in `cluster --name B`"));
+        }
+        let highest = first.brokers.iter().map(|broker| broker.id).max().unwrap_or(0);
+        given.first_id.get_or_insert(highest.min(1_000_000) / 10 * 10 + 11);
+        given.network.get_or_insert(NetworkProfile::WAN);
+        let mut second = given.spec()?;
+        if second.brokers.is_empty() {
+            return Err(verb.error("a second `cluster` needs a broker at least"));
+        }
+        let shift = (first.brokers.len() as u16 / 100 + 1) * 100;
+        second.brokers.iter_mut().for_each(|broker| broker.listener.port += shift);
+        (second.first_controller_id, second.start_ms) = (FIRST_CONTROLLER_ID + 10, first.start_ms);
+        first.second = Some(Box::new(second));
+        Ok(())
+    }
+
+    /// The cluster that a line about a node is for: the second, if the node's id is one of its kind there or higher.
+    fn spec_for(spec: &mut Option<ClusterSpec>, is_of_second: impl Fn(&ClusterSpec) -> bool) -> &mut ClusterSpec {
+        let spec = spec.get_or_insert_with(|| ClusterSpec::new(DEFAULT_BROKERS));
+        match spec.second.as_deref().is_some_and(is_of_second) {
+            true => spec.second.as_deref_mut().expect("it is there"),
+            false => spec,
+        }
+    }
+
     /// `controller 101 --set KEY=VALUE`: a controller that is a node of its own.
     fn controller(&mut self, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let id = cursor.expect_word("the controller's id")?;
         let number = flags::number(&id, 0, i64::from(i32::MAX))? as i32;
-        let spec = self.spec.get_or_insert_with(|| ClusterSpec::new(DEFAULT_BROKERS));
+        let spec = Self::spec_for(&mut self.spec, |second| number >= second.first_controller_id);
         if check_not_a_controllers(&id, number, spec).is_ok() {
             return Err(id.error(format!("no controller {number} is a node of its own")));
         }
@@ -100,7 +141,7 @@ impl SetUp {
     fn broker(&mut self, cursor: &mut Cursor<'_>) -> Result<(), Error> {
         let id = cursor.expect_word("the broker's id")?;
         let number = flags::number(&id, 0, i64::from(i32::MAX))? as i32;
-        let spec = self.spec.get_or_insert_with(|| ClusterSpec::new(DEFAULT_BROKERS));
+        let spec = Self::spec_for(&mut self.spec, |second| second.brokers.iter().any(|broker| number >= broker.id));
         check_not_a_controllers(&id, number, spec)?;
         let index = match spec.brokers.iter().position(|broker| broker.id == number) {
             Some(index) => index,
@@ -205,7 +246,12 @@ impl Given {
                 let names = racks.text.split(',').map(Arc::from).collect();
                 flags::once(&mut self.racks, (racks, names), &name)
             }
-            "--network" => flags::once(&mut self.network, network(&flag.value(cursor, "a network")?)?, &name),
+            "--name" => {
+                flags::once(&mut self.name, clusters::cluster_name(flag.value(cursor, "a name such as B")?)?, &name)
+            }
+            "--network" | "--link" => {
+                flags::once(&mut self.network, network(&flag.value(cursor, "a network")?)?, &name)
+            }
             "--quorum" => {
                 let kind = flag.value(cursor, "`static` or `dynamic`")?;
                 let is_dynamic = match kind.text.as_str() {
@@ -252,6 +298,7 @@ impl Given {
         spec.network = self.network.unwrap_or(NetworkProfile::TEACHING);
         spec.start_ms = self.start_ms.unwrap_or(ClusterSpec::DEFAULT_START_MS);
         spec.has_dynamic_quorum = self.has_dynamic_quorum.unwrap_or_default();
+        spec.name = self.name.map_or(spec.name, Arc::from);
         spec.configs = self.set;
         if let Some(word) = &self.authorizer {
             check_members_may_talk(word, &spec)?;
@@ -295,10 +342,32 @@ fn controllers(word: &Word) -> Result<Controllers, Error> {
     }
 }
 
+/// Two clusters must not share a node's id or address.
+fn check_apart(verb: &Word, first: &ClusterSpec) -> Result<(), Error> {
+    let Some(second) = &first.second else { return Ok(()) };
+    if second.has_listeners() {
+        return Err(verb.error("named listeners in a second cluster; only the first can have them"));
+    }
+    let nodes = |spec: &ClusterSpec| {
+        let brokers = spec.brokers.iter().map(|broker| (broker.id, broker.listener.clone()));
+        brokers.chain(spec.voters()).collect::<Vec<_>>()
+    };
+    let others = nodes(first);
+    for (id, address) in nodes(second) {
+        if let Some((other, _)) = others.iter().find(|(other, at)| *other == id || *at == address) {
+            let shared = if *other == id { format!("a node {id}") } else { format!("the address {address}") };
+            return Err(
+                verb.error(format!("both clusters have {shared}; `--first-id` and `broker N --port` change that"))
+            );
+        }
+    }
+    Ok(())
+}
+
 /// A broker's id must not be that of a controller of its own.
 fn check_not_a_controllers(word: &Word, id: i32, spec: &ClusterSpec) -> Result<(), Error> {
     let Controllers::Separate(count) = spec.controllers else { return Ok(()) };
-    match (FIRST_CONTROLLER_ID..FIRST_CONTROLLER_ID + i32::from(count)).contains(&id) {
+    match (spec.first_controller_id..spec.first_controller_id + i32::from(count)).contains(&id) {
         true => Err(word.error(format!("{id} is a controller's id"))),
         false => Ok(()),
     }

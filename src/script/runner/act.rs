@@ -8,8 +8,9 @@ use crate::script::built::kept_only;
 use crate::script::error::{Error, Position};
 use crate::script::output::{Origin, Output, Said};
 use crate::script::shell::Pipeline;
-use crate::sim::{Applied, Command};
+use crate::sim::{Applied, ClusterCommand, Command};
 use crate::tools::ToolInput;
+use crate::tools::numbered_properties;
 use std::sync::Arc;
 
 /// What comes of a command that somebody types.
@@ -71,6 +72,14 @@ impl Runner {
         match statement {
             Statement::Note(_) => {}
             Statement::SetUp { ignored } => self.tell_ignored(ignored, &by),
+            Statement::Change(Command::Clusters(ClusterCommand::MirrorFile(path)))
+                if self.files.read(path).is_some() =>
+            {
+                let properties = numbered_properties(self.files.read(path).unwrap_or_default());
+                let properties = properties.into_iter().map(|(_, name, value)| (name, value)).collect();
+                return self
+                    .act(&Statement::Change(Command::Clusters(ClusterCommand::Mirror("mm2".into(), properties))), by);
+            }
             Statement::Change(command) => {
                 let ignored = match command {
                     Command::Broker(broker) => broker.configs.iter().map(|(name, _)| name.clone()).collect(),
@@ -81,6 +90,9 @@ impl Runner {
                 };
                 let ignored: Vec<String> = ignored.into_iter().filter(|name| !is_built_for_brokers(name)).collect();
                 if self.change(command, by.clone())?.is_some() {
+                    if let Command::Clusters(command) = command {
+                        self.tell_ignored(&command.ignored_configs(), &by);
+                    }
                     self.tell_ignored(&ignored, &by);
                     if let Command::Program(deployment) = command {
                         let only = "Its code runs only in the page, after Run is pressed for it in the code lab.";

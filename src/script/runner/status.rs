@@ -2,6 +2,8 @@
 
 use super::Runner;
 use crate::base::{SortedSet, TopicPartition};
+use crate::client::Consumer;
+use crate::machine::qualified;
 use std::fmt::Write as _;
 
 impl Runner {
@@ -9,6 +11,7 @@ impl Runner {
     pub(super) fn status(&self) -> String {
         let world = &self.world;
         let mut text = format!("time {}\n", world.now());
+        self.clusters_status(&mut text);
         for controller in world.controllers() {
             let (id, role) = (controller.id, controller.role.as_deref().unwrap_or("down"));
             let active = if controller.is_active { " · active" } else { "" };
@@ -41,8 +44,9 @@ impl Runner {
         for (host, program) in world.programs() {
             push(&mut text, format_args!("program {} · {}", program.name(), world.host_state(host)));
         }
-        let groups: SortedSet<&str> = world.consumers().filter_map(|(_, c)| c.group()).collect();
-        for group in groups {
+        let group = |(host, c): (_, &Consumer)| Some(qualified(world.prefix(world.cluster_of(host)), c.group()?));
+        let groups: SortedSet<_> = world.consumers().filter_map(group).collect();
+        for group in &groups {
             let (again, never) = (world.duplicates(group), world.unprocessed(group));
             push(&mut text, format_args!("group {group} · {again} worked on again · {never} never worked on"));
             for member in world.group(group).into_iter().flat_map(|info| info.members) {
@@ -63,6 +67,18 @@ impl Runner {
             push(&mut text, format_args!("law {} {verdict}", law.name));
         }
         text
+    }
+
+    /// Which nodes are whose, in a world with two clusters.
+    fn clusters_status(&self, text: &mut String) {
+        let world = &self.world;
+        let Some((is_cut, latency)) = world.cluster_link() else { return };
+        for cluster in world.clusters() {
+            let nodes: Vec<i32> = world.servers_of(cluster).map(|(_, server)| server.id()).collect();
+            let (name, nodes, servers) = (&world.spec_of(cluster).name, join(&nodes), join(&world.addresses(cluster)));
+            push(text, format_args!("cluster {name} · nodes {nodes} · {servers}"));
+        }
+        push(text, format_args!("link · {} ms{}", latency.as_millis(), if is_cut { " · cut" } else { "" }));
     }
 
     fn partition_status(&self, text: &mut String, partition: &TopicPartition) {

@@ -12,6 +12,7 @@ use crate::tools::files::Files;
 use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, switch, valued};
 use crate::tools::out::Out;
 use crate::tools::{NotBuilt, Refusal, ToolOutput, servers};
+use crate::wire::mirror_records;
 
 const OPTIONS: &[Spec] = &[
     BOOTSTRAP_SERVER,
@@ -19,7 +20,11 @@ const OPTIONS: &[Spec] = &[
     valued("consumer-property", "<String: consumer_prop>", "A consumer config, KEY=VALUE; may be given many times."),
     valued("consumer.config", "<String: config file>", "A file of consumer configs; --consumer-property counts more."),
     switch("enable-systest-events", "Say so when the consumer has been closed."),
-    valued("formatter", "<String: class>", "What prints the records: Kafka's default one, or NoOpMessageFormatter."),
+    valued(
+        "formatter",
+        "<String: class>",
+        "What prints the records: Kafka's default one, NoOpMessageFormatter, or one of MirrorMaker's.",
+    ),
     valued("formatter-config", "<String: config file>", "A file of settings for printing; --property counts more."),
     valued("formatter-property", "<String: prop>", "The same as --property."),
     switch("from-beginning", "Start with the first record if the group has not committed anything."),
@@ -124,6 +129,7 @@ fn check(options: &Options) -> Result<(), ToolOutput> {
 fn check_formatter(options: &Options, args: &[String]) -> Result<(), Refusal> {
     let Some(class) = options.all("formatter").next() else { return Ok(()) };
     match class.strip_prefix(FORMATTERS) {
+        None if mirror_records::formatter(class).is_some() => Ok(()),
         Some("DefaultMessageFormatter" | "LoggingMessageFormatter" | "NoOpMessageFormatter") => Ok(()),
         Some("OffsetsMessageFormatter" | "GroupMetadataMessageFormatter" | "TransactionLogMessageFormatter") => {
             let argument = args.iter().position(|arg| arg.ends_with(class));
@@ -227,10 +233,19 @@ impl Reader for ConsoleConsumer {
         let is_silent = self.options.all("formatter").any(|class| class.ends_with(".NoOpMessageFormatter"));
         let formatter =
             self.formatter.take().unwrap_or_else(|| Formatter::new(&self.printing, ctx.wall_clock_ms(), out));
+        let of_mirror = self.options.all("formatter").find_map(mirror_records::formatter);
+        let print = |record: &ConsumerRecord, out: &mut Out| match of_mirror.map(|text| text(&record.record)) {
+            Some(Some(text)) => {
+                out.print(format_args!("{text}\n"));
+                Ok(())
+            }
+            Some(None) => Err(Throwable::bare("org.apache.kafka.common.protocol.types.SchemaException")),
+            None => formatter.print(record, out),
+        };
         let mut result = Ok(());
         for record in records {
             self.processed += 1;
-            let Err(thrown) = (if is_silent { Ok(()) } else { formatter.print(&record, out) }) else { continue };
+            let Err(thrown) = (if is_silent { Ok(()) } else { print(&record, out) }) else { continue };
             if !self.options.has("skip-message-on-error") {
                 self.report(out);
                 unknown_error(&thrown, ctx, out);

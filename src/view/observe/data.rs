@@ -20,20 +20,23 @@ use std::sync::Arc;
 impl Observer {
     /// Looks at every topic; what belonged to one that is gone goes, too.
     pub(super) fn topics(&mut self, world: &World, delta: &mut Delta) {
-        let metadata = world.cluster_metadata();
         let mut there = SortedMap::new();
         for topic in world.topics() {
             self.names.insert(topic.id, topic.name.clone());
             let (partitions, replication_factor) = (topic.partitions, topic.replication_factor);
-            let min_isr = metadata.map_or(1, |metadata| metadata.min_isr(&topic.name)) as i32;
-            let set = metadata.and_then(|m| m.configs().of(ResourceType::Topic, &topic.name));
+            let metadata = world.metadata_for(&topic.name);
+            let min_isr = metadata.map_or(1, |(metadata, name)| metadata.min_isr(name)) as i32;
+            let set = metadata.and_then(|(m, name)| m.configs().of(ResourceType::Topic, name));
             let seen = |(name, value): (&Arc<str>, &Arc<str>)| {
                 (name.clone(), SetConfig { value: value.clone(), built: is_built_for_topics(name) })
             };
             let configs = set.into_iter().flatten().map(seen).collect();
             there.insert(topic.name, TopicView { partitions, replication_factor, min_isr, configs });
         }
-        let gone: Vec<Arc<str>> = self.scene.topics.keys().filter(|name| !there.contains_key(*name)).cloned().collect();
+        // Nobody can tell of a cluster that is down, and its topics are still on its disks.
+        let is_known = |name: &str| world.spec().second.is_none() || world.metadata_for(name).is_some();
+        let gone: Vec<Arc<str>> =
+            self.scene.topics.keys().filter(|name| !there.contains_key(*name) && is_known(name)).cloned().collect();
         for (name, view) in there {
             delta.topics.put(&mut self.scene.topics, name, view);
         }
@@ -71,7 +74,8 @@ impl Observer {
             let (leads, epoch) = belief.copied().unwrap_or((false, info.leader_epoch));
             let other = leader.filter(|(id, _)| id != broker);
             let diverges = other.and_then(|(_, leader)| divergence(log, leader));
-            let behind = other.and_then(|(id, log)| behind(world.broker(id)?, tp, *broker, log));
+            let behind =
+                other.and_then(|(id, log)| behind(world.broker(id)?, &world.split_partition(tp).1, *broker, log));
             let on_failed_disk = host.is_some_and(|host| world.is_log_offline(host, tp));
             let view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica(world, log) };
             if behind.is_some() {
@@ -104,7 +108,7 @@ impl Observer {
             let (tp, broker) = &key;
             let leader = self.scene.partitions.get(tp).and_then(|view| view.leader).filter(|id| id != broker);
             let log = leader.and_then(|id| Some((world.broker(id)?, world.replica(id, tp)?)));
-            let behind = log.and_then(|(leader, log)| behind(leader, tp, *broker, log));
+            let behind = log.and_then(|(leader, log)| behind(leader, &world.split_partition(tp).1, *broker, log));
             let Some(known) = self.scene.replicas.get(&key) else { continue };
             if known.behind != behind {
                 let view = ReplicaView { behind, ..known.clone() };

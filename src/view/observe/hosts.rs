@@ -1,18 +1,19 @@
 //! Looking at hosts: brokers, controllers, links, clients.
 
 use super::Observer;
+use super::clusters::{qualify_consumer, qualify_producer};
 use crate::base::{HostId, SimDuration, SortedMap, SortedSet, TopicPartition};
 use crate::broker::{BrokerProcess, ConfigLayers};
 use crate::client::{Consumer, Producer, ProducerState, TransactionManager};
 use crate::cluster::Controller;
 use crate::quorum::LogBatch;
-use crate::sim::{ControllerInfo, World, client_of};
+use crate::sim::{Cluster, ControllerInfo, World, client_of};
 use crate::view::delta::Delta;
 use crate::view::records::record_words;
 use crate::view::scene::registry::RegistryView;
 use crate::view::scene::{
     BrokerPhase, BrokerView, ConsumerView, ControllerView, HostView, LinkView, Process, ProducerView, ProgramView,
-    QuorumRecord, QuorumView, RaftRole, Role, TransactionStage,
+    QuorumRecord, QuorumView, RaftRole, Role, TransactionStage, TwoClusters,
 };
 use crate::view::tempo::News;
 use crate::wire::{ErrorCode, MetadataRecord};
@@ -94,7 +95,8 @@ impl Observer {
         if process.is_none() && self.annals.unregistered.contains(&id) {
             return delta.brokers.remove(&mut self.scene.brokers, &id);
         }
-        let registration = world.cluster_metadata().and_then(|metadata| metadata.brokers().registration(id));
+        let registration =
+            world.metadata_of(world.cluster_of(host)).and_then(|metadata| metadata.brokers().registration(id));
         let phase = process.map_or(known.phase, |broker| match broker.process() {
             BrokerProcess::Starting => BrokerPhase::Starting,
             BrokerProcess::Recovery => BrokerPhase::Recovery,
@@ -118,14 +120,41 @@ impl Observer {
 
     /// Looks at every controller, and at what they have agreed on.
     pub(super) fn controllers(&mut self, world: &World, delta: &mut Delta) {
-        let all = world.controllers();
+        world.clusters().for_each(|cluster| self.quorum(world, cluster, delta));
+    }
+
+    fn known_quorum(&self, cluster: Cluster) -> Option<&QuorumView> {
+        match cluster {
+            Cluster::First => Some(&self.scene.quorum),
+            Cluster::Second => self.scene.clusters.as_ref().map(|clusters| &clusters.quorum),
+        }
+    }
+
+    fn set_quorum(&mut self, cluster: Cluster, quorum: QuorumView, delta: &mut Delta) {
+        match (cluster, &self.scene.clusters) {
+            _ if self.known_quorum(cluster) == Some(&quorum) => {}
+            (Cluster::Second, Some(known)) => self.set_clusters(TwoClusters { quorum, ..known.clone() }, delta),
+            (Cluster::Second, None) => {}
+            (Cluster::First, _) => (self.scene.quorum, delta.quorum) = (quorum.clone(), Some(quorum)),
+        }
+    }
+
+    fn quorum(&mut self, world: &World, cluster: Cluster, delta: &mut Delta) {
+        let Some(before) = self.known_quorum(cluster).cloned() else { return };
+        let mut all = world.controllers();
+        all.retain(|controller| world.cluster_of(controller.host) == cluster);
         let newest = all.iter().map(|c| c.epoch).max().unwrap_or(0);
         let active = all.iter().filter(|c| c.is_active && c.epoch == newest).map(|c| c.id).next();
-        let hw = all.iter().filter_map(|c| c.high_watermark).max().unwrap_or(0).max(self.scene.quorum.hw);
+        let hw = all.iter().filter_map(|c| c.high_watermark).max().unwrap_or(0).max(before.hw);
         // An active controller that stands still is none to the others.
         let leads = active.and_then(|id| all.iter().find(|c| c.id == id)).map(|c| c.host);
         let frozen = leads.filter(|host| process(world, *host) != Process::Running).map(|host| world.host_since(host));
-        let leaderless_since = frozen.or(self.annals.leaderless_since.filter(|_| active.is_none()));
+        // The annals do not tell two clusters apart.
+        let since = match world.spec().second {
+            Some(_) => before.leaderless_since.or(before.active.map(|_| world.now())),
+            None => self.annals.leaderless_since,
+        };
+        let leaderless_since = frozen.or(since.filter(|_| active.is_none()));
         for controller in &all {
             let known = self.scene.controllers.get(&controller.id).map(|c| c.role);
             let view = ControllerView {
@@ -139,32 +168,28 @@ impl Observer {
             delta.controllers.put(&mut self.scene.controllers, controller.id, view);
         }
         let acts = leads.and_then(|host| world.servers().find(|(id, _)| *id == host)?.1.controller());
-        let brokers: Vec<i32> = self.scene.brokers.keys().copied().collect();
+        let brokers: Vec<i32> = world.servers_of(cluster).map(|(_, server)| server.id()).collect();
         for id in brokers {
             let session = acts.and_then(|controller| controller.broker_session(id));
             let Some(known) = self.scene.brokers.get(&id).filter(|known| known.session != session) else { continue };
             let view = BrokerView { session, ..known.clone() };
             delta.brokers.put(&mut self.scene.brokers, id, view);
         }
-        let record = self.committed_record(world).or(self.scene.quorum.record.clone());
-        let view = QuorumView { active, epoch: newest, hw, record, leaderless_since };
-        if view != self.scene.quorum {
-            self.scene.quorum = view.clone();
-            delta.quorum = Some(view);
-        }
+        let record = self.committed_record(world, cluster).or(before.record);
+        self.set_quorum(cluster, QuorumView { active, epoch: newest, hw, record, leaderless_since }, delta);
     }
 
     /// The last record worth telling of the batch that was committed last, read from the log that has it.
-    fn committed_record(&mut self, world: &World) -> Option<QuorumRecord> {
-        let (host, base) = self.annals.committed.take()?;
+    fn committed_record(&mut self, world: &World, cluster: Cluster) -> Option<QuorumRecord> {
+        let (host, base) = self.annals.committed.take_if(|(host, _)| world.cluster_of(*host) == cluster)?;
         let (_, server) = world.servers().find(|(id, _)| *id == host)?;
         let batch = server.raft()?.replica().log().batches_from(base).next()?;
-        told_of(batch, world.cluster_metadata()?)
+        told_of(batch, world.metadata_of(cluster)?)
     }
 
     /// The last record worth telling of all that is committed: for a world that was not watched.
     pub(super) fn last_record(&mut self, world: &World) {
-        let ends = world.servers().filter_map(|(_, server)| Some(server.raft()?.replica()));
+        let ends = world.servers_of(Cluster::First).filter_map(|(_, server)| Some(server.raft()?.replica()));
         let Some(replica) = ends.max_by_key(|replica| replica.high_watermark()) else { return };
         let (Some(hw), Some(metadata)) = (replica.high_watermark(), world.cluster_metadata()) else { return };
         let committed = replica.log().batches_from(0).take_while(|batch| batch.header.last_offset() < hw);
@@ -216,12 +241,14 @@ impl Observer {
             let oldest = p.oldest_batch().map(|(tp, countdown)| (tp.clone(), countdown));
             let transaction = p.transaction_manager().and_then(transaction);
             let (host, topic) = (host.0, p.topic().into());
-            let view = ProducerView { host, topic, acks, pending, acked, failed, oldest, transaction };
+            let mut view = ProducerView { host, topic, acks, pending, acked, failed, oldest, transaction };
+            qualify_producer(world, &mut view);
             delta.producers.put(&mut self.scene.producers, p.name().into(), view);
             there.insert(host);
         }
         for (host, c) in world.consumers() {
             let mut view = consumer(host, c);
+            qualify_consumer(world, &mut view);
             let begun =
                 |(tp, at): &(_, i64)| self.annals.begun.get(&(host, TopicPartition::clone(tp))).copied().unwrap_or(*at);
             view.begun = view.positions.iter().map(begun).collect();

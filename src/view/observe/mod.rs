@@ -1,6 +1,7 @@
 //! Looking at a world: after each step, what is different in the scene and what happened.
 
 mod annals;
+mod clusters;
 mod data;
 mod groups;
 mod hosts;
@@ -43,6 +44,7 @@ struct Touched {
     partitions: SortedSet<TopicPartition>,
     topics: bool,
     groups: bool,
+    clusters: bool,
 }
 
 impl Observer {
@@ -64,6 +66,9 @@ impl Observer {
         let stood = self.candidates();
         for event in events {
             self.event(world, event, &mut touched, &mut delta);
+        }
+        if touched.clusters {
+            self.clusters(world, &mut delta);
         }
         for host in &touched.hosts {
             self.server(world, *host, &mut delta);
@@ -113,6 +118,7 @@ impl Observer {
         for host in started {
             self.host_started(world, host, &mut delta);
         }
+        self.clusters(world, &mut delta);
         self.controllers(world, &mut delta);
         self.last_record(world);
         self.links(world, &mut delta);
@@ -133,6 +139,10 @@ impl Observer {
     fn event(&mut self, world: &World, event: &TraceEvent, touched: &mut Touched, delta: &mut Delta) {
         self.annals.hear(event);
         touched.hosts.extend(event.host);
+        touched.clusters |= matches!(
+            event.kind,
+            TraceKind::Started { .. } | TraceKind::Commanded { .. } | TraceKind::Connecting { .. }
+        );
         touched.groups |= self.concerns_groups(event);
         match (&event.kind, event.host) {
             (TraceKind::Started { .. }, Some(host)) => self.host_started(world, host, delta),

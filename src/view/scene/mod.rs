@@ -2,6 +2,7 @@
 //! it says when something happened, from the trace.
 
 mod clients;
+mod clusters;
 mod data;
 mod groups;
 mod hosts;
@@ -9,6 +10,7 @@ pub(super) mod registry;
 
 pub use crate::sim::MemberInfo;
 pub use clients::{ConsumerView, ProducerView, TransactionStage, acks_label};
+pub use clusters::TwoClusters;
 pub(super) use data::Move;
 pub use data::{
     Cell, CutView, Election, Health, PartitionView, ReplicaKey, ReplicaView, SetConfig, Standing, TAIL, TopicView,
@@ -33,6 +35,8 @@ pub struct Scene {
     pub controllers: SortedMap<i32, ControllerView>,
     /// What the controllers have agreed on.
     pub quorum: QuorumView,
+    /// In a world with two clusters: which hosts are whose. Topics and groups of the second have its name in front.
+    pub clusters: Option<TwoClusters>,
     /// Topics by name.
     pub topics: SortedMap<Arc<str>, TopicView>,
     /// Partitions.

@@ -25,6 +25,12 @@ pub(super) fn moves(tp: &TopicPartition, view: &PartitionView) -> String {
 pub(super) fn state(now: &Now<'_>) -> Option<Story> {
     let scene = now.scene;
     let told = |headline: String, detail: String| Some(Story::new(StoryWeight::State, headline, detail));
+    if let Some(cluster) = scene.dead_cluster() {
+        return told(format!("Cluster {cluster} is *down*."), "The other cluster has only what was copied to it.".into());
+    }
+    if scene.clusters.as_ref().is_some_and(|clusters| clusters.is_cut) {
+        return told("The link between the clusters is *cut*.".into(), "Both go on. Nothing is copied.".into());
+    }
     if let Some((tp, _)) = scene.partitions.iter().find(|(tp, _)| !is_internal(tp) && scene.hw_held(tp)) {
         return Some(refuses(now, tp, StoryWeight::State));
     }

@@ -198,6 +198,10 @@ impl<'a> Moment<'a> {
                 running(&mut scene.controllers.keys().map(|id| scene.controller_process(*id).is_up()))
             }
             "active controller" => format!("Controller {}", scene.quorum.active?),
+            "clusters" => match &scene.clusters {
+                Some(clusters) => format!("There are two clusters, {} and {}", clusters.names[0], clusters.names[1]),
+                None => "There is one cluster".into(),
+            },
             "quorum epoch" => scene.quorum.epoch.to_string(),
             "metadata end" => format!("offset {}", scene.quorum.hw),
             "fenced brokers" => of(&|id| scene.brokers[&id].fenced),

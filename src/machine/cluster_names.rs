@@ -1,0 +1,124 @@
+//! Names in a world with two clusters.
+//!
+//! Both may have a topic or a group of one name, and both have `__consumer_offsets`. So outside the protocol, what belongs
+//! to the second cluster has that cluster's name in front: `B/orders`. No topic of Kafka's can have a `/` in its name.
+//! Machines know nothing of this. Their facts get the prefix on the way to the trace, so the laws and the page can treat
+//! the two clusters as one set of names.
+
+use super::Fact;
+use crate::base::TopicPartition;
+use std::sync::Arc;
+
+/// A name with its cluster in front. The first cluster is `None`, and its names stay as they are.
+pub fn qualified(cluster: Option<&str>, name: &str) -> Arc<str> {
+    cluster.map_or_else(|| name.into(), |cluster| format!("{cluster}/{name}").into())
+}
+
+/// The same for a partition.
+pub fn qualified_partition(cluster: Option<&str>, tp: &TopicPartition) -> TopicPartition {
+    match cluster {
+        Some(_) => TopicPartition::new(qualified(cluster, &tp.topic), tp.partition),
+        None => tp.clone(),
+    }
+}
+
+/// The cluster in front of a topic's name, and the name that its brokers know.
+pub fn split_topic(topic: &str) -> (Option<&str>, &str) {
+    topic.split_once('/').map_or((None, topic), |(cluster, name)| (Some(cluster), name))
+}
+
+impl Fact {
+    /// Puts a cluster's name in front of its topics, groups and transactional ids.
+    pub fn qualify(&mut self, cluster: &str) {
+        let prefix = |name: &mut Arc<str>| *name = qualified(Some(cluster), name);
+        self.name().into_iter().for_each(prefix);
+        self.partitions().into_iter().for_each(|tp| prefix(&mut tp.topic));
+        if let Self::Copied { id, to, .. } = self {
+            [id, to].into_iter().for_each(prefix);
+        }
+    }
+
+    /// The topic, group or transactional id that it is about.
+    fn name(&mut self) -> Option<&mut Arc<str>> {
+        match self {
+            Self::TopicCreated { topic, .. }
+            | Self::TopicDeleted { topic }
+            | Self::TopicNotCreated { topic, .. }
+            | Self::SendFailed { topic, .. } => Some(topic),
+            Self::Processed { group, .. }
+            | Self::JoinedGroup { group, .. }
+            | Self::PartitionsAssigned { group, .. }
+            | Self::PartitionsRevoked { group, .. }
+            | Self::PartitionsLost { group, .. }
+            | Self::LeftGroup { group, .. }
+            | Self::CommitAcknowledged { group, .. }
+            | Self::CommitFailed { group, .. }
+            | Self::MemberJoined { group, .. }
+            | Self::MemberReplaced { group, .. }
+            | Self::MemberRemoved { group, .. }
+            | Self::GroupRebalancing { group, .. }
+            | Self::GroupGeneration { group, .. }
+            | Self::GroupAssigned { group, .. }
+            | Self::GroupEmpty { group, .. }
+            | Self::OffsetsCommitted { group, .. }
+            | Self::OffsetsPending { group, .. }
+            | Self::TransactionOffsetsEnded { group, .. }
+            | Self::MemberEpoch { group, .. }
+            | Self::MemberFenced { group, .. }
+            | Self::GroupTargeted { group, .. }
+            | Self::Copied { group, .. } => Some(group),
+            Self::TransactionChanged { id, .. }
+            | Self::TransactionTimedOut { id }
+            | Self::TransactionalIdExpired { id }
+            | Self::TransactionCalled { id, .. }
+            | Self::TransactionCallFailed { id, .. }
+            | Self::ProducerFenced { id, .. } => Some(id),
+            _ => None,
+        }
+    }
+
+    /// Every partition that it names.
+    fn partitions(&mut self) -> Vec<&mut TopicPartition> {
+        match self {
+            Self::Appended { partition, .. }
+            | Self::HighWatermark { partition, .. }
+            | Self::Refused { partition, .. }
+            | Self::Acknowledged { partition, .. }
+            | Self::Polled { partition, .. }
+            | Self::OffsetReset { partition, .. }
+            | Self::Processed { partition, .. }
+            | Self::PartitionChanged { partition, .. }
+            | Self::BecameLeader { partition, .. }
+            | Self::BecameFollower { partition, .. }
+            | Self::Replicated { partition, .. }
+            | Self::Truncated { partition, .. }
+            | Self::CoordinatorLoaded { partition, .. }
+            | Self::CoordinatorUnloaded { partition }
+            | Self::CoordinatorFailed { partition, .. }
+            | Self::Rewritten { partition, .. }
+            | Self::TransactionsLoaded { partition, .. }
+            | Self::PassedOver { partition, .. }
+            | Self::CleaningBegan { partition, .. }
+            | Self::LogCleaned { partition, .. }
+            | Self::CleaningFailed { partition, .. }
+            | Self::SegmentsDeleted { partition, .. }
+            | Self::LogStartMoved { partition, .. } => vec![partition],
+            Self::PartitionsAssigned { added, owned, .. } => added.iter_mut().chain(owned).collect(),
+            Self::PartitionsRevoked { partitions, .. }
+            | Self::PartitionsLost { partitions, .. }
+            | Self::TransactionChanged { partitions, .. }
+            | Self::MemberEpoch { owned: partitions, .. }
+            | Self::LogDirFailed { partitions, .. } => partitions.iter_mut().collect(),
+            Self::CommitAcknowledged { offsets, .. }
+            | Self::CommitFailed { offsets, .. }
+            | Self::OffsetsCommitted { offsets, .. }
+            | Self::OffsetsPending { offsets, .. }
+            | Self::TransactionOffsetsEnded { offsets, .. } => offsets.iter_mut().map(|(tp, _)| tp).collect(),
+            Self::GroupAssigned { assignment, .. } | Self::GroupTargeted { assignment, .. } => {
+                assignment.iter_mut().flat_map(|assigned| &mut assigned.partitions).collect()
+            }
+            Self::Copied { read, .. } => read.iter_mut().map(|(tp, ..)| tp).collect(),
+            _ => Vec::new(),
+        }
+    }
+}

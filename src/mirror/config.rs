@@ -1,0 +1,254 @@
+//! MirrorMaker's settings, read from properties with the names and defaults of `connect-mirror-maker.properties`.
+
+use crate::base::SimDuration;
+use crate::client::{ConfigError, ConsumerConfig, OffsetReset, ProducerConfig, compile_pattern};
+use regex_lite::Regex;
+
+/// A MirrorMaker's settings.
+#[derive(Clone, Debug)]
+pub struct MirrorConfig {
+    /// `clusters`: each alias with its `bootstrap.servers`.
+    pub clusters: [(String, String); 2],
+    /// From the first to the second, and back.
+    pub flows: [FlowConfig; 2],
+    /// The properties that change nothing here.
+    pub ignored: Vec<String>,
+}
+
+/// Names that match one pattern and not another.
+#[derive(Clone, Debug)]
+pub(super) struct Filter {
+    /// As it was given.
+    text: String,
+    include: Regex,
+    exclude: Regex,
+}
+
+impl Filter {
+    pub(super) fn takes(&self, name: &str) -> bool {
+        self.include.is_match(name) && !self.exclude.is_match(name)
+    }
+}
+
+/// A replication factor: what was set, and Kafka's default.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Replicas(Option<i16>, i16);
+
+impl Replicas {
+    /// On a cluster with so many brokers. The default shrinks to fit, as the file that comes with Kafka sets it to 1.
+    pub(super) fn on(self, brokers: usize) -> i16 {
+        self.0.unwrap_or_else(|| self.1.min(i16::try_from(brokers).unwrap_or(i16::MAX)))
+    }
+}
+
+/// The settings of one direction. An interval is none if its job is turned off.
+#[derive(Clone, Debug)]
+pub struct FlowConfig {
+    /// `A->B.enabled`.
+    pub is_enabled: bool,
+    pub(super) topics: Filter,
+    pub(super) groups: Filter,
+    /// `replication.policy.class` is `IdentityReplicationPolicy`.
+    pub(super) keeps_names: bool,
+    pub(super) offset_lag_max: i64,
+    pub(super) offset_flush: SimDuration,
+    pub(super) refresh_topics: Option<SimDuration>,
+    pub(super) refresh_groups: Option<SimDuration>,
+    pub(super) emit_heartbeats: Option<SimDuration>,
+    pub(super) emit_checkpoints: Option<SimDuration>,
+    pub(super) sync_group_offsets: Option<SimDuration>,
+    pub(super) replicas: Replicas,
+    pub(super) heartbeats_replicas: Replicas,
+    pub(super) checkpoints_replicas: Replicas,
+    pub(super) offset_syncs_replicas: Replicas,
+    pub(super) offsets_replicas: Replicas,
+    /// What reads from the source.
+    pub(super) consumer: ConsumerConfig,
+    /// What writes to the target.
+    pub(super) producer: ProducerConfig,
+}
+
+impl MirrorConfig {
+    /// Reads properties. The last of a name counts.
+    ///
+    /// # Errors
+    /// What is missing or wrong.
+    pub fn read(properties: &[(String, String)]) -> Result<Self, ConfigError> {
+        let mut given = Given { properties, used: Vec::new(), flow: String::new() };
+        let aliases: Vec<&str> = given.exact("clusters").unwrap_or_default().split(',').map(str::trim).collect();
+        let (a, b) = match aliases[..] {
+            [a, b] if a != b && !a.is_empty() && !b.is_empty() => (a, b),
+            _ => return Err(ConfigError("`clusters` must name two different clusters, as in clusters=A,B".into())),
+        };
+        let mut cluster = |alias: &str| -> Result<(String, String), ConfigError> {
+            let name = format!("{alias}.bootstrap.servers");
+            let missing =
+                || ConfigError(format!("Missing required configuration \"{name}\" which has no default value."));
+            Ok((alias.to_owned(), given.exact(&name).ok_or_else(missing)?.to_owned()))
+        };
+        let clusters = [cluster(a)?, cluster(b)?];
+        let flows = [given.flow(a, b)?, given.flow(b, a)?];
+        let ignored = properties.iter().map(|(name, _)| name.clone()).filter(|name| !given.used.contains(name));
+        Ok(Self { clusters, flows, ignored: ignored.collect() })
+    }
+}
+
+impl FlowConfig {
+    /// The settings that decide how a failover goes, for the inspector.
+    pub(super) fn details(&self, flow: &str) -> [(String, String); 4] {
+        let every = |interval: Option<SimDuration>| interval.map_or("off".into(), |span| format!("every {span}"));
+        [
+            ("topics", self.topics.text.clone()),
+            ("offset.lag.max", self.offset_lag_max.to_string()),
+            ("emit.checkpoints", every(self.emit_checkpoints)),
+            ("sync.group.offsets", every(self.sync_group_offsets)),
+        ]
+        .map(|(name, value)| (format!("{flow}.{name}"), value))
+    }
+}
+
+/// The properties while they are read.
+struct Given<'a> {
+    properties: &'a [(String, String)],
+    /// The names that were asked for.
+    used: Vec<String>,
+    /// The direction that is being read: `A->B`.
+    flow: String,
+}
+
+impl<'a> Given<'a> {
+    fn flow(&mut self, source: &str, target: &str) -> Result<FlowConfig, ConfigError> {
+        self.flow = format!("{source}->{target}");
+        let enabled = format!("{}.enabled", self.flow);
+        // A worker's setting counts only with its cluster in front.
+        let flush = format!("{target}.offset.flush.interval.ms");
+        let flush = number(&flush, self.exact(&flush), 1)?.unwrap_or(60_000);
+        let mut config = FlowConfig {
+            is_enabled: truth(&enabled, self.exact(&enabled))?.unwrap_or(false),
+            topics: self.filter("topics", r".*[\-\.]internal, .*\.replica, __.*")?,
+            groups: self.filter("groups", "console-consumer-.*, connect-.*, __.*")?,
+            keeps_names: self.keeps_names()?,
+            offset_lag_max: number("offset.lag.max", self.get("offset.lag.max"), 0)?.unwrap_or(100),
+            offset_flush: SimDuration::from_millis(flush as u64),
+            refresh_topics: self.interval("refresh.topics", true, 600)?,
+            refresh_groups: self.interval("refresh.groups", true, 600)?,
+            emit_heartbeats: self.interval("emit.heartbeats", true, 1)?,
+            emit_checkpoints: self.interval("emit.checkpoints", true, 60)?,
+            sync_group_offsets: self.interval("sync.group.offsets", false, 60)?,
+            replicas: self.replicas("", 2)?,
+            heartbeats_replicas: self.replicas("heartbeats.topic.", 3)?,
+            checkpoints_replicas: self.replicas("checkpoints.topic.", 3)?,
+            offset_syncs_replicas: self.replicas("offset-syncs.topic.", 3)?,
+            offsets_replicas: self.replicas("offset.storage.", 3)?,
+            consumer: consumer(),
+            producer: connect_producer(),
+        };
+        for (name, value) in self.below(&format!("{source}.consumer.")) {
+            config.consumer.set(name, value)?;
+        }
+        config.consumer.group_id = None;
+        config.consumer.validate()?;
+        Ok(config)
+    }
+
+    fn exact(&mut self, name: &str) -> Option<&'a str> {
+        self.used.push(name.to_owned());
+        self.properties.iter().rfind(|(given, _)| given == name).map(|(_, value)| value.trim())
+    }
+
+    /// A setting of this direction, or else of all.
+    fn get(&mut self, name: &str) -> Option<&'a str> {
+        let of_all = self.exact(name);
+        self.exact(&format!("{}.{name}", self.flow)).or(of_all)
+    }
+
+    /// The properties that begin with a prefix, without it.
+    fn below(&mut self, prefix: &str) -> Vec<(&'a str, &'a str)> {
+        let found = self.properties.iter().filter(|(name, _)| name.starts_with(prefix));
+        self.used.extend(found.clone().map(|(name, _)| name.clone()));
+        found.map(|(name, value)| (&name[prefix.len()..], value.as_str())).collect()
+    }
+
+    fn filter(&mut self, name: &str, excluded: &'static str) -> Result<Filter, ConfigError> {
+        let pattern = |name: &str, list: &str| {
+            let patterns: Vec<&str> = list.split(',').map(str::trim).collect();
+            compile_pattern(&patterns.join("|")).map_err(|why| invalid(name, list, &why))
+        };
+        let (text, exclude) = (self.get(name).unwrap_or(".*"), format!("{name}.exclude"));
+        let exclude = pattern(&exclude, self.get(&exclude).unwrap_or(excluded))?;
+        Ok(Filter { text: text.to_owned(), include: pattern(name, text)?, exclude })
+    }
+
+    fn keeps_names(&mut self) -> Result<bool, ConfigError> {
+        let name = "replication.policy.class";
+        let Some(class) = self.get(name) else { return Ok(false) };
+        match class.strip_prefix("org.apache.kafka.connect.mirror.") {
+            Some("DefaultReplicationPolicy") => Ok(false),
+            Some("IdentityReplicationPolicy") => Ok(true),
+            _ => Err(invalid(name, class, &format!("Class {class} could not be found."))),
+        }
+    }
+
+    /// `JOB.enabled` and `JOB.interval.seconds`. A negative interval turns the job off, too.
+    fn interval(&mut self, job: &str, is_on: bool, seconds: i64) -> Result<Option<SimDuration>, ConfigError> {
+        let (enabled, interval) = (format!("{job}.enabled"), format!("{job}.interval.seconds"));
+        let is_on = truth(&enabled, self.get(&enabled))?.unwrap_or(is_on);
+        match number(&interval, self.get(&interval), i64::MIN)?.unwrap_or(seconds) {
+            0 if is_on => Err(invalid(&interval, "0", "Value must be at least 1")),
+            seconds => Ok((is_on && seconds > 0).then(|| SimDuration::from_secs(seconds as u64))),
+        }
+    }
+
+    fn replicas(&mut self, of: &str, usual: i16) -> Result<Replicas, ConfigError> {
+        let name = format!("{of}replication.factor");
+        let given = number(&name, self.get(&name), -1)?;
+        Ok(Replicas(given.map(|count| i16::try_from(count).unwrap_or(i16::MAX)), usual))
+    }
+}
+
+/// A whole number. What is more than 32 bits hold is as good as endless, and must not overflow a clock.
+fn number(name: &str, value: Option<&str>, least: i64) -> Result<Option<i64>, ConfigError> {
+    let Some(value) = value else { return Ok(None) };
+    match value.parse::<i64>() {
+        Ok(number) if number >= least => Ok(Some(number.min(i64::from(i32::MAX)))),
+        Ok(_) => Err(invalid(name, value, &format!("Value must be at least {least}"))),
+        Err(_) => Err(invalid(name, value, "Not a number of type LONG")),
+    }
+}
+
+fn truth(name: &str, value: Option<&str>) -> Result<Option<bool>, ConfigError> {
+    let read = |value: &str| {
+        value
+            .to_ascii_lowercase()
+            .parse()
+            .map_err(|_| invalid(name, value, "Expected value to be either true or false"))
+    };
+    value.map(read).transpose()
+}
+
+fn invalid(name: &str, value: &str, why: &str) -> ConfigError {
+    ConfigError(format!("Invalid value {value} for configuration {name}: {why}"))
+}
+
+/// MirrorMaker's consumers are in no group, and begin at the oldest record.
+pub(super) fn consumer() -> ConsumerConfig {
+    ConsumerConfig {
+        auto_offset_reset: OffsetReset::Earliest,
+        allow_auto_create_topics: false,
+        ..ConsumerConfig::default()
+    }
+}
+
+/// The producer that Connect gives a source task: it keeps the order, and never gives up.
+fn connect_producer() -> ProducerConfig {
+    let mut config = ProducerConfig::default();
+    for (name, value) in [
+        ("enable.idempotence", "false"),
+        ("max.in.flight.requests.per.connection", "1"),
+        ("max.block.ms", "2147483647"),
+        ("delivery.timeout.ms", "2147483647"),
+    ] {
+        config.set(name, value).expect("Kafka takes it");
+    }
+    config
+}

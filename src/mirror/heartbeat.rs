@@ -1,0 +1,66 @@
+//! `MirrorHeartbeatConnector`: a record a second to the target's topic `heartbeats`.
+//!
+//! It runs for a direction that is not enabled, too. That topic is always mirrored, so `A.heartbeats` on B shows that
+//! records come through from A, and how old they are.
+
+use super::clients::{Jobs, Timer, Writer, open_log};
+use super::{Flow, task_report};
+use crate::base::{SimTime, earlier};
+use crate::client::TaskReport;
+use crate::machine::{Ctx, Input};
+use crate::wire::mirror_records::Heartbeat;
+use std::sync::Arc;
+
+pub(super) const TOPIC: &str = "heartbeats";
+
+#[derive(Clone, Debug)]
+pub(super) struct HeartbeatTask {
+    flow: Arc<Flow>,
+    admin: Jobs,
+    writer: Writer,
+    has_topic: bool,
+    next: Timer,
+}
+
+impl HeartbeatTask {
+    pub(super) fn new(flow: &Arc<Flow>, ctx: &mut Ctx<'_>) -> Self {
+        let admin = format!("{}|MirrorHeartbeatConnector|heartbeats-target-admin", flow.name());
+        Self {
+            flow: flow.clone(),
+            admin: Jobs::new(&flow.target, admin, ctx),
+            writer: Writer::new(
+                &flow.target,
+                "connector-producer-MirrorHeartbeatConnector-0",
+                &flow.config.producer,
+                ctx,
+            ),
+            has_topic: false,
+            next: Timer::default(),
+        }
+    }
+
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        self.admin.give(input, ctx);
+        self.writer.give(input, ctx);
+        let Flow { source, target, config } = &*self.flow;
+        if !self.has_topic {
+            let topic = target.log(TOPIC.into(), 1, config.heartbeats_replicas);
+            self.has_topic = self.admin.run(ctx, |admin| open_log(admin, &topic)).is_some();
+            self.next = Timer::after(config.emit_heartbeats.filter(|_| self.has_topic), ctx);
+        }
+        if self.next.rings(ctx) {
+            let (source, target) = (source.alias.clone(), target.alias.clone());
+            self.writer.append(TOPIC, Heartbeat { source, target, timestamp_ms: ctx.wall_clock_ms() }.record(), ctx);
+            self.next = Timer::after(config.emit_heartbeats, ctx);
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        earlier(earlier(self.admin.next_deadline(), self.writer.next_deadline()), self.next.0)
+    }
+
+    pub(super) fn report(&self) -> TaskReport {
+        let detail = format!("{} to {}", self.writer.client.acked(), self.flow.target.alias);
+        task_report("heartbeat".into(), self.has_topic, detail, self.admin.trouble.as_deref())
+    }
+}

@@ -1,0 +1,192 @@
+//! MirrorMaker 2: a process that copies topics from one cluster to another, and translates the offsets of groups.
+//!
+//! It is made of ordinary producers, consumers and admin clients. No broker knows that it is a mirror. Each direction has
+//! three tasks, one for each of Kafka's connectors:
+//!
+//! | file | connector | does |
+//! |---|---|---|
+//! | `source` | `MirrorSourceConnector` | copies records, writes offset syncs, keeps its position on the target |
+//! | `checkpoint` | `MirrorCheckpointConnector` | translates committed offsets, and may commit them on the target |
+//! | `heartbeat` | `MirrorHeartbeatConnector` | writes a sign of life to the target |
+//!
+//! Kafka runs these tasks in Connect workers that share them through a group. Here one process runs them all, so there is
+//! no group, no config topic and no status topic.
+
+mod checkpoint;
+mod clients;
+mod config;
+mod heartbeat;
+mod offset_syncs;
+mod source;
+mod topics;
+
+pub use clients::Site;
+pub use config::{FlowConfig, MirrorConfig};
+pub use offset_syncs::{OffsetSyncStore, OffsetSyncWriter};
+
+use crate::base::{SimDuration, SimTime, earlier};
+use crate::client::{ApplicationProcess, ProcessReport, TaskHealth, TaskReport};
+use crate::machine::{Ctx, Input};
+use checkpoint::CheckpointTask;
+use heartbeat::HeartbeatTask;
+use source::SourceTask;
+use std::sync::Arc;
+
+/// `task.shutdown.graceful.timeout.ms`: how long a process that is told to stop waits for its last writes.
+const GRACEFUL_TIMEOUT: SimDuration = SimDuration::from_secs(5);
+
+/// One direction: from where, to where, and with which settings.
+#[derive(Debug)]
+struct Flow {
+    source: Site,
+    target: Site,
+    config: FlowConfig,
+}
+
+impl Flow {
+    /// `A->B`.
+    fn name(&self) -> String {
+        format!("{}->{}", self.source.alias, self.target.alias)
+    }
+
+    /// On the source.
+    fn offset_syncs_topic(&self) -> String {
+        format!("mm2-offset-syncs.{}.internal", self.target.alias)
+    }
+
+    /// On the target.
+    fn checkpoints_topic(&self) -> String {
+        format!("{}.checkpoints.internal", self.source.alias)
+    }
+
+    /// On the target.
+    fn offsets_topic(&self) -> String {
+        format!("mm2-offsets.{}.internal", self.source.alias)
+    }
+
+    /// What a topic of the source is called on the target.
+    fn remote_topic(&self, topic: &str) -> String {
+        match self.config.keeps_names && !topics::is_heartbeats(topic) {
+            true => topic.to_owned(),
+            false => format!("{}.{topic}", self.source.alias),
+        }
+    }
+
+    /// The topics that only MirrorMaker cares about.
+    fn own_topics(&self) -> [Arc<str>; 5] {
+        let Self { source, target, .. } = self;
+        [
+            source.name(&self.offset_syncs_topic()),
+            target.name(&self.checkpoints_topic()),
+            target.name(&self.offsets_topic()),
+            target.name(heartbeat::TOPIC),
+            target.name(&self.remote_topic(heartbeat::TOPIC)),
+        ]
+    }
+}
+
+/// A MirrorMaker's process.
+#[derive(Clone, Debug)]
+pub struct MirrorMaker {
+    flows: [Arc<Flow>; 2],
+    sources: Vec<SourceTask>,
+    checkpoints: Vec<CheckpointTask>,
+    heartbeats: Vec<HeartbeatTask>,
+    /// It was told to stop, and ends by then.
+    stops_at: Option<SimTime>,
+}
+
+impl MirrorMaker {
+    /// One that has not started yet. `sites` are its clusters, in the order of [`MirrorConfig::clusters`].
+    pub fn new(config: MirrorConfig, [a, b]: [Site; 2]) -> Self {
+        let [there, back] = config.flows;
+        let there = Flow { source: a.clone(), target: b.clone(), config: there };
+        let flows = [there, Flow { source: b, target: a, config: back }].map(Arc::new);
+        Self { flows, sources: Vec::new(), checkpoints: Vec::new(), heartbeats: Vec::new(), stops_at: None }
+    }
+
+    /// It keeps nothing on a disk: every start begins with what the clusters hold.
+    fn start(&mut self, ctx: &mut Ctx<'_>) {
+        let flows = |runs: fn(&FlowConfig) -> bool| self.flows.iter().filter(move |flow| runs(&flow.config));
+        self.sources = flows(|it| it.is_enabled).map(|flow| SourceTask::new(flow, ctx)).collect();
+        let checkpoints = flows(|it| it.is_enabled && it.emit_checkpoints.is_some());
+        self.checkpoints = checkpoints.map(|flow| CheckpointTask::new(flow, ctx)).collect();
+        self.heartbeats = flows(|it| it.emit_heartbeats.is_some()).map(|flow| HeartbeatTask::new(flow, ctx)).collect();
+        self.stops_at = None;
+    }
+
+    fn exit_if_stopped(&mut self, ctx: &mut Ctx<'_>) {
+        if self.stops_at.is_some_and(|at| at <= ctx.now() || self.sources.iter().all(SourceTask::has_stopped)) {
+            ctx.exit();
+        }
+    }
+
+    fn enabled(&self) -> impl Iterator<Item = &Arc<Flow>> {
+        self.flows.iter().filter(|flow| flow.config.is_enabled)
+    }
+}
+
+impl ApplicationProcess for MirrorMaker {
+    fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
+        // Each client is started when it is made.
+        let input = match input {
+            Input::Started => {
+                self.start(ctx);
+                Input::Woken
+            }
+            input => input,
+        };
+        self.sources.iter_mut().for_each(|task| task.handle(&input, ctx));
+        self.checkpoints.iter_mut().for_each(|task| task.handle(&input, ctx));
+        self.heartbeats.iter_mut().for_each(|task| task.handle(&input, ctx));
+        self.exit_if_stopped(ctx);
+    }
+
+    fn next_deadline(&self) -> Option<SimTime> {
+        let sources = self.sources.iter().map(SourceTask::next_deadline);
+        let checkpoints = self.checkpoints.iter().map(CheckpointTask::next_deadline);
+        let heartbeats = self.heartbeats.iter().map(HeartbeatTask::next_deadline);
+        sources.chain(checkpoints).chain(heartbeats).fold(self.stops_at, earlier)
+    }
+
+    fn stop(&mut self, ctx: &mut Ctx<'_>) {
+        self.stops_at.get_or_insert(ctx.after(GRACEFUL_TIMEOUT));
+        self.sources.iter_mut().for_each(|task| task.stop(ctx));
+        self.exit_if_stopped(ctx);
+    }
+
+    fn report(&self) -> ProcessReport {
+        let sources = self.sources.iter().map(SourceTask::report);
+        let checkpoints = self.checkpoints.iter().map(CheckpointTask::report);
+        let tasks: Vec<TaskReport> =
+            sources.chain(checkpoints).chain(self.heartbeats.iter().map(HeartbeatTask::report)).collect();
+        let (state, health) = match self.stops_at {
+            Some(_) => ("stopping", TaskHealth::Waiting),
+            None => ("running", TaskHealth::Working),
+        };
+        let names: Vec<String> = self.enabled().map(|flow| flow.name()).collect();
+        let mut details: Vec<(String, String)> =
+            self.enabled().flat_map(|flow| flow.config.details(&flow.name())).collect();
+        details.push(("Simplified".into(), "one process runs all tasks; it has no group of Connect workers".into()));
+        ProcessReport {
+            application: format!("MirrorMaker {}", names.join(", ")).trim_end().into(),
+            topology: self.sources.iter().flat_map(SourceTask::topology).collect(),
+            state: state.into(),
+            health,
+            details,
+            tasks,
+            hidden_topics: self.flows.iter().flat_map(|flow| flow.own_topics()).collect(),
+        }
+    }
+
+    fn copy(&self) -> Box<dyn ApplicationProcess> {
+        Box::new(self.clone())
+    }
+}
+
+/// What a task says of itself. `trouble` is why its last admin call failed, if it did.
+fn task_report(label: String, is_ready: bool, detail: String, trouble: Option<&str>) -> TaskReport {
+    let (state, health) = if is_ready { ("RUNNING", TaskHealth::Working) } else { ("UNASSIGNED", TaskHealth::Waiting) };
+    let detail = trouble.map_or(detail.clone(), |trouble| format!("{detail} · {trouble}"));
+    TaskReport { label, state: state.into(), health, detail }
+}

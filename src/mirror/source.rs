@@ -1,0 +1,318 @@
+//! `MirrorSourceConnector` and its task: finds topics on the source and copies their records, partition for partition.
+//!
+//! Its consumer is in no group. The task keeps its position in a topic on the target, and writes it there only every
+//! `offset.flush.interval.ms`. After a crash it copies again what it had copied since.
+
+use super::clients::{Jobs, Offsets, Reader, Timer, Writer, open_log};
+use super::offset_syncs::OffsetSyncWriter;
+use super::topics::{self, SourceTopic};
+use super::{Flow, task_report};
+use crate::base::{Json, SimTime, SortedMap, TopicPartition, earlier};
+use crate::client::{ConsumerRecord, Outcome, ProducerConfig, ProducerRecord, TaskHealth, TaskReport};
+use crate::machine::{Ctx, Fact, Input, MirrorFact};
+use crate::wire::mirror_records::OffsetSync;
+use crate::wire::records::Record;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+const CONNECTOR: &str = "MirrorSourceConnector";
+
+/// `offset.storage.partitions`.
+const OFFSETS_PARTITIONS: i32 = 25;
+
+#[derive(Clone, Debug)]
+pub(super) struct SourceTask {
+    flow: Arc<Flow>,
+    stage: Stage,
+    source_admin: Jobs,
+    target_admin: Jobs,
+    /// Reads its positions from the target, at the start.
+    positions_reader: Reader,
+    reader: Reader,
+    writer: Writer,
+    positions_writer: Writer,
+    syncs_writer: Writer,
+    syncs: OffsetSyncWriter,
+    /// The partitions of the source that it copies.
+    assigned: Vec<TopicPartition>,
+    /// The offset that it reads next, by partition of the source.
+    next: Offsets,
+    /// The last offset that the target has acknowledged, for the partitions that have moved since the last flush.
+    unflushed: Offsets,
+    /// By partition of the target: the source's partition, and the offsets there of the records that are on their way.
+    in_flight: SortedMap<TopicPartition, (TopicPartition, VecDeque<i64>)>,
+    refresh: Timer,
+    flush: Timer,
+}
+
+/// What its admin clients are doing. Copying goes on beside that.
+#[derive(Clone, Debug)]
+enum Stage {
+    OpensPositions,
+    /// Up to these offsets.
+    ReadsPositions(Offsets),
+    OpensSyncs,
+    FindsTopics,
+    CreatesCopies(Vec<SourceTopic>),
+    Rests,
+    /// It reads no more, and waits for the target's last answers.
+    Stops,
+    /// It has written its last positions.
+    Stopped,
+    /// A record could not be read or written. As in Connect, only a restart goes on from here.
+    Failed(String),
+}
+
+impl SourceTask {
+    pub(super) fn new(flow: &Arc<Flow>, ctx: &mut Ctx<'_>) -> Self {
+        let (Flow { source, target, config }, name) = (&**flow, flow.name());
+        let syncs_id = format!("{name}|{CONNECTOR}-0|offset-syncs-source-producer");
+        Self {
+            flow: flow.clone(),
+            stage: Stage::OpensPositions,
+            source_admin: Jobs::new(source, format!("{name}|{CONNECTOR}|replication-source-admin"), ctx),
+            target_admin: Jobs::new(target, format!("{name}|{CONNECTOR}|replication-target-admin"), ctx),
+            positions_reader: Reader::default(),
+            reader: Reader::default(),
+            writer: Writer::new(target, &format!("connector-producer-{CONNECTOR}-0"), &config.producer, ctx)
+                .reporting(),
+            positions_writer: Writer::new(target, &positions_client(flow), &config.producer, ctx),
+            syncs_writer: Writer::new(source, &syncs_id, &ProducerConfig::default(), ctx),
+            syncs: OffsetSyncWriter::default(),
+            assigned: Vec::new(),
+            next: Offsets::new(),
+            unflushed: Offsets::new(),
+            in_flight: SortedMap::new(),
+            refresh: Timer::default(),
+            flush: Timer::after(Some(config.offset_flush), ctx),
+        }
+    }
+
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        self.source_admin.give(input, ctx);
+        self.target_admin.give(input, ctx);
+        for writer in [&mut self.writer, &mut self.positions_writer, &mut self.syncs_writer] {
+            writer.give(input, ctx);
+        }
+        for read in self.positions_reader.give(input, ctx) {
+            self.take_position(&read.record);
+        }
+        let copied = self.reader.give(input, ctx).iter().try_for_each(|read| self.copy(read, ctx));
+        let acknowledged = self.writer.client.take_outcomes().into_iter().try_for_each(|it| self.acknowledged(it, ctx));
+        if let Some(why) = copied.and(acknowledged).err().or_else(|| self.reader.failure().map(str::to_owned)) {
+            self.fail(why, ctx);
+        }
+        if self.flush.rings(ctx) {
+            self.flush_offsets(ctx);
+            self.flush = Timer::after(Some(self.flow.config.offset_flush), ctx);
+        }
+        self.go_on(ctx);
+    }
+
+    fn go_on(&mut self, ctx: &mut Ctx<'_>) {
+        while let Some(next) = self.next_stage(ctx) {
+            self.stage = next;
+        }
+    }
+
+    /// Does the work of its stage; none while that waits for something.
+    fn next_stage(&mut self, ctx: &mut Ctx<'_>) -> Option<Stage> {
+        let flow = self.flow.clone();
+        match &self.stage {
+            Stage::OpensPositions => {
+                let topic = flow.target.log(flow.offsets_topic(), OFFSETS_PARTITIONS, flow.config.offsets_replicas);
+                let ends = self.target_admin.run(ctx, |admin| open_log(admin, &topic))?;
+                self.positions_reader.replay(
+                    &flow.target,
+                    &positions_client(&flow),
+                    ends.keys().cloned().collect(),
+                    ctx,
+                );
+                Some(Stage::ReadsPositions(ends))
+            }
+            Stage::ReadsPositions(ends) => self.positions_reader.has_reached(ends).then(|| {
+                self.positions_reader.close(ctx);
+                Stage::OpensSyncs
+            }),
+            Stage::OpensSyncs => {
+                let topic = flow.source.log(flow.offset_syncs_topic(), 1, flow.config.offset_syncs_replicas);
+                self.source_admin.run(ctx, |admin| open_log(admin, &topic)).map(|_| Stage::FindsTopics)
+            }
+            Stage::FindsTopics => {
+                self.source_admin.run(ctx, |admin| topics::find(admin, &flow)).map(Stage::CreatesCopies)
+            }
+            Stage::CreatesCopies(found) => {
+                self.target_admin.run(ctx, |admin| topics::create_copies(admin, &flow, found))?;
+                let of = |topic: &SourceTopic| {
+                    let name: Arc<str> = topic.name.as_str().into();
+                    (0..topic.partitions).map(move |index| TopicPartition::new(name.clone(), index))
+                };
+                self.assign(found.iter().flat_map(of).collect(), ctx);
+                self.refresh = Timer::after(flow.config.refresh_topics, ctx);
+                Some(Stage::Rests)
+            }
+            Stage::Rests => self.refresh.rings(ctx).then_some(Stage::FindsTopics),
+            Stage::Stops => self.writer.is_idle().then(|| {
+                self.flush_offsets(ctx);
+                Stage::Stopped
+            }),
+            Stage::Stopped | Stage::Failed(_) => None,
+        }
+    }
+
+    /// Copies these partitions from now on.
+    fn assign(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
+        if partitions == self.assigned {
+            return;
+        }
+        let flow = &self.flow;
+        for tp in partitions.iter().filter(|tp| tp.partition == 0 && !self.assigned.contains(tp)) {
+            let (from, to) = (flow.source.name(&tp.topic), flow.target.name(&flow.remote_topic(&tp.topic)));
+            ctx.fact(Fact::Mirror(MirrorFact::TopicFound { from, to }));
+        }
+        let id = format!("{}|{CONNECTOR}-0|replication-consumer", flow.name());
+        let from = partitions.iter().map(|tp| (tp.clone(), self.next.get(tp).copied())).collect();
+        self.reader.assign((&flow.source, &id, &flow.config.consumer), from, ctx);
+        self.assigned = partitions;
+    }
+
+    fn copy(&mut self, read: &ConsumerRecord, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        let ConsumerRecord { partition: from, offset, record } = read;
+        let to = TopicPartition::new(self.flow.remote_topic(&from.topic), from.partition);
+        let copy = ProducerRecord {
+            topic: Some(to.topic.clone()),
+            partition: Some(to.partition),
+            timestamp_ms: Some(record.timestamp_ms).filter(|ms| *ms >= 0),
+            record: (**record).clone(),
+        };
+        self.writer.send(copy, ctx)?;
+        self.next.insert(from.clone(), offset + 1);
+        self.in_flight.entry(to).or_insert_with(|| (from.clone(), VecDeque::new())).1.push_back(*offset);
+        Ok(())
+    }
+
+    /// The target has answered for a batch. Batches of a partition are answered in order: one request is in flight at a time.
+    fn acknowledged(&mut self, outcome: Outcome, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        let (partition, mut downstream) = outcome.result.map_err(|(_, message)| message)?;
+        let to = TopicPartition::new(outcome.topic, partition);
+        let Some((from, waiting)) = self.in_flight.get_mut(&to) else { return Ok(()) };
+        let offsets: Vec<i64> = waiting.drain(..outcome.records.len().min(waiting.len())).collect();
+        let (from, flow) = (from.clone(), self.flow.clone());
+        for run in offsets.chunk_by(|a, b| a + 1 == *b) {
+            ctx.fact(Fact::Mirror(MirrorFact::Copied {
+                from: flow.source.partition(&from),
+                to: flow.target.partition(&to),
+                upstream: run[0],
+                downstream,
+                records: run.len() as u32,
+            }));
+            for upstream in run {
+                if let Some(sync) = self.syncs.copied(&from, (*upstream, downstream), flow.config.offset_lag_max) {
+                    self.write_sync(&sync, ctx);
+                }
+                downstream += 1;
+            }
+        }
+        self.unflushed.extend(offsets.last().map(|last| (from, *last)));
+        Ok(())
+    }
+
+    fn write_sync(&mut self, sync: &OffsetSync, ctx: &mut Ctx<'_>) {
+        let (from, upstream, downstream) =
+            (self.flow.source.partition(&sync.partition), sync.upstream, sync.downstream);
+        ctx.fact(Fact::Mirror(MirrorFact::OffsetSync { from, upstream, downstream }));
+        self.syncs_writer.append(&self.flow.offset_syncs_topic(), sync.record(), ctx);
+    }
+
+    /// Writes its positions to the target as Connect does, and the syncs that waited for that.
+    fn flush_offsets(&mut self, ctx: &mut Ctx<'_>) {
+        for (tp, offset) in std::mem::take(&mut self.unflushed) {
+            let alias = self.flow.source.alias.as_str();
+            let place = [("cluster", alias.into()), ("partition", tp.partition.into()), ("topic", (&*tp.topic).into())];
+            let key = Json::Array(vec![CONNECTOR.into(), Json::object(place)]).to_string();
+            let value = Json::object([("offset", offset.into())]).to_string();
+            let record = Record { key: Some(key.into()), value: Some(value.into()), ..Record::default() };
+            self.positions_writer.append(&self.flow.offsets_topic(), record, ctx);
+        }
+        for sync in self.syncs.flush() {
+            self.write_sync(&sync, ctx);
+        }
+    }
+
+    /// Takes in a record of the offsets topic. A tombstone makes it copy the partition from its beginning.
+    fn take_position(&mut self, record: &Record) -> Option<()> {
+        let json = |bytes: &Option<bytes::Bytes>| Json::parse(std::str::from_utf8(bytes.as_deref()?).ok()?).ok();
+        let Json::Array(key) = json(&record.key)? else { return None };
+        let place = key.get(1).filter(|_| key[0] == CONNECTOR.into())?;
+        let (Json::Text(topic), Json::Number(index)) = (place.field("topic")?, place.field("partition")?) else {
+            return None;
+        };
+        let tp = TopicPartition::new(topic.as_str(), i32::try_from(*index).ok()?);
+        match json(&record.value).as_ref().and_then(|value| value.field("offset")) {
+            Some(Json::Number(last)) if *last >= 0 => self.next.insert(tp, last.saturating_add(1)),
+            _ => self.next.remove(&tp),
+        };
+        Some(())
+    }
+
+    fn fail(&mut self, why: String, ctx: &mut Ctx<'_>) {
+        if matches!(self.stage, Stage::Failed(_)) {
+            return;
+        }
+        ctx.fact(Fact::ClientError { message: format!("the task of {CONNECTOR} has failed: {why}") });
+        self.reader.close(ctx);
+        // Its position must not pass the record that failed.
+        self.in_flight.clear();
+        (self.stage, self.refresh) = (Stage::Failed(why), Timer::default());
+    }
+
+    pub(super) fn stop(&mut self, ctx: &mut Ctx<'_>) {
+        self.reader.close(ctx);
+        (self.stage, self.refresh) = (Stage::Stops, Timer::default());
+        self.go_on(ctx);
+    }
+
+    pub(super) fn has_stopped(&self) -> bool {
+        matches!(self.stage, Stage::Stopped) && self.positions_writer.is_idle() && self.syncs_writer.is_idle()
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        let admins = [&self.source_admin, &self.target_admin].map(Jobs::next_deadline);
+        let readers = [&self.positions_reader, &self.reader].map(Reader::next_deadline);
+        let writers = [&self.writer, &self.positions_writer, &self.syncs_writer].map(Writer::next_deadline);
+        admins.into_iter().chain(readers).chain(writers).fold(earlier(self.refresh.0, self.flush.0), earlier)
+    }
+
+    /// A line for each topic that it copies.
+    pub(super) fn topology(&self) -> Vec<String> {
+        let Flow { source, target, .. } = &*self.flow;
+        let firsts = self.assigned.iter().filter(|tp| tp.partition == 0 && !topics::is_heartbeats(&tp.topic));
+        let line = |tp: &TopicPartition| {
+            format!("{} on {} → {} on {}", tp.topic, source.alias, self.flow.remote_topic(&tp.topic), target.alias)
+        };
+        firsts.map(line).collect()
+    }
+
+    pub(super) fn report(&self) -> TaskReport {
+        let trouble = self.source_admin.trouble.as_deref().or(self.target_admin.trouble.as_deref());
+        let detail = format!(
+            "{} copied · {} · {} partitions",
+            self.writer.client.acked(),
+            self.flow.name(),
+            self.assigned.len()
+        );
+        let is_ready = !self.assigned.is_empty() || matches!(self.stage, Stage::Rests);
+        let report = task_report("source".into(), is_ready, detail, trouble);
+        match &self.stage {
+            Stage::Failed(why) => {
+                TaskReport { state: "FAILED".into(), health: TaskHealth::Failed, detail: why.clone(), ..report }
+            }
+            _ => report,
+        }
+    }
+}
+
+/// The `client.id` with which a worker reads and writes its offsets topic.
+fn positions_client(flow: &Flow) -> String {
+    format!("{}-mm2-{}-offsets", flow.source.alias, flow.name())
+}

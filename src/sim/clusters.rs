@@ -1,0 +1,321 @@
+//! Two clusters in one world.
+//!
+//! The second cluster is more nodes on the same scheduler, with ids and addresses of their own. They have another cluster
+//! id and other voters, so they never talk to the first. Each host is on one side of the wide-area link: a node with its
+//! cluster, a client with the cluster that it last connected to, a MirrorMaker with its target. The second cluster's
+//! topics and groups have its name in front (see [`crate::machine::qualified`]).
+
+use super::command::{Applied, Command, CommandError, Restart};
+use super::faults::Fault;
+use super::host::Node;
+use super::spec::ClusterSpec;
+use super::world::World;
+use crate::base::{Endpoint, HostId, SimDuration, TopicPartition};
+use crate::client::{ApplicationKind, CommonClientConfigs, Reads};
+use crate::cluster::Controller;
+use crate::machine::qualified;
+use crate::server::Server;
+use crate::tools::Invocation;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+/// One of a world's clusters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cluster {
+    /// The one that every world has.
+    First,
+    /// The one of a second `cluster` line.
+    Second,
+}
+
+/// A command about whole clusters.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ClusterCommand {
+    /// Starts a MirrorMaker with this name and these properties.
+    Mirror(String, Vec<(String, String)>),
+    /// `connect-mirror-maker.sh FILE`. The script that has the file makes a [`Self::Mirror`] of it.
+    MirrorFile(String),
+    /// Something happens to every node of the cluster with this name.
+    Nodes(String, NodesFault),
+    /// Something happens to the link between the clusters with these names.
+    Link([String; 2], LinkFault),
+}
+
+/// What can happen to all nodes of a cluster at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NodesFault {
+    /// Their processes die.
+    Crash,
+    /// Their machines lose power.
+    PowerLoss,
+    /// Those that are down start.
+    Start,
+}
+
+/// What can happen to the link between two clusters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LinkFault {
+    /// Nothing passes.
+    Cut,
+    /// It is as it was set up.
+    Heal,
+    /// It has this latency.
+    Slow(SimDuration),
+}
+
+impl World {
+    /// Its clusters.
+    pub fn clusters(&self) -> impl Iterator<Item = Cluster> + use<> {
+        [Cluster::First, Cluster::Second].into_iter().take(1 + usize::from(self.spec().second.is_some()))
+    }
+
+    /// What a cluster was made of.
+    pub fn spec_of(&self, cluster: Cluster) -> &ClusterSpec {
+        self.spec().second.as_deref().filter(|_| cluster == Cluster::Second).unwrap_or(self.spec())
+    }
+
+    /// The cluster with this name.
+    ///
+    /// # Errors
+    /// There is none.
+    pub fn cluster_named(&self, name: &str) -> Result<Cluster, CommandError> {
+        self.clusters().find(|cluster| *self.spec_of(*cluster).name == *name).ok_or_else(|| {
+            CommandError(match &self.spec().second {
+                Some(second) => format!("no cluster {name}: clusters are {}, {}", self.spec().name, second.name),
+                None => format!(
+                    "no cluster {name}: this world has one; `cluster --name {name}` as a script's second line adds it"
+                ),
+            })
+        })
+    }
+
+    /// The cluster that a host belongs to, or stands beside.
+    pub fn cluster_of(&self, host: HostId) -> Cluster {
+        if self.in_second.contains(&host) { Cluster::Second } else { Cluster::First }
+    }
+
+    /// What stands in front of a cluster's topics and groups.
+    pub fn prefix(&self, cluster: Cluster) -> Option<&str> {
+        self.spec().second.as_ref().filter(|_| cluster == Cluster::Second).map(|second| &*second.name)
+    }
+
+    /// The cluster of a topic or group, and the name that its brokers know. `A/orders` is the first cluster's `orders`.
+    pub fn split_name<'a>(&self, name: &'a str) -> (Cluster, &'a str) {
+        let split = self.spec().second.as_ref().and_then(|_| name.split_once('/'));
+        split
+            .and_then(|(cluster, own)| Some((self.cluster_named(cluster).ok()?, own)))
+            .unwrap_or((Cluster::First, name))
+    }
+
+    /// The same for a partition.
+    pub fn split_partition<'a>(&self, tp: &'a TopicPartition) -> (Cluster, Cow<'a, TopicPartition>) {
+        match self.split_name(&tp.topic) {
+            (cluster, topic) if topic.len() == tp.topic.len() => (cluster, Cow::Borrowed(tp)),
+            (cluster, topic) => (cluster, Cow::Owned(TopicPartition::new(topic, tp.partition))),
+        }
+    }
+
+    /// A topic's or group's name as the trace has it.
+    pub fn trace_name(&self, name: &str) -> Arc<str> {
+        let (cluster, own) = self.split_name(name);
+        qualified(self.prefix(cluster), own)
+    }
+
+    /// The nodes of one cluster.
+    pub fn servers_of(&self, cluster: Cluster) -> impl Iterator<Item = (HostId, &Server)> {
+        self.servers().filter(move |(host, _)| self.cluster_of(*host) == cluster)
+    }
+
+    /// The metadata of a topic's or group's cluster, and the name that it has there.
+    pub fn metadata_for<'a>(&self, name: &'a str) -> Option<(&Controller, &'a str)> {
+        let (cluster, own) = self.split_name(name);
+        Some((self.metadata_of(cluster)?, own))
+    }
+
+    /// Where the brokers of a cluster listen.
+    pub fn addresses(&self, cluster: Cluster) -> Vec<Endpoint> {
+        self.servers_of(cluster).filter_map(|(_, server)| server.broker_listener().cloned()).collect()
+    }
+
+    /// Whether a host is a MirrorMaker. It alone talks to both clusters, and so says itself which one a fact is about.
+    pub(super) fn is_mirror(&self, host: HostId) -> bool {
+        super::process_of(self.host_name(host)).is_some_and(|(kind, _)| kind == ApplicationKind::MirrorMaker)
+    }
+
+    /// Puts a host on a cluster's side of the link.
+    pub(super) fn place(&mut self, host: HostId, cluster: Cluster) {
+        match cluster {
+            Cluster::First => drop(self.in_second.remove(&host)),
+            Cluster::Second => drop(self.in_second.insert(host)),
+        }
+    }
+
+    /// A client runs beside the cluster that it connects to.
+    pub(super) fn follow(&mut self, client: HostId, server: HostId) {
+        let is_node = |host| matches!(self.host(host).node, Node::Server(_));
+        if self.cluster_of(client) != self.cluster_of(server)
+            && is_node(server)
+            && !is_node(client)
+            && !self.is_mirror(client)
+        {
+            self.place(client, self.cluster_of(server));
+        }
+    }
+
+    /// The cluster that a new node joins: the second, if its id is one of the second's or higher.
+    pub(super) fn cluster_for(&self, id: i32, first_id: fn(&ClusterSpec) -> Option<i32>) -> Cluster {
+        let joins_second = self.spec().second.as_deref().and_then(first_id).is_some_and(|first| id >= first);
+        if joins_second { Cluster::Second } else { Cluster::First }
+    }
+
+    /// A command with the addresses of the cluster that it names: by `--cluster B`, by a topic such as `B/orders`, or by the
+    /// bootstrap server `B:9092`.
+    pub(super) fn addressed<'a>(&self, command: &'a Command) -> Result<Cow<'a, Command>, CommandError> {
+        let names_one = match command {
+            Command::Producer { config, .. } => config.common.cluster.is_some(),
+            Command::Consumer { config, .. } => config.common.cluster.is_some(),
+            Command::Restart(Restart::Producer(_, changes)) => changes.cluster.is_some(),
+            Command::Restart(Restart::Consumer(_, changes)) => changes.cluster.is_some(),
+            _ => false,
+        };
+        if !names_one && self.spec().second.is_none() {
+            return Ok(Cow::Borrowed(command));
+        }
+        let mut command = command.clone();
+        match &mut command {
+            Command::Producer { topic, config, .. } => self.address(vec![topic], &mut config.common)?,
+            Command::Consumer { reads, config, .. } => {
+                self.address(topics(reads).into_iter().chain(&mut config.group_id).collect(), &mut config.common)?;
+            }
+            Command::Restart(Restart::Producer(_, changes)) => {
+                let servers = self.servers_named(changes.topic.iter_mut().collect(), changes.cluster.as_deref())?;
+                changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
+            }
+            Command::Restart(Restart::Consumer(_, changes)) => {
+                let names = changes.reads.iter_mut().flat_map(topics).chain(&mut changes.group).collect();
+                let servers = self.servers_named(names, changes.cluster.as_deref())?;
+                changes.properties.extend(servers.map(|servers| ("bootstrap.servers".into(), servers)));
+            }
+            Command::Tool(invocation) => self.address_tool(invocation)?,
+            _ => {}
+        }
+        Ok(Cow::Owned(command))
+    }
+
+    fn address(&self, names: Vec<&mut String>, config: &mut CommonClientConfigs) -> Result<(), CommandError> {
+        let by_host =
+            config.bootstrap.first().map(|server| &*server.host).filter(|host| self.cluster_named(host).is_ok());
+        match self.servers_named(names, config.cluster.as_deref().or(by_host))? {
+            Some(servers) => config.set_servers(&servers).map_err(|error| CommandError(error.0)),
+            None => Ok(()),
+        }
+    }
+
+    fn address_tool(&self, invocation: &mut Invocation) -> Result<(), CommandError> {
+        let flag = "--bootstrap-server";
+        let args = &mut invocation.args;
+        let at = args.iter().position(|arg| arg.split('=').next() == Some(flag));
+        if let Some((at, servers)) = at.and_then(|at| Some((at, args[at].split_once('=')?.1.to_owned()))) {
+            args.splice(at..=at, [flag.to_owned(), servers]);
+        }
+        let given = at.and_then(|at| args.get(at + 1)).cloned().unwrap_or_default();
+        let by_host = given.split(':').next().filter(|host| self.cluster_named(host).is_ok());
+        let is_name = |flag: &String| matches!(flag.as_str(), "--topic" | "--group" | "--entity-name");
+        let are_names: Vec<bool> = std::iter::once(false).chain(args.iter().map(is_name)).collect();
+        let names = args.iter_mut().zip(are_names).filter_map(|(arg, is_name)| is_name.then_some(arg)).collect();
+        if let Some(servers) = self.servers_named(names, by_host)? {
+            match at.and_then(|at| args.get_mut(at + 1)) {
+                Some(given) => *given = servers,
+                None => args.extend([flag.to_owned(), servers]),
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the cluster from the front of topics and groups. Returns its bootstrap servers, or those of `cluster`.
+    fn servers_named(&self, names: Vec<&mut String>, cluster: Option<&str>) -> Result<Option<String>, CommandError> {
+        let mut named = cluster.map(|name| self.cluster_named(name)).transpose()?;
+        for name in names {
+            let (cluster, own) = self.split_name(name);
+            if own.len() < name.len() {
+                if named.replace(cluster).is_some_and(|before| before != cluster) {
+                    return Err(CommandError(format!("{name} is on the other cluster; a client talks to one")));
+                }
+                *name = own.to_owned();
+            }
+        }
+        Ok(named.map(|cluster| self.addresses(cluster).iter().map(Endpoint::to_string).collect::<Vec<_>>().join(",")))
+    }
+
+    pub(super) fn carry_out_on_clusters(
+        &mut self,
+        line: &str,
+        command: &ClusterCommand,
+    ) -> Result<Applied, CommandError> {
+        let faults = match command {
+            ClusterCommand::Mirror(name, properties) => return self.start_mirror(line, name, properties),
+            ClusterCommand::MirrorFile(path) => return Err(CommandError(format!("{path}: No such file or directory"))),
+            ClusterCommand::Nodes(name, fault) => self.nodes_faults(name, *fault)?,
+            ClusterCommand::Link([a, b], fault) => {
+                if self.cluster_named(a)? == self.cluster_named(b)? {
+                    return Err(CommandError(format!("cluster {a} has no link to itself")));
+                }
+                self.link_faults(*fault)
+            }
+        };
+        let cause = self.commanded(line);
+        faults.iter().for_each(|fault| self.inflict(fault, cause));
+        Ok(Applied::Done)
+    }
+
+    fn nodes_faults(&self, name: &str, fault: NodesFault) -> Result<Vec<Fault>, CommandError> {
+        let (make, already): (fn(HostId) -> Fault, _) = match fault {
+            NodesFault::Crash => (Fault::Crash, "down"),
+            NodesFault::PowerLoss => (Fault::PowerLoss, "down"),
+            NodesFault::Start => (Fault::Start, "running"),
+        };
+        let nodes = self.servers_of(self.cluster_named(name)?).map(|(host, _)| host);
+        let faults: Vec<Fault> =
+            nodes.filter(|host| self.is_running(*host) != (fault == NodesFault::Start)).map(make).collect();
+        if faults.is_empty() { Err(CommandError(format!("cluster {name} is {already} already"))) } else { Ok(faults) }
+    }
+
+    /// The fault for each pair of hosts that the link joins.
+    fn link_faults(&self, fault: LinkFault) -> Vec<Fault> {
+        let mirrors = self.hosts().map(|(host, _)| host).filter(|host| self.is_mirror(*host));
+        let ends: Vec<HostId> = self.server_ids().chain(mirrors).collect();
+        let side = |cluster| ends.iter().copied().filter(move |host| self.cluster_of(*host) == cluster);
+        let make = |(from, to)| match fault {
+            LinkFault::Cut => Fault::Cut { from, to, one_way: false },
+            LinkFault::Heal => Fault::Heal(Some((from, to))),
+            LinkFault::Slow(latency) => Fault::SlowLink { from, to, latency },
+        };
+        side(Cluster::First).flat_map(|a| side(Cluster::Second).map(move |b| (a, b))).map(make).collect()
+    }
+
+    /// How the link between the clusters is: whether it is cut, and its latency. None in a world with one cluster.
+    pub fn cluster_link(&self) -> Option<(bool, SimDuration)> {
+        let node = |cluster| self.servers_of(cluster).next().map(|(host, _)| host);
+        let (a, b) = (node(Cluster::First)?, node(Cluster::Second)?);
+        Some((self.is_cut(a, b), self.way(a, Some(b)).latency))
+    }
+
+    /// How many committed records of a topic no mirror has copied yet; none if there is no such topic.
+    pub fn mirror_lag(&self, topic: &str) -> Option<u64> {
+        self.law_state().mirror_lag(&self.trace_name(topic), self)
+    }
+
+    /// What a group did with mirrored records on both clusters.
+    pub fn failover(&self, group: &str) -> crate::check::Failover {
+        self.law_state().failover(self.split_name(group).1)
+    }
+}
+
+/// The topics that a consumer names.
+fn topics(reads: &mut Reads) -> Vec<&mut String> {
+    match reads {
+        Reads::All(topics) | Reads::Topics(topics) => topics.iter_mut().collect(),
+        _ => Vec::new(),
+    }
+}

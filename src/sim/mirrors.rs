@@ -1,0 +1,75 @@
+//! Starting a MirrorMaker: which clusters its settings name, and on which side of the link it runs.
+
+use super::clusters::Cluster;
+use super::command::{Applied, CommandError};
+use super::world::World;
+use crate::base::{Endpoint, HostId};
+use crate::client::{ApplicationKind, CommonClientConfigs};
+use crate::mirror::{MirrorConfig, MirrorMaker, Site};
+
+impl World {
+    pub(super) fn start_mirror(
+        &mut self,
+        line: &str,
+        name: &str,
+        properties: &[(String, String)],
+    ) -> Result<Applied, CommandError> {
+        self.check_new_process(ApplicationKind::MirrorMaker, name)?;
+        let config = MirrorConfig::read(properties).map_err(|error| CommandError(error.0))?;
+        let [(first, a), (second, b)] = [self.site(&config.clusters[0])?, self.site(&config.clusters[1])?];
+        if first == second {
+            return Err(CommandError(format!("{} and {} are the same cluster", a.alias, b.alias)));
+        }
+        // It runs beside its target, as Kafka advises: a slow link then delays reads, and does not fail writes.
+        let target = if config.flows[1].is_enabled && !config.flows[0].is_enabled { first } else { second };
+        let host = HostId(self.host_count() as u32);
+        self.place(host, target);
+        let cause = self.commanded(line);
+        self.join_link(host);
+        self.start_process(ApplicationKind::MirrorMaker, name, Box::new(MirrorMaker::new(config, [a, b])), cause);
+        Ok(Applied::Done)
+    }
+
+    /// A new host finds the link as it is: cut, or slow.
+    fn join_link(&mut self, host: HostId) {
+        let (near, far): (Vec<HostId>, Vec<HostId>) =
+            self.server_ids().partition(|node| self.cluster_of(*node) == self.cluster_of(host));
+        for node in far {
+            if let Some(link) = self.links.get(&(near[0], node)).cloned() {
+                // Nodes of different clusters never talk, so nothing waits on their link.
+                self.links.insert((host, node), link.clone());
+                self.links.insert((node, host), link);
+            }
+        }
+    }
+
+    /// The cluster at a MirrorMaker's bootstrap servers.
+    fn site(&self, (alias, servers): &(String, String)) -> Result<(Cluster, Site), CommandError> {
+        let mut config = CommonClientConfigs::default();
+        config.set_servers(servers).map_err(|error| CommandError(error.0))?;
+        let is_given = |own: &Endpoint| {
+            config
+                .bootstrap
+                .iter()
+                .any(|given| given.port == own.port && (given.host == own.host || super::is_loopback(&given.host)))
+        };
+        let by_host = config.bootstrap.first().map_or(alias.as_str(), |server| &server.host);
+        let by_address = || self.clusters().find(|cluster| self.addresses(*cluster).iter().any(is_given));
+        let cluster = self.cluster_named(by_host).or_else(|why| match by_address() {
+            Some(cluster) if by_host != alias => Ok(cluster),
+            _ if by_host == alias => Err(why),
+            _ => Err(CommandError(format!("no broker listens at {alias}.bootstrap.servers={servers}"))),
+        })?;
+        let servers = self.addresses(cluster);
+        let prefix = self.prefix(cluster).map(Into::into);
+        Ok((cluster, Site { alias: alias.clone(), brokers: servers.len(), servers, prefix }))
+    }
+}
+
+impl super::ClusterCommand {
+    /// The settings that it has and that change nothing here.
+    pub fn ignored_configs(&self) -> Vec<String> {
+        let Self::Mirror(_, properties) = self else { return Vec::new() };
+        MirrorConfig::read(properties).map(|config| config.ignored).unwrap_or_default()
+    }
+}

@@ -1,0 +1,37 @@
+//! Two clusters in one world, and MirrorMaker 2 between them.
+
+mod clusters;
+mod mirroring;
+mod recording;
+mod records;
+
+use kafka_terrarium::script::{Runner, Said, Script};
+
+/// Two clusters of one node each, on a fast network, whose groups form at once.
+const SMALL: &str = "\
+cluster --brokers 1 --controllers combined --network datacenter --set offsets.topic.num.partitions=1 --set group.initial.rebalance.delay.ms=0
+cluster --name B --brokers 1 --controllers combined --set offsets.topic.num.partitions=1 --set group.initial.rebalance.delay.ms=0
+";
+
+fn parse(script: &str) -> Script {
+    Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"))
+}
+
+/// Runs a script to its end. All its `expect` lines and all laws must hold.
+fn holds(script: &str) -> Runner {
+    let mut runner = Runner::new(parse(&format!("{script}\nexpect laws hold\n")), 1);
+    runner.finish();
+    let said: Vec<String> = runner.outputs().iter().map(|it| format!("{}: {:?}", it.text, it.said)).collect();
+    assert!(runner.stopped().is_none() && runner.summary().failed == 0, "{:?}\n{}", runner.stopped(), said.join("\n"));
+    runner
+}
+
+/// What the tool printed whose command has this text in it.
+fn printed(runner: &Runner, command: &str) -> String {
+    let of = runner.outputs().iter().filter(|output| output.text.contains(command));
+    let mut texts = of.filter_map(|output| match &output.said {
+        Said::Tool(output) => Some(output.stdout.clone()),
+        _ => None,
+    });
+    texts.next().unwrap_or_else(|| panic!("no tool `{command}` has printed anything"))
+}
