@@ -56,7 +56,7 @@ function exampleSources() {
 }
 
 /** @type {import("esbuild").BuildOptions} */
-const IN_QUICKJS = { format: "iife", platform: "neutral", mainFields: ["main"], keepNames: true };
+const IN_QUICKJS = { format: "iife", platform: "neutral", mainFields: ["main"] };
 /** @type {Record<string, import("esbuild").BuildOptions>} */
 const BUNDLES = {
   "panel.js": {

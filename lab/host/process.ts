@@ -6,6 +6,8 @@ import type { Snapshot } from "./snapshot.ts";
 
 /** After so many milliseconds of computing, a snapshot is taken: going back a little costs no more than that. */
 const SNAPSHOT_MS = 50;
+/** On a slow machine they are rarer: the program computes at least so many times as long as a snapshot takes. */
+const WORK_PER_SNAPSHOT = 8;
 const SNAPSHOTS = 16;
 /** Catching up takes at most so long at a time. The page replaces a worker that is silent for 10 s. */
 const CATCH_UP_MS = 4_000;
@@ -37,6 +39,7 @@ export class Process {
   /** In order, all of one history. */
   #snapshots: (Place & { memory: Snapshot })[] = [];
   #unsavedMs = 0;
+  #intervalMs = SNAPSHOT_MS;
 
   constructor(private readonly program: Program) {}
 
@@ -61,7 +64,7 @@ export class Process {
       if (engine.isBroken) return outcome;
       this.#place = { done: index + 1, digest: transcript.digest(index) };
       this.#unsavedMs += performance.now() - before;
-      if (this.#unsavedMs > SNAPSHOT_MS) this.#save(engine, this.#place);
+      if (this.#unsavedMs > this.#intervalMs) this.#save(engine, this.#place);
       if (index + 1 === transcript.count) return outcome;
     }
     return undefined;
@@ -79,8 +82,9 @@ export class Process {
   }
 
   #save(engine: Engine, place: Place): void {
-    const all = this.#snapshots;
+    const [all, begun] = [this.#snapshots, performance.now()];
     all.push({ ...place, memory: engine.snapshot(all.at(-1)?.memory ?? this.program.base) });
+    this.#intervalMs = Math.max(SNAPSHOT_MS, WORK_PER_SNAPSHOT * (performance.now() - begun));
     this.#unsavedMs = 0;
     if (all.length <= SNAPSHOTS) return;
     // The one goes that leaves the smallest gap for its age, so recent moments stay cheap to reach.

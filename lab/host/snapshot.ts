@@ -7,14 +7,21 @@ export type Snapshot = readonly Int32Array[];
 
 export const byteLength = (snapshot: Snapshot): number => snapshot.length * PAGE * 4;
 
+/** Most of a snapshot's time is spent here, so it compares four words in a step. */
+function isSame(page: Int32Array, words: Int32Array, start: number): boolean {
+  for (let at = 0, other = start; at < PAGE; at += 4, other += 4) {
+    const first = (page[at]! ^ words[other]!) | (page[at + 1]! ^ words[other + 1]!);
+    if (first | (page[at + 2]! ^ words[other + 2]!) | (page[at + 3]! ^ words[other + 3]!)) return false;
+  }
+  return true;
+}
+
 export function takeSnapshot(memory: ArrayBuffer, earlier: Snapshot = []): Snapshot {
   const words = new Int32Array(memory);
   const pages: Int32Array[] = [];
   for (let start = 0; start < words.length; start += PAGE) {
     const old = earlier[pages.length];
-    let same = 0;
-    if (old) while (same < PAGE && old[same] === words[start + same]) same++;
-    pages.push(old && same === PAGE ? old : words.slice(start, start + PAGE));
+    pages.push(old && isSame(old, words, start) ? old : words.slice(start, start + PAGE));
   }
   return pages;
 }

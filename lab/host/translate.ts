@@ -32,7 +32,7 @@ function withoutTypesAndImports(source: string): [string, Node] {
   try {
     return [source, parseBody(source)];
   } catch {
-    const options = { disableESTransforms: true, preserveDynamicImport: true };
+    const options = { disableESTransforms: true, preserveDynamicImport: true, keepUnusedImports: true };
     const { code } = transform(source, { transforms: ["typescript", "imports"], ...options });
     return [code, parseBody(code)];
   }

@@ -6,10 +6,12 @@ import type { ConsoleEntry, Instance } from "./page.ts";
 function readable(text: string): string {
   if (!text.startsWith('{"level":')) return text;
   try {
-    const { level, message, logger, timestamp: _timestamp, stack: _stack, ...details } = JSON.parse(text);
+    const { level, message, logger, timestamp: _timestamp, stack, ...details } = JSON.parse(text);
     if (logger !== "kafkajs") return text;
     const pairs = Object.entries(details).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
-    return [level, message, ...pairs].join(" ");
+    // The stack of an error in the program's own handler begins with what went wrong.
+    const cause = /^\w*Error: /.test(stack) ? [`(${stack.replaceAll(/\s+/g, " ")})`] : [];
+    return [level, message, ...cause, ...pairs].join(" ");
   } catch {
     return text;
   }

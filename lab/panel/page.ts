@@ -6,6 +6,7 @@ export interface Page {
   /** Runs a line of the script language. In the past, that starts a branch. */
   command(line: string): Promise<string>;
   play(): void;
+  hasRegistry(): boolean;
 }
 
 declare global {

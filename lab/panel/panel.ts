@@ -8,6 +8,8 @@ import { deployCommand, MAX_INSTANCES, normalized, type Instance, type Page } fr
 
 const REGISTRY_CLIENT = "@kafkajs/confluent-schema-registry";
 
+const NOT_STARTED: [words: string, tone: string] = ["not started", "ended"];
+
 function stateOf({ state, exitCode }: Instance): [words: string, tone: string] {
   if (state === "running") return ["running", ""];
   if (state === "joining") return ["waits for its group", "warn"];
@@ -135,6 +137,7 @@ export class Panel {
       // A process that may not run cannot act on SIGTERM.
       const command = deployCommand(name, source, instances, kills || this.#waitsForRun());
       this.#allowed.add(source);
+      if (source.includes(REGISTRY_CLIENT) && !page.hasRegistry()) await page.command("registry");
       await page.command(command);
     });
   }
@@ -234,7 +237,7 @@ export class Panel {
   #renderStatus(made: [kind: string, line: number][]): void {
     const draft = this.#drafts.current;
     const shown = this.#own().filter((instance, index) => index === 0 || instance.state !== "ended");
-    const states = shown.map(stateOf);
+    const states = shown.length > 0 ? shown.map(stateOf) : [NOT_STARTED];
     const count = (words: string) => (states.length > 1 ? `${states.filter(([it]) => it === words).length} × ` : "");
     fill(this.#status, [states, made, draft.name, draft.instances], () => [
       ...[...new Map(states)].map(([words, tone]) => element("span", { class: `state ${tone}` }, count(words), words)),

@@ -83,5 +83,4 @@ Object.assign(globalThis, loop.timerFunctions, {
   process,
   queueMicrotask: process.nextTick,
 });
-for (const name of ["Atomics", "URL"]) Reflect.deleteProperty(globalThis, name);
 addKafkaJs();

@@ -28,15 +28,29 @@ class AbortController {
   }
 }
 
+/** The parts of an absolute URL, to be read. */
+class URL {
+  constructor(readonly href: string) {
+    const form = /^(\w[\w+.-]*:)\/\/(?:([^:@/]*):?([^@/]*)@)?(([^:/?#]*):?(\d*))([^?#]*)([^#]*)(.*)$/;
+    const [, protocol, username = "", password = "", host, hostname, port, path, search, hash] = form.exec(href) ?? [];
+    if (!protocol) throw new TypeError("Invalid URL");
+    Object.assign(this, { protocol, username, password, host, hostname, port, pathname: path || "/", search, hash });
+  }
+
+  toString(): string {
+    return this.href;
+  }
+}
+
 Object.assign(globalThis, {
   global: globalThis,
   Buffer,
   TextEncoder,
   TextDecoder,
   AbortController,
-  // `inspect` wants these two while it loads. The lab takes them away again.
+  URL,
+  // `inspect` wants it while it loads.
   Atomics: {},
-  URL: class URL {},
   atob: (text: string) => Buffer.from(text, "base64").toString("latin1"),
   btoa: (text: string) => Buffer.from(text, "latin1").toString("base64"),
 });
@@ -46,11 +60,13 @@ Error.captureStackTrace = () => {};
 
 /** The lines of a stack that are in the program, and not in the lab's own files. */
 export const ownFrames = (error: Error): string[] =>
-  (error.stack ?? "").split("\n").filter((line) => /:\d+/.test(line) && !line.includes("lab:"));
+  (error.stack ?? "").split("\n").filter((line) => /^\s+at .*:\d+/.test(line) && !line.includes("lab:"));
 
-// `inspect` prints an error's stack, and in QuickJS that lacks the name and the message.
+/** An error's stack as in Node. In QuickJS it lacks the name and the message. */
+export const fullStack = (error: Error): string => [`${error.name}: ${error.message}`, ...ownFrames(error)].join("\n");
+
 Object.defineProperty(Error.prototype, Symbol.for("nodejs.util.inspect.custom"), {
   value(this: Error) {
-    return [`${this.name}: ${this.message}`, ...ownFrames(this)].join("\n");
+    return fullStack(this);
   },
 });

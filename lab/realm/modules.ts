@@ -2,7 +2,7 @@
 import * as buffer from "buffer";
 import EventEmitter from "events";
 import { act, timerFunctions } from "./loop.ts";
-import { ownFrames } from "./missing.ts";
+import { fullStack, ownFrames } from "./missing.ts";
 import * as crypto from "./node/crypto.ts";
 import { fs, path } from "./node/fs.ts";
 import { net, tls } from "./node/net.ts";
@@ -57,6 +57,19 @@ export function requireModule(name: string): unknown {
 /** The line of the program that is being run. */
 const callingLine = (): number => Number(/:(\d+)/.exec(ownFrames(new Error())[0] ?? "")?.[1] ?? 0);
 
+/** Of an error in a handler, KafkaJS logs only the stack. So that must have the message. */
+function explaining<Payload>(handler: ((payload: Payload) => Promise<void>) | undefined): typeof handler {
+  if (!handler) return undefined;
+  return async (payload) => {
+    try {
+      await handler(payload);
+    } catch (error) {
+      if (error instanceof Error) error.stack = fullStack(error);
+      throw error;
+    }
+  };
+}
+
 /** Loads KafkaJS, and has it tell the stage which line makes a client. */
 export function addKafkaJs(): void {
   const kafkajs = require("kafkajs") as KafkaJs;
@@ -68,8 +81,12 @@ export function addKafkaJs(): void {
   };
   clients.consumer = function (config) {
     const made = consumer.call(this, config);
-    const heartbeat = (config.heartbeatInterval ?? 3000) * 1000;
+    // KafkaJS sends a heartbeat that is due only when a fetch has come back.
+    const heartbeat = ((config.heartbeatInterval ?? 3000) + (config.maxWaitTimeInMs ?? 5000)) * 1000;
     act({ kind: "consumer", line: callingLine(), group: String(config.groupId), heartbeat });
+    const { run } = made;
+    made.run = (handlers = {}) =>
+      run({ ...handlers, eachMessage: explaining(handlers.eachMessage), eachBatch: explaining(handlers.eachBatch) });
     return made;
   };
   modules.set("kafkajs", kafkajs);

@@ -30,7 +30,7 @@ pub struct Completions {
 type Known = (&'static str, &'static str, &'static [(&'static str, &'static str)]);
 
 /// The language's own commands that somebody types at a prompt, with what they do and the flags they take.
-const COMMANDS: [Known; 43] = [
+const COMMANDS: [Known; 44] = [
     ("status", "what there is, and how it is", &[]),
     ("help", "what can be typed here", &[]),
     ("clear", "empties the terminal", &[]),
@@ -91,6 +91,11 @@ const COMMANDS: [Known; 43] = [
             ("--consumer-property", "a config: name=value"),
             ("--producer-property", "a config: name=value"),
         ],
+    ),
+    (
+        "program",
+        "your own KafkaJS program, as the code lab deploys it",
+        &[("--instances", "how many run"), ("--kill", "SIGKILL for those that run, not SIGTERM")],
     ),
     (
         "registry",
@@ -402,6 +407,10 @@ fn consumers(scene: &Scene) -> Vec<Completion> {
     readers(scene, Role::Consumer)
 }
 
+fn programs(scene: &Scene) -> Vec<Completion> {
+    scene.hosts.values().filter(|host| host.program.is_some()).map(|host| item(quoted(&host.name), "program")).collect()
+}
+
 fn copiers(scene: &Scene) -> Vec<Completion> {
     readers(scene, Role::Copier)
 }
@@ -432,6 +441,7 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
         "producer" if words.len() > 1 => return producers(scene),
         "consumer" if words.len() > 1 => return consumers(scene),
         "copier" if words.len() > 1 => return copiers(scene),
+        "program" => return programs(scene),
         "slow" => return vec![item("link", "between two nodes"), item("disk", "of a node"), item("cpu", "of a node")],
         "fail" | "fill" | "repair" | "replace" if words.len() == 1 => return vec![item("disk", "of a node")],
         "send" | "flush" | "begin" | "abort" | "send-offsets" => return producers(scene),

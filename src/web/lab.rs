@@ -123,8 +123,10 @@ fn page(desk: &Rc<Desk>) -> Object {
     let page = Object::new();
     set(&page, "allow", &asks(Desk::allow));
     set(&page, "command", &asks(|desk, line| desk.run(line, true)));
-    let desk = desk.clone();
-    set(&page, "play", &Closure::<dyn Fn()>::new(move || desk.play(true)).into_js_value());
+    let (plays, looks) = (desk.clone(), desk.clone());
+    set(&page, "play", &Closure::<dyn Fn()>::new(move || plays.play(true)).into_js_value());
+    let has_registry = move || looks.with(|player| player.scene().registry.is_some()).unwrap_or(false);
+    set(&page, "hasRegistry", &Closure::<dyn Fn() -> bool>::new(has_registry).into_js_value());
     page
 }
 

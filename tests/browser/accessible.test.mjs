@@ -15,6 +15,18 @@ async function check(page, where) {
   assert.deepEqual(violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html.slice(0, 120)).join(" | ")}`), [], where);
 }
 
+test("the code lab", () =>
+  withPage(
+    async (page) => {
+      await pausedAfter(page, 0);
+      await page.getByRole("button", { name: /^Run/ }).click();
+      await page.getByRole("button", { name: "consumer, line 7" }).waitFor();
+      await page.evaluate(() => window.terrarium.pause());
+      await check(page, "a program that runs");
+    },
+    { path: "?lab" },
+  ));
+
 const LISTS = ["Timeline", "Event log", "Messages", "Groups", "Records", "Metrics", "Tables", "Terminal"];
 const DIALOGS = ["keys", "terms", "sessions", "laws", "judgement", "rebalancing:joins", "new", "cluster", "configs:topic:orders", "configs:brokers", "configs:producer:checkout", "configs:consumer:bill-1"];
 

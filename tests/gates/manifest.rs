@@ -36,7 +36,9 @@ fn every_dependency_has_a_reason() {
 
 #[test]
 fn the_npm_lock_file_names_no_server() {
-    assert_none(&servers_in_lock_file(&sources("package-lock.json")[0].1));
+    for lock in ["package-lock.json", "lab/package-lock.json"] {
+        assert_none(&servers_in_lock_file(&sources(lock)[0].1));
+    }
 }
 
 #[test]

@@ -9,7 +9,7 @@ const LONGEST: usize = 800;
 const SHORTEST_ESSAY: usize = 3;
 
 /// Where the project's own texts are.
-const PLACES: [&str; 18] = [
+const PLACES: [&str; 24] = [
     "src",
     "tests",
     "xtask",
@@ -17,6 +17,12 @@ const PLACES: [&str; 18] = [
     "examples",
     "fuzz",
     "www",
+    "lab/build.mjs",
+    "lab/examples",
+    "lab/host",
+    "lab/panel",
+    "lab/protocol.ts",
+    "lab/realm",
     "docs",
     ".ci",
     ".cargo",
@@ -51,7 +57,7 @@ const MACHINE_PATHS: [&str; 5] = [
 
 /// Files whose white space and length a person answers for.
 fn is_source(path: &str) -> bool {
-    [".rs", ".js", ".mjs", ".css", ".html", ".toml"].iter().any(|ending| path.ends_with(ending))
+    [".rs", ".js", ".mjs", ".ts", ".css", ".html", ".toml"].iter().any(|ending| path.ends_with(ending))
 }
 
 /// A file that a program of the project writes says so in its first lines.

@@ -41,7 +41,7 @@ pub struct ProgramConsumer {
     pub line: u32,
     /// Its group.
     pub group: Arc<str>,
-    /// How often it sends a heartbeat.
+    /// The longest time between two of its heartbeats, while all is well.
     pub heartbeat: SimDuration,
     /// Its member id and generation, while it has them.
     pub member: Option<(Arc<str>, i32)>,

@@ -87,7 +87,7 @@ pub enum Act {
         line: u32,
         /// The consumer's group.
         group: String,
-        /// How often it sends a heartbeat.
+        /// The longest time between two of its heartbeats, while all is well.
         heartbeat: SimDuration,
     },
     /// It computes for so long before it does what follows.

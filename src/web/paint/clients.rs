@@ -57,7 +57,7 @@ pub(crate) fn client(b: &Brush, scene: &Scene, c: &ClientBox) {
     }
 }
 
-/// The mark of somebody's own program: the line that made its client, on the upper edge of its box.
+/// The mark of somebody's own program: the line that made its client, on the lower edge of its box.
 fn badge(b: &Brush, c: &ClientBox, program: &ProgramView) {
     if c.density == Density::Row {
         return;
@@ -65,7 +65,7 @@ fn badge(b: &Brush, c: &ClientBox, program: &ProgramView) {
     let (p, kind) = (b.palette, Type(Face::Mono, 100, 700));
     let text = program.line.map_or_else(|| "code".into(), |line| format!("line {line}"));
     let width = b.width(&text, kind) + 10.0;
-    let pill = Rect::new(c.card.right() - width - 5.0, c.card.y - 7.5, width, 13.0);
+    let pill = Rect::new(c.card.right() - width - 5.0, c.card.bottom() - 7.0, width, 13.0);
     b.card(pill, 6.5, &p.gold_soft, &p.gold, 1.2);
     b.text(&text, pill.center(), pill.y + 10.0, kind, &p.ink, Anchor::Middle);
 }
