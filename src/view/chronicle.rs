@@ -100,7 +100,7 @@ impl MarkKind {
 impl Mark {
     /// Whether it is about one of Kafka's own topics, whose affairs are no story.
     pub(super) fn is_internal(&self) -> bool {
-        self.about.as_ref().and_then(Selection::partition).is_some_and(|tp| tp.topic.starts_with('_'))
+        self.about.as_ref().and_then(Selection::partition).is_some_and(|tp| crate::view::is_system_topic(&tp.topic))
     }
 }
 
@@ -282,7 +282,7 @@ fn kind(event: &TraceEvent, before: &Before) -> Option<MarkKind> {
         TraceKind::Fact(Fact::Truncated { .. }) => MarkKind::Cut,
         TraceKind::Fact(Fact::LogCleaned { partition, records: (before, after), .. }) => {
             // Coordinators' logs are compacted all the time.
-            (after < before && !partition.topic.starts_with('_')).then_some(MarkKind::Compacted)?
+            (after < before && !crate::view::is_system_topic(&partition.topic)).then_some(MarkKind::Compacted)?
         }
         TraceKind::Fact(Fact::GroupRebalancing { .. }) => MarkKind::Rebalance,
         TraceKind::Fact(Fact::GroupAssigned { .. } | Fact::GroupTargeted { .. }) => MarkKind::Assigned,

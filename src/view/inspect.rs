@@ -388,10 +388,13 @@ fn controller(scene: &Scene, id: i32, now: f64) -> Sheet {
     out.row("Quorum epoch", view.epoch);
     out.row("Metadata log ends at", view.leo);
     out.row("Committed up to", view.hw.map_or("not known yet".into(), |hw| hw.to_string()));
-    let others = scene.controllers.iter().filter(|(other, _)| scene.side_of_node(**other) == scene.side_of_node(id)).map(|(other, c)| {
-        let tone = if scene.controller_process(*other).is_up() { Tone::Plain } else { Tone::Quiet };
-        (vec![other.to_string(), c.role.to_string(), c.epoch.to_string(), c.leo.to_string()], tone)
-    });
+    let others =
+        scene.controllers.iter().filter(|(other, _)| scene.side_of_node(**other) == scene.side_of_node(id)).map(
+            |(other, c)| {
+                let tone = if scene.controller_process(*other).is_up() { Tone::Plain } else { Tone::Quiet };
+                (vec![other.to_string(), c.role.to_string(), c.epoch.to_string(), c.leo.to_string()], tone)
+            },
+        );
     out.tables.push(Table { title: "Quorum", head: vec!["", "role", "epoch", "LEO"], rows: others.collect() });
     if let Some(record) = &scene.quorum_of(id).record {
         out.row("Last record", format!("@{} {}", record.offset, record.words));

@@ -41,3 +41,10 @@ pub(super) fn fact_text(fact: &MirrorFact, who: &str) -> (Weight, String) {
         ),
     }
 }
+
+/// Whether Kafka or MirrorMaker keeps a topic for itself. Stories, suggestions and lists put such topics last, or leave them out.
+pub fn is_system_topic(topic: &str) -> bool {
+    let own = crate::machine::split_topic(topic).1;
+    let is_mirrors = own.starts_with("mm2-") && own.ends_with(".internal") || own.ends_with(".checkpoints.internal");
+    own.starts_with('_') || is_mirrors || own.rsplit('.').next() == Some("heartbeats")
+}

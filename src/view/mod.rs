@@ -78,9 +78,10 @@ pub use inspect::{Sheet, Table, sheet};
 pub use judging::Judging;
 pub use lags::{Drain, LagSample, Lags};
 pub use layout::{
-    Band, ClientBox, Column, Density, Field, GroupBox, INFO, Item, Layout, Level, QuorumBox, Rect, Room, Shelf,
+    Band, ClientBox, Column, Density, Field, GroupBox, INFO, Item, Layout, Level, Pane, QuorumBox, Rect, Room, Shelf,
     Station, TAB, Way, layout,
 };
+pub use mirroring::is_system_topic;
 pub use narrate::{Before, Line, Weight, narrate};
 pub use observe::{Annals, Observer, position};
 pub use packet::{Cargo, PacketView, RIDERS, records_text};

@@ -195,7 +195,7 @@ impl Selection {
 /// clients beside it.
 pub fn rows(scene: &Scene, layout: &Layout) -> Vec<Vec<Selection>> {
     let mut rows: Vec<Vec<Selection>> = Vec::new();
-    if let Some(quorum) = &layout.quorum {
+    for quorum in layout.quorums() {
         rows.push(quorum.nodes.iter().map(|(id, _)| Selection::Controller(*id)).collect());
     }
     let first = rows.len();

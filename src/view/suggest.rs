@@ -101,7 +101,7 @@ impl Draft {
     /// What is new, with a name that is free, as somebody would have it who does not say more. Clients work with `topic`,
     /// or the first topic there is; none when there is none.
     pub fn new(addition: Addition, scene: &Scene, topic: Option<&str>) -> Option<Self> {
-        let own = |name: &&str| !name.starts_with('_');
+        let own = |name: &&str| !crate::view::is_system_topic(name);
         let first = || scene.topics.keys().map(|name| &**name).find(own);
         let topic = || Some(Blank::topic(scene, topic.filter(own).or_else(first)?));
         let client = |stem: &str| free(stem, |name| is_client(scene, name));
@@ -207,7 +207,8 @@ impl Blank {
 
     /// The topic that a client works with: one that somebody made.
     fn topic(scene: &Scene, value: &str) -> Self {
-        let own: Vec<&str> = scene.topics.keys().map(|name| &**name).filter(|name| !name.starts_with('_')).collect();
+        let own: Vec<&str> =
+            scene.topics.keys().map(|name| &**name).filter(|name| !crate::view::is_system_topic(name)).collect();
         Self::choice("topic", "--topic", value, &own)
     }
 

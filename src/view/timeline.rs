@@ -99,7 +99,7 @@ pub struct Span {
 /// The timeline of a session that ends at `end` microseconds, for a track of `width` pixels.
 pub fn timeline(chronicle: &Chronicle, scene: &Scene, end: f64, width: f64) -> Timeline {
     let end = end.max(SHORTEST);
-    let own = |tp: &&TopicPartition| !tp.topic.starts_with('_') && !chronicle.leaderships(tp).is_empty();
+    let own = |tp: &&TopicPartition| !crate::view::is_system_topic(&tp.topic) && !chronicle.leaderships(tp).is_empty();
     let mut shown: Vec<&TopicPartition> = scene.partitions.keys().filter(own).collect();
     let more = shown.len().saturating_sub(LANES);
     if more > 0 {

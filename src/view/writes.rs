@@ -33,7 +33,7 @@ impl Write {
     /// The write that an event tells of.
     pub fn of(event: &TraceEvent) -> Option<(TopicPartition, Self)> {
         let TraceKind::Fact(Fact::Acknowledged { partition, records, acks, .. }) = &event.kind else { return None };
-        let told = *acks != 0 && !partition.topic.starts_with('_');
+        let told = *acks != 0 && !crate::view::is_system_topic(&partition.topic);
         let write = Self { id: event.id, at: event.at, producer: event.host?.0, records: *records };
         told.then(|| (partition.clone(), write))
     }

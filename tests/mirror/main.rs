@@ -4,6 +4,7 @@ mod clusters;
 mod mirroring;
 mod recording;
 mod records;
+mod stage;
 
 use kafka_terrarium::script::{Runner, Said, Script};
 

@@ -29,7 +29,7 @@ impl WhatIfChoices {
 
 fn owners(scene: &Scene) -> Vec<(String, Owner, &'static str)> {
     let mut all = Vec::new();
-    for name in scene.topics.keys().filter(|name| !name.starts_with('_')) {
+    for name in scene.topics.keys().filter(|name| !crate::view::is_system_topic(name)) {
         all.push((format!("topic {name}"), Owner::Topic(name.clone()), "min.insync.replicas"));
     }
     for name in scene.producers.keys() {

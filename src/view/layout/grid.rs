@@ -80,7 +80,7 @@ impl Size {
         Self { height: 34.0, gap: 4.0, tape_y: 5.0, tape_h: 12.0 },
     ];
     /// Up to so many brokers have a shelf even where the stage must be scrolled.
-    const ALWAYS: usize = 12;
+    pub(super) const ALWAYS: usize = 12;
 
     /// The roomiest size at which so many shelves fit; none when they are a crowd.
     pub(super) fn fitting(brokers: usize, height: f64) -> Option<Self> {
@@ -142,7 +142,13 @@ pub(super) fn quorum(scene: &Scene, card: Rect) -> Option<QuorumBox> {
     Some(QuorumBox { card, nodes: scene.controllers.keys().enumerate().map(node).collect(), words })
 }
 
-fn columns_and_field(out: &mut Layout, scene: &Scene, frame: &Frame, size: Size, selected: Option<&TopicPartition>) {
+pub(super) fn columns_and_field(
+    out: &mut Layout,
+    scene: &Scene,
+    frame: &Frame,
+    size: Size,
+    selected: Option<&TopicPartition>,
+) {
     let shown = columns::shown(scene, selected);
     out.hidden = scene.partitions.len() - shown.len();
     let topic = selected.or(shown.first()).map(|tp| tp.topic.clone());

@@ -12,7 +12,7 @@ const NEAR: f64 = 5.0;
 impl Layout {
     /// What stands at a place, the smallest first.
     pub fn hit(&self, scene: &Scene, x: f64, y: f64) -> Option<Selection> {
-        let quorum = self.quorum.iter().flat_map(|q| &q.nodes).find(|(_, r)| r.grown(2.0).holds(x, y));
+        let quorum = self.quorums().flat_map(|q| &q.nodes).find(|(_, r)| r.grown(2.0).holds(x, y));
         quorum
             .map(|(id, _)| Selection::Controller(*id))
             .or_else(|| self.clients.iter().find(|c| c.card.holds(x, y)).map(|c| Selection::Client(c.host)))
@@ -105,7 +105,7 @@ impl Layout {
                 tick.or_else(|| self.shelves.iter().find(|s| s.broker == *id).map(|s| s.card))
             }
             Selection::Controller(id) => {
-                self.quorum.iter().flat_map(|q| &q.nodes).find(|(of, _)| of == id).map(|(_, r)| r.grown(2.0))
+                self.quorums().flat_map(|q| &q.nodes).find(|(of, _)| of == id).map(|(_, r)| r.grown(2.0))
             }
             Selection::Client(host) => self.clients.iter().find(|c| c.host == *host).map(|c| c.card),
             Selection::Group(id) => self.groups.iter().find(|g| g.id == *id).map(|g| g.frame),

@@ -3,7 +3,7 @@
 //! Three pictures share these types. The *grid* has a shelf for each broker and, as long as there is room, a column for
 //! each partition; what does not fit stands as tiles, or topic by topic, in a *field* at the end of each shelf. In a
 //! *crowd* of brokers the shelves give way to bands of racks, and the partitions that matter most bring their replicas
-//! with them, each in a panel of its own. A *phone* shows one partition.
+//! with them, each in a panel of its own. A *phone* shows one partition. Two clusters have a *pane* each.
 //!
 //! All lengths are in units of the stage, one of which is [`Layout::unit`] CSS pixels. Nothing here depends on how far
 //! a log has grown: the layout never moves because of data. Which partitions are drawn richest does follow their state,
@@ -14,6 +14,7 @@ mod crowd;
 mod field;
 mod grid;
 mod hits;
+mod panes;
 mod phone;
 mod rect;
 mod sides;
@@ -22,6 +23,7 @@ mod ways;
 pub use columns::{Column, Level};
 pub use field::{Field, Item};
 pub use grid::{INFO, Shelf};
+pub use panes::Pane;
 pub use rect::Rect;
 pub use sides::{ClientBox, Density, GroupBox};
 pub use ways::{Station, Way};
@@ -99,6 +101,10 @@ pub struct Layout {
     pub rows: SortedMap<i32, usize>,
     /// Whether this is the stage of a phone.
     pub narrow: bool,
+    /// In a world with two clusters: their panes, which have the controllers.
+    pub panes: Vec<Pane>,
+    /// Between the panes.
+    pub bridge: Rect,
 }
 
 /// Width of a tape's tab.
@@ -107,6 +113,9 @@ pub const TAB: f64 = 26.0;
 /// The stage for `scene` in this much room. `selected` is always among the partitions that are drawn richest, and on a
 /// phone the only one.
 pub fn layout(scene: &Scene, room: Room, selected: Option<&TopicPartition>) -> Layout {
+    if let Some(clusters) = &scene.clusters {
+        return panes::layout(scene, &clusters.names, room, selected);
+    }
     let mut out = if room.width < 600.0 {
         phone::layout(scene, room, selected)
     } else {
@@ -121,6 +130,16 @@ pub fn layout(scene: &Scene, room: Room, selected: Option<&TopicPartition>) -> L
 }
 
 impl Layout {
+    /// The controllers' bar of each cluster.
+    pub fn quorums(&self) -> impl Iterator<Item = &QuorumBox> {
+        self.quorum.iter().chain(self.panes.iter().filter_map(|pane| pane.quorum.as_ref()))
+    }
+
+    /// The bar that has a controller.
+    pub fn quorum_with(&self, controller: i32) -> Option<&QuorumBox> {
+        self.quorums().find(|quorum| quorum.nodes.iter().any(|(id, _)| *id == controller))
+    }
+
     /// The card of a row: a shelf's or a band's.
     pub fn row_card(&self, row: usize) -> Option<Rect> {
         self.shelves.get(row).map(|s| s.card).or_else(|| self.bands.get(row).map(|b| b.card))
@@ -140,7 +159,7 @@ impl Layout {
 /// Whether a topic is Kafka's own.
 pub(in crate::view) fn is_internal(topic: &str) -> bool {
     matches!(
-        topic,
+        crate::machine::split_topic(topic).1,
         "__consumer_offsets" | "__transaction_state" | "__share_group_state" | crate::client::registry::SCHEMAS_TOPIC
     )
 }

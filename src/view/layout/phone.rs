@@ -8,7 +8,7 @@ use crate::base::TopicPartition;
 use crate::view::scene::{Role, Scene};
 
 /// CSS pixels to a unit.
-const UNIT: f64 = 1.05;
+pub(super) const UNIT: f64 = 1.05;
 /// From one shelf to the next.
 const PITCH: f64 = 99.0;
 const SHELF: f64 = 95.0;
@@ -49,12 +49,14 @@ pub(super) fn layout(scene: &Scene, room: Room, chosen: Option<&TopicPartition>)
 }
 
 /// Groups one below the other, each with its consumers as chips; those that read alone share rows. Gives the lower edge.
-fn consumers(out: &mut Layout, side: &Clients, width: f64, mut y: f64) -> f64 {
+pub(super) fn consumers(out: &mut Layout, side: &Clients, width: f64, mut y: f64) -> f64 {
+    // A wide stage writes a group's state below its name.
+    let head = if out.narrow { HEAD } else { HEAD + 14.0 };
     for cluster in side.clusters.iter().filter(|cluster| cluster.group.is_some()) {
         let Some(id) = cluster.group.clone() else { continue };
-        let bottom = chip_row(&mut out.clients, &cluster.clients, side.density, width, y + HEAD);
+        let bottom = chip_row(&mut out.clients, &cluster.clients, side.density, width, y + head);
         let frame = Rect::new(2.0, y, width - 4.0, bottom - y + 1.0);
-        out.groups.push(GroupBox { id, frame, head: Rect::new(10.0, y, width - 20.0, HEAD - 2.0) });
+        out.groups.push(GroupBox { id, frame, head: Rect::new(10.0, y, width - 20.0, head - 2.0) });
         y = bottom + 8.0;
     }
     let alone = side.clusters.iter().filter(|cluster| cluster.group.is_none());
@@ -63,7 +65,7 @@ fn consumers(out: &mut Layout, side: &Clients, width: f64, mut y: f64) -> f64 {
 }
 
 /// The controllers in one line; gives the place below.
-fn quorum(out: &mut Layout, scene: &Scene, card: Rect) -> f64 {
+pub(super) fn quorum(out: &mut Layout, scene: &Scene, card: Rect) -> f64 {
     let count = scene.controllers.len();
     if count == 0 {
         return card.y;
@@ -105,7 +107,7 @@ fn fold(out: &mut Layout, others: &[i32], area: Rect) -> f64 {
 }
 
 /// A row of client chips, or of tiles when there are many, as many rows as needed; gives the lower edge.
-fn chip_row(out: &mut Vec<ClientBox>, side: &Side, density: Density, width: f64, y: f64) -> f64 {
+pub(super) fn chip_row(out: &mut Vec<ClientBox>, side: &Side, density: Density, width: f64, y: f64) -> f64 {
     let room = width - 12.0;
     let (gap, per_row, h, pitch, density) = match density {
         Density::Tile => (3.0, (room / 25.0).floor().max(1.0) as usize, 15.0, 18.0, Density::Tile),

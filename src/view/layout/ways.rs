@@ -71,7 +71,7 @@ impl Layout {
     /// From a broker's row to a controller: along the rows' left edge, and under the controllers' bar.
     fn rail(&self, broker: i32, controller: i32) -> Option<Route> {
         let row = self.row_card(*self.rows.get(&broker)?)?;
-        let quorum = self.quorum.as_ref()?;
+        let quorum = self.quorum_with(controller)?;
         let node = quorum.nodes.iter().find(|(id, _)| *id == controller)?.1;
         let under = quorum.card.bottom() + 5.0;
         // On a phone there is no gutter: the rail runs between the bar and the name.
@@ -83,7 +83,7 @@ impl Layout {
     }
 
     fn arc(&self, a: i32, b: i32) -> Option<Route> {
-        let quorum = self.quorum.as_ref()?;
+        let quorum = self.quorum_with(a)?;
         let node = |id| quorum.nodes.iter().find(|(at, _)| *at == id).map(|(_, r)| *r);
         let (a, b) = (node(a)?, node(b)?);
         // Above the boxes, and off their names.
@@ -94,7 +94,7 @@ impl Layout {
     /// From a client's box to a controller, for tools that speak to one: over the top.
     fn to_controller(&self, host: u32, controller: i32) -> Option<Route> {
         let client = self.clients.iter().find(|c| c.host == host)?.card;
-        let quorum = self.quorum.as_ref()?;
+        let quorum = self.quorum_with(controller)?;
         let node = quorum.nodes.iter().find(|(id, _)| *id == controller)?.1;
         let under = quorum.card.bottom() + 5.0;
         Some(Route::new(vec![

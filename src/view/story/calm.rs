@@ -26,7 +26,10 @@ pub(super) fn state(now: &Now<'_>) -> Option<Story> {
     let scene = now.scene;
     let told = |headline: String, detail: String| Some(Story::new(StoryWeight::State, headline, detail));
     if let Some(cluster) = scene.dead_cluster() {
-        return told(format!("Cluster {cluster} is *down*."), "The other cluster has only what was copied to it.".into());
+        return told(
+            format!("Cluster {cluster} is *down*."),
+            "The other cluster has only what was copied to it.".into(),
+        );
     }
     if scene.clusters.as_ref().is_some_and(|clusters| clusters.is_cut) {
         return told("The link between the clusters is *cut*.".into(), "Both go on. Nothing is copied.".into());
@@ -98,7 +101,7 @@ fn copies_left(scene: &Scene, down: &[i32]) -> String {
 pub(super) fn calm(now: &Now<'_>) -> Story {
     let scene = now.scene;
     let told = |headline: String, detail: String| Story::new(StoryWeight::Calm, headline, detail);
-    let topics: Vec<&Arc<str>> = scene.topics.keys().filter(|topic| !topic.starts_with('_')).collect();
+    let topics: Vec<&Arc<str>> = scene.topics.keys().filter(|topic| !crate::view::is_system_topic(topic)).collect();
     let brokers = capital(&number(scene.brokers.len(), "broker"));
     let are = if scene.brokers.len() == 1 { "is" } else { "are" };
     let Some(topic) = topics.first() else {

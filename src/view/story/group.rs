@@ -32,7 +32,7 @@ pub(super) fn group(id: &Arc<str>, view: &GroupView, scene: &Scene, waits: &[Wai
     let mut tps: Vec<TopicPartition> = assigned.chain(view.committed.iter().map(|(tp, _)| tp)).cloned().collect();
     if is_lost {
         // Nobody knows what it would read.
-        tps.extend(scene.partitions.keys().filter(|tp| !tp.topic.starts_with('_')).cloned());
+        tps.extend(scene.partitions.keys().filter(|tp| !crate::view::is_system_topic(&tp.topic)).cloned());
     }
     tps.order();
     tps.dedup();

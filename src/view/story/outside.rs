@@ -73,7 +73,7 @@ fn topic(name: &Arc<str>, scene: &Scene) -> Hall {
 
 /// A group's partitions have no records here: where they stand tells how far it is.
 fn group(id: &Arc<str>, scene: &Scene) -> Hall {
-    let tps = partitions(scene, |tp| !tp.topic.starts_with('_'));
+    let tps = partitions(scene, |tp| !crate::view::is_system_topic(&tp.topic));
     let one = |tp: &TopicPartition| row(Selection::Partition(tp.clone()), None, tp.to_string(), None);
     let members = scene.consumers_of(id);
     Hall {

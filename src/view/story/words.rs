@@ -68,7 +68,7 @@ pub(super) fn seconds(span: SimDuration) -> String {
 
 /// Whether a partition is one of Kafka's own topics: its affairs are no story.
 pub(super) fn is_internal(tp: &TopicPartition) -> bool {
-    tp.topic.starts_with('_')
+    crate::view::is_system_topic(&tp.topic)
 }
 
 /// What a story about a broker is seen at: a partition that it leads, or has a copy of.

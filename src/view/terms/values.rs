@@ -84,7 +84,7 @@ impl<'a> Moment<'a> {
     pub fn partition(&self) -> Option<&'a TopicPartition> {
         let partitions = &self.scene.partitions;
         let selected = self.selected.and_then(Selection::partition).filter(|tp| partitions.contains_key(tp));
-        let own = || partitions.keys().find(|tp| !tp.topic.starts_with('_'));
+        let own = || partitions.keys().find(|tp| !crate::view::is_system_topic(&tp.topic));
         selected.or_else(own).or_else(|| partitions.keys().next())
     }
 

@@ -5,7 +5,7 @@ use super::retention::takes;
 use super::{About, Cause, CauseKind};
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition, Vector};
 use crate::broker::group::coordinator_partition;
-use crate::machine::{Fact, RegistryFact};
+use crate::machine::{Fact, RegistryFact, qualified, split_topic};
 use crate::sim::{TraceEvent, TraceKind, World, client_of};
 use crate::view::groups::member_client;
 use crate::view::narrate::capital;
@@ -198,14 +198,14 @@ impl<'a> Past<'a> {
 
     /// The partition that holds a group's offsets.
     fn partition_of_group(&self, group: &str, id: EventId) -> Option<TopicPartition> {
+        let (cluster, group) = split_topic(group);
+        let topic = qualified(cluster, "__consumer_offsets");
         let offsets = self.facts_before(id).filter_map(|(_, fact)| match fact {
-            Fact::PartitionChanged { partition, .. } if &*partition.topic == "__consumer_offsets" => {
-                Some(partition.partition)
-            }
+            Fact::PartitionChanged { partition, .. } if partition.topic == topic => Some(partition.partition),
             _ => None,
         });
         let partitions = offsets.max()? + 1;
-        Some(TopicPartition::new("__consumer_offsets", coordinator_partition(group, partitions)))
+        Some(TopicPartition::new(topic, coordinator_partition(group, partitions)))
     }
 
     /// The host of the active controller at an event.

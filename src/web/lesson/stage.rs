@@ -104,7 +104,7 @@ pub(super) fn time(app: &App, ctx: &Context<App>, told: &Told, now: f64) -> Html
     let hides = app.learner.hides_causes(told);
     let look = |player: &Player| {
         let chronicle = player.chronicle();
-        let writes = player.scene().partitions.keys().filter(|tp| !tp.topic.starts_with('_'));
+        let writes = player.scene().partitions.keys().filter(|tp| !crate::view::is_system_topic(&tp.topic));
         let writes = writes.flat_map(|tp| chronicle.writes().of(tp).iter().map(|write| write.at.0 as f64));
         let deeds =
             chronicle.marks().iter().filter(|mark| !hides && mark.kind.is_command() && mark.kind != MarkKind::Command);

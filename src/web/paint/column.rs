@@ -58,7 +58,7 @@ impl<'a> Drawn<'a> {
             let state = in_sync(scene, tp, *broker);
             pip(b, *broker, pips_x + n as f64 * 19.0, h.y + 0.5, state, partition.leader == Some(*broker));
         }
-        let name = tp.to_string();
+        let name = scene.own_name(&tp.to_string()).to_owned();
         let room = pips_x - 5.0 - (h.x + 31.0);
         let isr_w = b.width("ISR", SMALL) + 3.0;
         let named = b.width(&name, NAME) <= room;
@@ -80,7 +80,7 @@ impl<'a> Drawn<'a> {
         let (y, y_text) = (h.y + 24.0, h.y + 32.0);
         let (mut words, how) = partition_words(scene, tp, now);
         if nameless && how == Tone::Quiet {
-            words = tp.topic.to_string();
+            words = scene.own_name(&tp.topic).to_owned();
         }
         let kind = if how == Tone::Quiet { SMALL } else { SMALL_BOLD };
         let words_end = if words.is_empty() { h.x } else { h.x + b.width(&words, kind) };

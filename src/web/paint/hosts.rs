@@ -163,9 +163,13 @@ fn place(view: &BrokerView) -> String {
 
 /// What a broker leads: by name while that fits, else counted.
 fn leads(scene: &Scene, broker: i32, view: &BrokerView, fits: impl Fn(&str) -> bool) -> String {
-    let one_topic = scene.topics.keys().filter(|t| !t.starts_with('_')).count() == 1 && scene.partitions.len() <= 60;
+    let one_topic =
+        scene.topics.keys().filter(|t| !crate::view::is_system_topic(t)).count() == 1 && scene.partitions.len() <= 60;
     if one_topic && view.leads > 0 {
-        let led = scene.partitions.iter().filter(|(tp, p)| p.leader == Some(broker) && !tp.topic.starts_with('_'));
+        let led = scene
+            .partitions
+            .iter()
+            .filter(|(tp, p)| p.leader == Some(broker) && !crate::view::is_system_topic(&tp.topic));
         let names: Vec<String> = led.map(|(tp, _)| format!("P{}", tp.partition)).collect();
         let text = names.join(" ");
         if !names.is_empty() && fits(&text) {
@@ -295,7 +299,7 @@ pub(crate) fn quorum(b: &Brush, scene: &Scene, quorum: &QuorumBox, narrow: bool)
 fn controller(b: &Brush, scene: &Scene, id: i32, view: &ControllerView, r: Rect) {
     let p = b.palette;
     let process = scene.controller_process(id);
-    let active = scene.quorum.active == Some(id) && process.is_up();
+    let active = scene.quorum_of(id).active == Some(id) && process.is_up();
     match process {
         Process::Crashed | Process::Stopped => {
             b.dashed_card(r, 4.0, &p.panel2, &p.dead, &[3.0, 2.0]);

@@ -67,7 +67,7 @@ fn place(layout: &Layout, kind: &WaitKind) -> Option<Place> {
             shelf.map(|shelf| at_broker(shelf, layout.narrow)).or_else(|| tick().map(small))
         }
         WaitKind::Election { next } => {
-            let nodes = &layout.quorum.as_ref()?.nodes;
+            let nodes = &layout.quorum_with((*next)?)?.nodes;
             nodes.iter().find(|(id, _)| Some(*id) == *next).map(|(_, card)| corner(*card, 11.0))
         }
         WaitKind::MemberSilent { member, .. } => client(member, Role::reads),

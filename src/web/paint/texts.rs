@@ -1,15 +1,18 @@
 //! What is written beside the figure: the topic, the record keys, how many there was no room for.
 
-use super::brush::{Anchor, Brush, Face, NUMBER, SMALL, Type};
+use super::brush::{Anchor, Brush, Face, NAME, NUMBER, SMALL, SMALL_BOLD, Type};
 use super::marks::{Ink, token};
 use crate::base::SortedSet;
-use crate::view::{Column, Layout, Level, Scene, Token};
+use crate::view::{Column, Layout, Level, Rect, Scene, Token};
 use std::sync::Arc;
 
 const TITLE: Type = Type(Face::Text, 170, 600);
 
 /// The topic whose partitions have the columns, at the upper left.
 pub(crate) fn title(b: &Brush, scene: &Scene, layout: &Layout) {
+    if !layout.panes.is_empty() {
+        return;
+    }
     let p = b.palette;
     let room = layout.quorum.as_ref().map_or(320.0, |q| q.card.x - 22.0);
     let own: Vec<&Arc<str>> = scene.topics.keys().filter(|t| !t.starts_with('_')).collect();
@@ -53,7 +56,7 @@ pub(crate) fn topics(b: &Brush, scene: &Scene, layout: &Layout) {
     }
     for run in narrow.chunk_by(|a, b| a.tp.topic == b.tp.topic) {
         let (first, last) = (run[0].head, run[run.len() - 1].head);
-        let text = b.fitted(&run[0].tp.topic, SMALL, last.right() + 10.0 - first.x);
+        let text = b.fitted(scene.own_name(&run[0].tp.topic), SMALL, last.right() + 10.0 - first.x);
         b.halo(&text, first.x, first.y - 3.5, SMALL, (&b.palette.ink3, &b.palette.stage), Anchor::Left);
     }
 }
@@ -71,7 +74,7 @@ pub(crate) fn legend(b: &Brush, scene: &Scene, layout: &Layout) {
     let shown = of_records.flat_map(|c| c.tapes.iter().map(|(id, _)| (c.tp.clone(), *id)));
     let replicas = shown.filter_map(|key| scene.replicas.get(&key));
     let keys: SortedSet<&Arc<str>> = replicas.flat_map(|r| &r.tail).filter_map(|c| c.key.as_ref()).collect();
-    if keys.is_empty() {
+    if keys.is_empty() || !layout.panes.is_empty() {
         return;
     }
     let (left, column) = (layout.width - 164.0, 86.0);
@@ -81,5 +84,45 @@ pub(crate) fn legend(b: &Brush, scene: &Scene, layout: &Layout) {
         let (x, y) = (left + (n / rows) as f64 * column, 39.0 + (n % rows) as f64 * 15.0);
         token(b, Token::of(Some(key)), x + 5.0, y, 4.4, Ink::Solid);
         b.left(&b.fitted(key, NUMBER, column - 18.0), x + 15.0, y + 4.0, NUMBER, &b.palette.ink);
+    }
+}
+
+/// Two clusters: the frame, name and controllers of each, and the link between them.
+pub(crate) fn panes(b: &Brush, scene: &Scene, layout: &Layout) {
+    let Some(clusters) = &scene.clusters else { return };
+    let p = b.palette;
+    for (side, pane) in layout.panes.iter().enumerate() {
+        let (r, is_dead) = (pane.frame, scene.dead_cluster() == Some(&pane.name));
+        b.round(r, 9.0);
+        b.pen(if is_dead { &p.bad } else { &p.line2 }, 1.0);
+        b.ctx.stroke();
+        pane.quorum.iter().for_each(|quorum| super::hosts::quorum(b, scene, quorum, true));
+        let name = format!("Cluster {}", pane.name);
+        b.left(&name, r.x + 15.0, r.y + 20.0, NAME, &p.ink);
+        let after = r.x + 25.0 + b.width(&name, NAME);
+        if is_dead {
+            b.left("down", after, r.y + 20.0, SMALL_BOLD, &p.bad);
+            continue;
+        }
+        let address =
+            scene.brokers.values().find(|it| scene.side_of_host(it.host) == side).map(|it| it.listener.as_str());
+        let more = if pane.more > 0 { format!(" · {} more partitions", pane.more) } else { String::new() };
+        b.left(
+            &b.fitted(&format!("{}{more}", address.unwrap_or_default()), SMALL, r.right() - after - 8.0),
+            after,
+            r.y + 20.0,
+            SMALL,
+            &p.ink3,
+        );
+    }
+    link(b, layout.bridge, clusters.is_cut, clusters.latency.as_millis());
+}
+
+fn link(b: &Brush, r: Rect, is_cut: bool, latency_ms: u64) {
+    let p = b.palette;
+    b.text("Wide-area link", r.center(), r.y + 18.0, SMALL, &p.ink3, Anchor::Middle);
+    match is_cut {
+        true => b.text("cut", r.center(), r.y + 33.0, SMALL_BOLD, &p.bad, Anchor::Middle),
+        false => b.text(&format!("{latency_ms} ms each way"), r.center(), r.y + 33.0, SMALL, &p.ink2, Anchor::Middle),
     }
 }

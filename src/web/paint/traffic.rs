@@ -226,7 +226,7 @@ pub(crate) fn ports(b: &Brush, layout: &Layout, motion: &Motion) {
 
 /// Draws the ways between brokers and the active controller: quietly, while there is one.
 pub(crate) fn rails(b: &Brush, scene: &Scene, layout: &Layout) {
-    let Some(active) = scene.quorum.active else { return };
+    super::texts::panes(b, scene, layout);
     b.pen(&b.palette.line3, 1.0);
     b.dash(&[1.0, 3.0]);
     for id in scene.brokers.keys() {
@@ -234,6 +234,7 @@ pub(crate) fn rails(b: &Brush, scene: &Scene, layout: &Layout) {
             continue;
         }
         if scene.broker_process(*id).is_up()
+            && let Some(active) = scene.quorum_of(*id).active
             && let Some(way) = layout.way(Station::Broker(*id), Station::Controller(active), None)
         {
             b.way(way.route.points(), 4.0);
