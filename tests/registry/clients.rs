@@ -2,6 +2,7 @@
 
 use crate::rest::{Shell, record};
 use kafka_terrarium::base::TopicPartition;
+use kafka_terrarium::import::Imported;
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{Answer, From, Query, Question, Watch};
@@ -97,4 +98,16 @@ fn the_page_gets_subjects_and_decoded_records() {
     let Answer::Records(records) = watch.answer(&Question::Records(query)) else { panic!("records") };
     let values: Vec<_> = records.rows.into_iter().map(|row| row.decoded[1].clone()).collect();
     assert_eq!(values, [Some((1, r#"{"a":7}"#.to_owned())), None]);
+}
+
+#[test]
+fn a_compose_file_starts_its_registry() {
+    let file = "services:\n  kafka:\n    image: apache/kafka:4.1.1\n    ports: [\"9092:9092\"]\n  schemas:\n    \
+                image: confluentinc/cp-schema-registry:7.7.0\n    environment:\n      \
+                SCHEMA_REGISTRY_LISTENERS: http://0.0.0.0:8085\n";
+    let script = Imported::read("compose.yaml", file, &|_| None).expect("a cluster").script();
+    let script = format!("{script}curl -s schemas:8085/schemas/types\nexpect output matches AVRO\n");
+    let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
+    runner.finish();
+    assert_eq!((runner.summary().met, runner.summary().failed), (1, 0));
 }

@@ -1,0 +1,35 @@
+// The schema registry on the page: its list of schemas, and records in Avro.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, withPage } from "./harness.mjs";
+import { begun } from "./terrarium.mjs";
+
+/** @param {string} more Fields behind the item. */
+const order = (more) => `'{"type":"record","name":"Order","fields":[{"name":"item","type":"string"}${more}]}'`;
+
+const SCRIPT = `cluster --brokers 1 --controllers combined
+kafka-topics.sh --create --topic orders
+registry
+producer old --topic orders --producer-property value.schema=${order(',{"name":"count","type":"int"}')}
+send old value='{"item":"tea","count":2}'
+run until acked(old) = 1
+producer new --topic orders --producer-property value.schema=${order(',{"name":"note","type":["null","string"],"default":null}')}
+send new value='{"item":"jam","note":{"string":"a gift"}}'
+run until acked(new) = 1
+`;
+
+test("the registry's versions are listed, and records are shown decoded", () =>
+  withPage(
+    async (page) => {
+      await begun(page, SCRIPT);
+      await page.getByRole("tab", { name: "Schemas" }).click();
+      const changes = () => page.locator(".schemas ins, .schemas del").allTextContents();
+      await becomes(changes, ["+ note: null | string = null", "count: int"]);
+      assert.match(await page.locator(".schemas h3").innerText(), /orders-value\s+BACKWARD/);
+      await page.getByRole("tab", { name: "Records" }).click();
+      const values = () => page.locator(".browser pre:has(.avro)").allTextContents();
+      await becomes(values, ['{"item":"jam","note":"a gift"} Avro, id 2', '{"item":"tea","count":2} Avro, id 1']);
+    },
+    { viewport: { width: 1440, height: 900 } },
+  ));
