@@ -6,7 +6,7 @@ use super::words::name as marked;
 use crate::base::{Sort, TopicPartition};
 use crate::view::narrate::count;
 use crate::view::packet::{Cargo, PacketView};
-use crate::view::scene::{ConsumerView, ProducerView, Scene, TransactionStage};
+use crate::view::scene::{ConsumerView, HostView, ProducerView, Role, Scene, TransactionStage};
 use crate::view::select::Selection;
 use crate::view::words::Tone;
 use std::sync::Arc;
@@ -21,12 +21,39 @@ pub(super) fn topic(topic: &Arc<str>, scene: &Scene, flights: &[PacketView], now
     let clients: Vec<_> = scene.consumers.iter().filter(|(_, view)| reads(view, topic, scene)).take(ROWS).collect();
     let rows = tps.iter().map(|tp| row(tp, &clients, scene, now)).collect();
     let place = |tp: &TopicPartition| tps.iter().position(|of| of == tp);
-    let writers: Vec<HallClient> =
+    let mut writers: Vec<HallClient> =
         scene.producers.iter().take(ROWS).map(|(id, view)| writer(id, view, &tps, scene)).collect();
-    let readers: Vec<HallClient> = clients.iter().map(|(id, view)| reader(id, view, &place, scene)).collect();
+    writers.extend(registry(scene));
+    let mut readers: Vec<HallClient> = clients.iter().map(|(id, view)| reader(id, view, &place, scene)).collect();
+    readers.extend(ended(scene).take(ROWS - readers.len()));
     let flights = flights.iter().filter(|packet| packet.in_flight(now));
     let flights = flights.filter_map(|packet| flight(packet, &writers, &readers, &place, now)).collect();
     Hall { rows, clients: writers, readers, cells: CELLS_OF_TOPIC, more, flights, shape: HallShape::Topic }
+}
+
+/// The schema registry. No way leads from it to the topic: records do not pass through it.
+fn registry(scene: &Scene) -> Option<HallClient> {
+    let view = scene.registry.as_ref()?;
+    let host = scene.hosts.get(&view.host)?;
+    let versions = view.subjects.iter().flat_map(|subject| &subject.versions).filter(|it| !it.deleted).count();
+    let (does, tone) = match host.process.is_up() {
+        true => (format!("has {}", count(versions as i64, "schema")), Tone::Quiet),
+        false => ("is down".into(), Tone::Bad),
+    };
+    Some(beside(view.host, host, does, tone))
+}
+
+/// Consumers that have ended stay in the picture where there is a registry: a record may be why. Tools do not.
+fn ended(scene: &Scene) -> impl Iterator<Item = HallClient> {
+    let has_ended = |host: &HostView| host.role == Role::Consumer && !host.process.is_up();
+    let all = scene.hosts.iter().filter(move |(_, host)| scene.registry.is_some() && has_ended(host));
+    let own = all.filter(|(_, host)| !host.name.contains("console-consumer"));
+    own.map(|(id, host)| beside(*id, host, "has ended".into(), Tone::Bad))
+}
+
+/// Somebody who neither writes to the topic nor reads it.
+fn beside(id: u32, host: &HostView, does: String, tone: Tone) -> HallClient {
+    HallClient { of: Some(Selection::Client(id)), name: host.name.clone(), does, tone, rows: Vec::new(), wait: None }
 }
 
 /// Whether a consumer reads a topic, as far as it is known, and its process runs.
