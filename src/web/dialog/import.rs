@@ -217,7 +217,7 @@ fn one(warning: &Warning, field: &NodeRef) -> Html {
         <li>
             <button class="at" title="Show it in the text" onclick={show}>{ format!("line {line}{also}") }</button>
             <div>
-                <b>{ &warning.message }</b>{ " " }{ &warning.reason }{ " " }
+                <b>{ warning.message.replace('`', "") }</b>{ " " }{ warning.reason.replace('`', "") }{ " " }
                 if let Some(id) = warning.lesson { <a href={format!("?lesson={id}")} target="_blank">{ format!("Lesson {id}") }</a> }
             </div>
         </li>
