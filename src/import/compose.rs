@@ -177,7 +177,7 @@ impl<'a> Service<'a> {
             report.not_understood(replicas.line, "`replicas`", "Each service is one node here.");
         }
         for volume in self.get("volumes").map(Yaml::items).unwrap_or_default() {
-            if volume.text().is_some_and(|it| it.contains(".properties") || it.contains("/mnt/shared/config")) {
+            if volume.text().is_some_and(|it| it.contains(".properties") || it.contains("shared/config")) {
                 report.not_understood(volume.line, "A mounted config", "Other files are not read: open it by itself.");
             }
         }
