@@ -43,6 +43,7 @@ pub mod check;
 pub mod cli;
 pub mod client;
 pub mod cluster;
+pub mod connect;
 pub mod controller;
 pub mod explore;
 pub mod export;

@@ -7,6 +7,7 @@
 //! depends on hash order is a different answer in another process.
 
 mod backoff;
+mod files;
 mod hash;
 mod id;
 mod json;
@@ -23,6 +24,7 @@ mod time;
 mod uuid;
 
 pub use backoff::exponential_backoff;
+pub use files::Files;
 pub use hash::TraceHasher;
 pub use id::{ConnId, Endpoint, EventId, HostId, TopicPartition, by_topic};
 pub use json::Json;

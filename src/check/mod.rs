@@ -22,6 +22,7 @@
 //! | `fenced-silent` | a producer whose epoch is over writes nothing to a partition that knows so |
 //! | `copied-once` | each record that a copier has read is once in what its transactions have committed |
 //! | `newest-kept` | compaction leaves the newest committed record of each key |
+//! | `connect-at-least-once` | no offset that a connector stores is ahead of the records that have arrived |
 //! | `mirror-skips-nothing` | no record that a group has yet to read lies before its translated offset |
 //!
 //! Kafka can be told to lose records. Such a loss is a broken `acked-lost` all the same, and it says which setting
@@ -35,6 +36,7 @@
 //! metadata log the latest hour.
 
 mod compaction;
+mod connectors;
 mod copies;
 mod evidence;
 mod fencing;
@@ -52,6 +54,7 @@ mod window;
 mod writers;
 
 pub use compaction::newest_committed;
+pub use connectors::CONNECT_LAW;
 pub use evidence::Evidence;
 pub use loss::Allowance;
 pub use mirrors::Failover;
@@ -94,6 +97,7 @@ pub struct Laws {
     fencing: Fencing,
     copies: Copies,
     cleanings: Cleanings,
+    connectors: connectors::Connectors,
     mirrors: Mirrors,
 }
 
@@ -180,6 +184,16 @@ impl Laws {
         self.topics.get(topic).map(|_| self.partitions.range(all_of(topic)).map(|(tp, _)| lag(tp)).sum())
     }
 
+    /// Whether a worker of Connect has done anything.
+    pub fn has_connect(&self) -> bool {
+        self.connectors.is_used
+    }
+
+    /// How many records a connector has copied, and how many of them it had copied before.
+    pub fn copied(&self, connector: &str) -> (u64, u64) {
+        self.connectors.counts(connector)
+    }
+
     /// The first loss of acknowledged records that no setting allowed.
     pub fn unexplained_loss(&self) -> Option<&Breach> {
         self.verdicts.unexplained.as_deref()
@@ -223,6 +237,7 @@ impl Laws {
     pub fn observe(&mut self, event: EventId, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
         self.verdicts.event = event;
         self.readers.observe(host, fact, evidence.now());
+        self.connectors.observe(fact, &mut self.verdicts);
         if !self.is_of_former_topic(fact) {
             self.groups.observe(host, fact, evidence, &mut self.verdicts);
         }

@@ -24,11 +24,12 @@ pub(super) enum Law {
     FencedSilent,
     CopiedOnce,
     NewestKept,
+    ConnectAtLeastOnce,
     MirrorSkipsNothing,
 }
 
 /// How many laws there are.
-pub(super) const COUNT: usize = 17;
+pub(super) const COUNT: usize = 18;
 
 /// The law that only a world with two clusters has.
 pub const MIRROR_LAW: &str = "mirror-skips-nothing";
@@ -51,6 +52,7 @@ pub const LAWS: [(&str, &str); COUNT] = [
     ("fenced-silent", "Fenced producers write nothing"),
     ("copied-once", "Copiers copy each record once"),
     ("newest-kept", "Compaction keeps the newest"),
+    (super::CONNECT_LAW, "Connectors skip no record"),
     (MIRROR_LAW, "A mirrored group skips nothing"),
 ];
 

@@ -773,4 +773,6 @@ pub enum Fact {
     Registry(super::RegistryFact),
     /// A MirrorMaker did something.
     Mirror(super::MirrorFact),
+    /// Something in a worker of Kafka Connect.
+    Connect(super::ConnectFact),
 }

@@ -13,12 +13,14 @@
 //! This module stands below brokers and clients so that neither needs to know the other or the world.
 
 mod cluster_names;
+mod connect_fact;
 mod fact;
 mod mirror_fact;
 mod mutant;
 mod registry_fact;
 
 pub use cluster_names::{qualified, qualified_partition, split_topic};
+pub use connect_fact::ConnectFact;
 pub use fact::{Assigned, Fact, LogStartMove, PositionFrom, SegmentDeletion, TransactionCall};
 pub use mirror_fact::MirrorFact;
 pub use mutant::Mutant;
@@ -42,6 +44,18 @@ pub enum Input {
     Received(ConnId, Message),
     /// Its deadline has come.
     Woken,
+}
+
+impl Input {
+    /// The connection that it is about, if any.
+    pub fn connection(&self) -> Option<ConnId> {
+        match self {
+            Self::Connected(conn) | Self::Accepted(conn, _) | Self::Disconnected(conn) | Self::Received(conn, _) => {
+                Some(*conn)
+            }
+            Self::Started | Self::Woken => None,
+        }
+    }
 }
 
 /// What a machine asks of the world.
@@ -159,6 +173,15 @@ impl<'a> Ctx<'a> {
                 fact.qualify(cluster);
             }
         }
+        result
+    }
+
+    /// Lets a client act whose facts stay out of the trace. Laws and sentences take a host for one consumer, so a process
+    /// that holds many speaks for them.
+    pub fn without_facts<T>(&mut self, act: impl FnOnce(&mut Self) -> T) -> T {
+        let before = self.effects.len();
+        let result = act(self);
+        self.effects.extract_if(before.., |effect| matches!(effect, Effect::Fact(_))).for_each(drop);
         result
     }
 

@@ -43,4 +43,8 @@ pub enum Mutant {
     MemberTakesEverything,
     /// A MirrorMaker takes a group's offset on the source for its offset on the target.
     MirrorKeepsOffsets,
+    /// A source task writes down the offset of what it has polled, acknowledged or not.
+    SourceFlushesBeforeAck,
+    /// A sink task that fails commits the records that it failed on.
+    SinkCommitsWhatFailed,
 }

@@ -286,6 +286,13 @@ impl<'a> Looker<'a> {
             },
             Query::Duplicates(group) => count(self.world.duplicates(group)),
             Query::Unprocessed(group) => count(self.world.unprocessed(group)),
+            Query::ConnectorTasks(name, state) => count(self.world.connector_tasks(name, state) as u64),
+            Query::Copied(name) => count(self.world.copied(name).0),
+            Query::CopiedAgain(name) => count(self.world.copied(name).1),
+            Query::Rows(table) => self.world.systems().row_count(table).map_or(Value::None, |rows| count(rows as u64)),
+            Query::Lines(file) => {
+                count(self.world.systems().files.read(file).unwrap_or_default().lines().count() as u64)
+            }
             Query::Skipped(group) => count(self.world.skipped(group)),
             Query::Lag(group, tp) => self.group(group, at, |world, info| lag(world, info, tp.as_ref())),
             Query::Committed(group, tp) => {

@@ -111,6 +111,16 @@ pub enum Query {
     LogStart(TopicPartition, Option<i32>),
     /// `versions(subject)`: how many versions the schema registry has of a subject.
     Versions(String),
+    /// `running-tasks(connector)` and `failed-tasks(connector)`: its tasks in a state, on workers that run.
+    ConnectorTasks(String, &'static str),
+    /// `copied(connector)`: the records that it has copied.
+    Copied(String),
+    /// `copied-again(connector)`: those of them that it had copied before.
+    CopiedAgain(String),
+    /// `rows(table)`.
+    Rows(String),
+    /// `lines(file)`.
+    Lines(String),
     /// `record(tp, offset)`: the value of the record at an offset, as the leader has it.
     Record(TopicPartition, i64),
     /// `unread(tp)`: the longest time in which no consumer had it, since one first did.

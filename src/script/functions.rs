@@ -15,7 +15,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
 }
 
 /// Every function. `tp` is a partition such as `orders-0`.
-pub const FUNCTIONS: [Function; 45] = [
+pub const FUNCTIONS: [Function; 51] = [
     function("leader", "tp", "the broker that leads it"),
     function("isr", "tp", "the brokers whose copies are in sync"),
     function("elr", "tp", "the brokers that may lead although they are out of sync"),
@@ -57,6 +57,12 @@ pub const FUNCTIONS: [Function; 45] = [
     function("mirror-lag", "topic", "its records that no mirror has copied yet"),
     function("mirror-duplicates", "group", "records that it worked on in both clusters"),
     function("mirror-skipped", "group", "mirrored records that it is past and never worked on"),
+    function("running-tasks", "connector", "how many of its tasks run"),
+    function("failed-tasks", "connector", "how many of its tasks have failed"),
+    function("copied", "connector", "how many records it has copied"),
+    function("copied-again", "connector", "how many of them it had copied before"),
+    function("rows", "table", "how many rows it has"),
+    function("lines", "file", "how many lines it has"),
     function("controller", "[cluster]", "the active controller"),
     function("state", "NODE or group", "what it is doing"),
     function("time", "", "the time since the start"),

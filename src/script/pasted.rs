@@ -72,9 +72,10 @@ pub(super) fn sets_up(line: &str) -> bool {
 /// Why a program of Kafka's is not here, if it is one that a cluster does not need.
 pub(super) fn not_here(word: &str) -> Option<&'static str> {
     Some(match without_ending(file_name(word)) {
-        "connect-standalone" | "connect-distributed" | "connect-mirror-maker" | "connect-plugin-path" => {
-            "Kafka Connect is not simulated; producers and consumers are"
+        "connect-standalone" | "connect-distributed" | "connect-plugin-path" => {
+            "Kafka Connect is not started so here: `worker w1` starts a worker, and curl reaches it at localhost:8083"
         }
+        "connect-mirror-maker" => "MirrorMaker is not started so here; `help` lists the commands",
         "kafka-streams-application-reset" | "kafka-run-class" => "Java programs do not run here",
         "kafka-server-stop" => "`stop broker 1` stops a broker",
         _ => return None,

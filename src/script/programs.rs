@@ -3,9 +3,8 @@
 use super::ast::Pattern;
 use super::cursor::Word;
 use super::error::Error;
-use super::files::Files;
 use super::jq::Jq;
-use crate::base::Sort;
+use crate::base::{Files, Sort};
 use crate::tools::ToolOutput;
 
 /// Their names.

@@ -81,6 +81,7 @@ impl World {
             Command::Restart(restart) => self.restart(line, restart),
             Command::Tool(invocation) => Ok(self.start_tool(line, invocation)),
             Command::ToolInput(host, input) => self.type_into_tool(line, *host, input),
+            Command::Connect(command) => self.carry_out_connect(line, command),
             Command::Fault(fault) => self.carry_out_fault(line, fault),
             Command::Registry { name, config } => self.start_registry(line, name, config),
             Command::Clusters(command) => self.carry_out_on_clusters(line, command),

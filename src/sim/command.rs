@@ -119,6 +119,8 @@ pub enum Command {
     },
     /// Starts a MirrorMaker, or lets something happen to a whole cluster or to the link between two.
     Clusters(super::ClusterCommand),
+    /// Starts a worker of Kafka Connect, or changes what connectors read.
+    Connect(super::ConnectCommand),
 }
 
 /// A client that is to be started again.

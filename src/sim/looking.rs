@@ -6,7 +6,7 @@ use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::{GroupShard, coordinator_partition};
-use crate::check::{Breach, Evidence, LawReport, MIRROR_LAW};
+use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, MIRROR_LAW};
 use crate::client::{Consumer, Producer};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::machine::qualified;
@@ -421,6 +421,7 @@ impl World {
     /// Each law and whether it holds. Losses that somebody allowed break none.
     pub fn laws(&self) -> Vec<LawReport> {
         let mut laws = self.law_state().report();
+        laws.retain(|law| self.law_state().has_connect() || law.name != CONNECT_LAW);
         laws.retain(|law| self.spec().second.is_some() || law.name != MIRROR_LAW);
         if let Some(loss) = self.first_loss().filter(|_| self.allows_losses()) {
             laws.iter_mut().filter(|law| law.breach.as_ref() == Some(loss)).for_each(|law| law.breach = None);

@@ -67,6 +67,8 @@ pub struct World {
     mutant: Option<Mutant>,
     /// The hosts of the cluster's nodes.
     pub(super) nodes: Arc<SortedMap<i32, HostId>>,
+    /// What is outside Kafka: files and tables.
+    pub(super) systems: crate::connect::Systems,
     effects: Vec<Effect>,
 }
 
@@ -109,6 +111,7 @@ impl World {
             in_second: OrdSet::default(),
             mutant: None,
             nodes: Arc::default(),
+            systems: Default::default(),
             effects: Vec::new(),
         };
         let mut setups = node_setups(&world.spec, seed);
@@ -300,7 +303,9 @@ impl World {
         let start_ms = self.spec.start_ms + host.skew_us / 1_000;
         let ctx = Ctx::new(self.now, start_ms, &mut rng, &mut self.next_conn, &mut effects);
         let mut ctx = ctx.with_mutant(self.mutant);
+        host.node.swap_systems(&mut self.systems);
         act(host, &mut ctx);
+        host.node.swap_systems(&mut self.systems);
         host.rng = rng;
         let cost = host.cost();
         if cost > SimDuration::ZERO {

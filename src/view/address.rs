@@ -74,6 +74,8 @@ pub enum Tab {
     Messages,
     /// Groups of consumers.
     Groups,
+    /// Applications with their processes and tasks.
+    Applications,
     /// Records in logs.
     Records,
     /// The schema registry's subjects, while there is one.
@@ -88,12 +90,13 @@ pub enum Tab {
 
 impl Tab {
     /// All of them, in their order.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Timeline,
         Self::Inspector,
         Self::Log,
         Self::Messages,
         Self::Groups,
+        Self::Applications,
         Self::Records,
         Self::Schemas,
         Self::Metrics,
@@ -109,6 +112,7 @@ impl Tab {
             Self::Log => "log",
             Self::Messages => "messages",
             Self::Groups => "groups",
+            Self::Applications => "applications",
             Self::Records => "records",
             Self::Schemas => "schemas",
             Self::Metrics => "metrics",

@@ -30,7 +30,7 @@ pub struct Completions {
 type Known = (&'static str, &'static str, &'static [(&'static str, &'static str)]);
 
 /// The language's own commands that somebody types at a prompt, with what they do and the flags they take.
-const COMMANDS: [Known; 44] = [
+const COMMANDS: [Known; 47] = [
     ("status", "what there is, and how it is", &[]),
     ("help", "what can be typed here", &[]),
     ("clear", "empties the terminal", &[]),
@@ -101,6 +101,21 @@ const COMMANDS: [Known; 44] = [
         "registry",
         "starts a schema registry, at http://localhost:8081",
         &[("--port", "where it answers HTTP"), ("--set", "a config: name=value")],
+    ),
+    (
+        "worker",
+        "a new worker of Kafka Connect; the first is at http://localhost:8083",
+        &[("--port", "where it answers HTTP"), ("--set", "a config: name=value")],
+    ),
+    ("sql", "a statement, in double quotes, for the database that connectors use", &[]),
+    (
+        "feed",
+        "keeps writing to a file or a table: feed file in.txt, feed table orders",
+        &[
+            ("--rate", "how often, such as 5/s"),
+            ("--line", "a file's line, with {n} for its number"),
+            ("--stop", "ends it"),
+        ],
     ),
     ("send", "a producer sends a record", &[]),
     ("begin", "a producer begins a transaction", &[]),
@@ -441,6 +456,11 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
         "producer" if words.len() > 1 => return producers(scene),
         "consumer" if words.len() > 1 => return consumers(scene),
         "copier" if words.len() > 1 => return copiers(scene),
+        "worker" | "instance" | "mirror" if words.len() > 1 => {
+            let own = scene.hosts.values().filter(|host| host.role.word() == last);
+            return own.map(|host| item(host.name.to_string(), last)).collect();
+        }
+        "feed" => return vec![item("file", "lines at the end of a file"), item("table", "rows of a table")],
         "program" => return programs(scene),
         "slow" => return vec![item("link", "between two nodes"), item("disk", "of a node"), item("cpu", "of a node")],
         "fail" | "fill" | "repair" | "replace" if words.len() == 1 => return vec![item("disk", "of a node")],
@@ -468,7 +488,10 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
         ];
         let nodes = [item("broker", "one of the brokers"), item("controller", "one of the controllers")];
         let all = (last == "start").then(|| item("all", "every node that is down"));
-        return nodes.into_iter().chain(clients.into_iter().filter(|_| !links)).chain(all).collect();
+        let mut kinds: Vec<_> = scene.applications().iter().map(|it| it.kind).collect();
+        kinds.dedup();
+        let processes = kinds.into_iter().map(|kind| item(kind.process_word(), kind.name()));
+        return nodes.into_iter().chain(clients.into_iter().filter(|_| !links)).chain(processes).chain(all).collect();
     }
     let named = words.len() > 1 || flags.is_empty();
     let is_new = |(flag, _): &&(&str, &str)| named && (REPEATED.contains(flag) || !words.contains(flag));

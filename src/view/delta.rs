@@ -100,6 +100,8 @@ pub struct Delta {
     pub links: MapDelta<(u32, u32), LinkView>,
     /// The schema registry, if it changed: it may be gone in an earlier scene.
     pub registry: Option<Option<super::scene::registry::RegistryView>>,
+    /// The processes of applications.
+    pub processes: MapDelta<u32, crate::client::ProcessReport>,
     /// All laws, if one changed.
     pub laws: Option<Vec<LawView>>,
 }
@@ -122,6 +124,7 @@ impl Delta {
             hosts: MapDelta::between(&old.hosts, &new.hosts),
             links: MapDelta::between(&old.links, &new.links),
             registry: (old.registry != new.registry).then(|| new.registry.clone()),
+            processes: MapDelta::between(&old.processes, &new.processes),
             laws: (old.laws != new.laws).then(|| new.laws.clone()),
         }
     }
@@ -139,6 +142,7 @@ impl Delta {
         self.groups.apply(&mut scene.groups);
         self.hosts.apply(&mut scene.hosts);
         self.links.apply(&mut scene.links);
+        self.processes.apply(&mut scene.processes);
         if let Some(quorum) = self.quorum {
             scene.quorum = quorum;
         }
@@ -168,6 +172,7 @@ impl Delta {
             && self.groups.is_empty()
             && self.hosts.is_empty()
             && self.links.is_empty()
+            && self.processes.is_empty()
             && self.registry.is_none()
             && self.laws.is_none()
     }
@@ -191,6 +196,10 @@ impl Delta {
                 .iter()
                 .any(|(id, new)| scene.groups.get(id).is_some_and(|old| old.members.len() != new.members.len()))
             || !self.hosts.is_empty()
+            || self.processes.set.iter().any(|(host, new)| {
+                let shape = |it: &crate::client::ProcessReport| (it.tasks.len(), it.hidden_topics.len());
+                scene.processes.get(host).is_none_or(|old| shape(old) != shape(new))
+            })
     }
 }
 

@@ -125,7 +125,9 @@ pub fn node_words(scene: &Scene, host: u32) -> Option<String> {
         _ if view.program.is_some() => format!("program {}", view.name),
         Role::Broker(id) => format!("broker {id}"),
         Role::Controller(id) => format!("controller {id}"),
-        Role::Producer | Role::Consumer | Role::Copier => format!("{} {}", view.role.word(), view.name),
+        Role::Producer | Role::Consumer | Role::Copier | Role::Application(_) => {
+            format!("{} {}", view.role.word(), view.name)
+        }
         Role::Registry => view.role.word().into(),
         Role::Tool => return None,
     })
@@ -173,7 +175,7 @@ fn host_offers(out: &mut Vec<Offer>, scene: &Scene, host: u32) {
     }
     match view.process {
         Process::Running => {
-            if server || view.role == Role::Registry {
+            if server || matches!(view.role, Role::Registry | Role::Application(_)) {
                 add(out, None, "stop", "Shut it down cleanly", format!("stop {node}"), true);
             } else {
                 add(out, None, "stop", "Close it", format!("close {}", view.name), true);

@@ -419,9 +419,12 @@ fn client(scene: &Scene, host: u32) -> Sheet {
         }
         Role::Registry => "A schema registry. It gives each schema an id, and refuses changes that would break readers. Brokers know nothing of it.",
         Role::Tool => "A tool that asks once and ends.",
-        Role::Broker(_) | Role::Controller(_) => "",
+        Role::Broker(_) | Role::Controller(_) | Role::Application(_) => "",
     }
     .into();
+    if let (Role::Application(kind), Some(report)) = (view.role, scene.processes.get(&host)) {
+        super::scene::applications::describe(&mut out, kind, report);
+    }
     scene.registry.iter().filter(|it| it.host == host).for_each(|it| it.describe(&mut out));
     if let Some((_, p)) = scene.producers.iter().find(|(_, p)| p.host == host) {
         out.row("Writes to", &p.topic);

@@ -69,6 +69,9 @@ pub fn narrate(event: &TraceEvent, scene: &Scene, before: &Before) -> Option<Lin
         {
             retention_text(fact)?
         }
+        TraceKind::Fact(Fact::GroupAssigned { group, generation, .. }) if scene.is_connect(group) => {
+            (Notable, format!("The workers of {group} have their tasks for generation {generation}."))
+        }
         TraceKind::Fact(fact) => fact_text(fact, &who)?,
         TraceKind::Connected { .. } | TraceKind::Disconnected { .. } | TraceKind::Received { .. } => return None,
     };
@@ -187,6 +190,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
         Fact::Registry(fact) => super::scene::registry::registry_text(fact, who),
         Fact::Mirror(fact) => super::mirroring::fact_text(fact, who),
+        Fact::Connect(fact) => return super::scene::connect::sentence(who, fact),
         Fact::Unreachable { address, reason } => (Alarm, format!("{who} cannot reach {address}: {reason}.")),
         Fact::FrameRefused { reason, .. } => (Alarm, format!("{who} closes a connection: {reason}.")),
         Fact::Refused { partition, error } => (Alarm, format!("{who} refuses a request for {partition}: {error}.")),
@@ -474,7 +478,9 @@ fn started(scene: &Scene, host: Option<HostId>, fallback: &str) -> String {
             let acks = scene.producers.values().find(|p| p.host == host.0).map_or(-1, |p| p.acks);
             format!("Producer {} (acks={})", view.name, acks_label(acks))
         }
-        Role::Consumer | Role::Copier | Role::Tool => format!("{} {}", capital(view.role.word()), view.name),
+        Role::Consumer | Role::Copier | Role::Tool | Role::Application(_) => {
+            format!("{} {}", capital(view.role.word()), view.name)
+        }
     }
 }
 

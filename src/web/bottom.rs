@@ -4,7 +4,7 @@ use super::app::{App, Msg};
 use super::choice::Choose;
 use super::icons::icon;
 use super::records::Browser;
-use super::{branches, details, groups, metrics, panels, terminal, timeline, transport};
+use super::{applications, branches, details, groups, metrics, panels, terminal, timeline, transport};
 use crate::base::TopicPartition;
 use crate::view::{Selection, Tab, free_client};
 use yew::prelude::*;
@@ -20,6 +20,7 @@ fn label(tab: Tab) -> &'static str {
         Tab::Log => "Event log",
         Tab::Messages => "Messages",
         Tab::Groups => "Groups",
+        Tab::Applications => "Applications",
         Tab::Records => "Records",
         Tab::Schemas => "Schemas",
         Tab::Metrics => "Metrics",
@@ -31,8 +32,10 @@ fn label(tab: Tab) -> &'static str {
 /// The lists that there is a tab for.
 pub(super) fn offered(app: &App) -> Vec<Tab> {
     let has_registry = app.desk.with(|player| player.scene().registry.is_some()).unwrap_or_default();
+    let has_applications = app.desk.with(|player| !player.scene().processes.is_empty()).unwrap_or_default();
     Tab::ALL
         .into_iter()
+        .filter(|tab| *tab != Tab::Applications || has_applications)
         .filter(|tab| *tab != Tab::Schemas || has_registry)
         .filter(|tab| *tab != Tab::Inspector || app.canvas.width < DETAILS)
         .collect()
@@ -48,6 +51,7 @@ pub(super) fn bottom(app: &App, ctx: &Context<App>) -> Html {
         Tab::Log => panels::log(app, ctx),
         Tab::Messages => panels::messages(app, ctx),
         Tab::Groups => groups::groups(app, ctx),
+        Tab::Applications => applications::applications(app, ctx),
         Tab::Records => browser(app, ctx),
         Tab::Schemas => super::schemas::schemas(app),
         Tab::Metrics => metrics::metrics(app),

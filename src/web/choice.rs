@@ -174,6 +174,6 @@ fn first(scene: &Scene) -> Option<Selection> {
 
 /// The first partition that somebody made.
 fn first_partition(scene: &Scene) -> Option<TopicPartition> {
-    let own = scene.partitions.keys().find(|tp| !crate::view::is_system_topic(&tp.topic));
+    let own = scene.partitions.keys().find(|tp| !crate::view::is_system_topic(&tp.topic) && !scene.hides(&tp.topic));
     own.or_else(|| scene.partitions.keys().next()).cloned()
 }

@@ -5,6 +5,7 @@
 
 pub mod api;
 mod app;
+mod applications;
 mod bottom;
 mod branches;
 mod breakpoints;

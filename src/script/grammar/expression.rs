@@ -285,6 +285,12 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "start" => Query::LogStart(partition(cursor)?, replica(cursor)?),
         "size" => Query::LogSize(partition(cursor)?, replica(cursor)?),
         "versions" => Query::Versions(argument(cursor, "a subject such as orders-value")?.0),
+        "running-tasks" => Query::ConnectorTasks(argument(cursor, "a connector's name")?.0, "RUNNING"),
+        "failed-tasks" => Query::ConnectorTasks(argument(cursor, "a connector's name")?.0, "FAILED"),
+        "copied" => Query::Copied(argument(cursor, "a connector's name")?.0),
+        "copied-again" => Query::CopiedAgain(argument(cursor, "a connector's name")?.0),
+        "rows" => Query::Rows(argument(cursor, "a table's name")?.0),
+        "lines" => Query::Lines(argument(cursor, "a file's name")?.0),
         "record" => {
             let tp = partition(cursor)?;
             cursor.expect_sign(",", "and an offset follow the partition")?;

@@ -3,6 +3,7 @@
 mod breaks;
 mod clients;
 mod clusters;
+mod connect;
 mod consumers;
 mod copiers;
 mod expression;
@@ -25,7 +26,7 @@ use crate::sim::Command;
 use crate::tools::ToolInput;
 
 /// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 47] = [
+const VERBS: [&str; 50] = [
     "cluster",
     "broker",
     "producer",
@@ -34,6 +35,9 @@ const VERBS: [&str; 47] = [
     "registry",
     "program",
     "mirror",
+    "worker",
+    "sql",
+    "feed",
     "send",
     "begin",
     "abort",
@@ -202,6 +206,9 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         file if file.ends_with("connect-mirror-maker.sh") || file.ends_with("connect-mirror-maker") => {
             clusters::mirror_maker(cursor)
         }
+        "worker" => connect::worker(verb, cursor),
+        "sql" => connect::sql(cursor),
+        "feed" => connect::feed(cursor),
         "send" => clients::send(cursor),
         "begin" => clients::begin(cursor),
         "abort" => clients::abort(cursor),

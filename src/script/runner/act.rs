@@ -8,7 +8,7 @@ use crate::script::built::kept_only;
 use crate::script::error::{Error, Position};
 use crate::script::output::{Origin, Output, Said};
 use crate::script::shell::Pipeline;
-use crate::sim::{Applied, ClusterCommand, Command};
+use crate::sim::{Applied, ClusterCommand, Command, ConnectCommand};
 use crate::tools::ToolInput;
 use crate::tools::numbered_properties;
 use std::sync::Arc;
@@ -73,12 +73,24 @@ impl Runner {
             Statement::Note(_) => {}
             Statement::SetUp { ignored } => self.tell_ignored(ignored, &by),
             Statement::Change(Command::Clusters(ClusterCommand::MirrorFile(path)))
-                if self.files.read(path).is_some() =>
+                if self.world.files().read(path).is_some() =>
             {
-                let properties = numbered_properties(self.files.read(path).unwrap_or_default());
+                let properties = numbered_properties(self.world.files().read(path).unwrap_or_default());
                 let properties = properties.into_iter().map(|(_, name, value)| (name, value)).collect();
                 return self
                     .act(&Statement::Change(Command::Clusters(ClusterCommand::Mirror("mm2".into(), properties))), by);
+            }
+            Statement::Change(command @ Command::Connect(ConnectCommand::Sql(sql))) => {
+                let answer = self.world.systems().execute(sql).unwrap_or_default();
+                self.change(command, by.clone())?.into_iter().for_each(|_| {
+                    self.say(
+                        &by,
+                        Said::Status(format!(
+                            "{answer}
+"
+                        )),
+                    )
+                });
             }
             Statement::Change(command) => {
                 let ignored = match command {

@@ -20,7 +20,6 @@ use super::ast::{Line, Script};
 use super::breakpoints::Breakpoints;
 use super::error::{Error, Position};
 use super::expression::Expression;
-use super::files::Files;
 use super::output::{Origin, Output, Summary};
 use crate::base::{HostId, OrdMap, SimDuration, SimTime, Vector};
 use crate::sim::World;
@@ -43,7 +42,6 @@ pub struct Runner {
     tools: Vector<RunningTool>,
     /// The tool that reads what is typed, if `fg` has said which.
     front: Option<HostId>,
-    files: Files,
     outputs: Vector<Output>,
     befores: OrdMap<Strand, Before>,
     met: u32,
@@ -155,7 +153,6 @@ impl Runner {
             next_scheduled: 0,
             tools: Vector::new(),
             front: None,
-            files: Files::default(),
             outputs: Vector::new(),
             befores: OrdMap::new(),
             met: 0,

@@ -1,10 +1,9 @@
 //! Lines for a shell while they run: programs in turn, files, and what is printed in the end.
 
 use super::{By, Runner, RunningTool, Wait};
-use crate::base::HostId;
+use crate::base::{Files, HostId};
 use crate::script::built::{kept_only, not_yet};
 use crate::script::error::Error;
-use crate::script::files::Files;
 use crate::script::output::Origin;
 use crate::script::shell::{Part, Pipeline, Source, Target};
 use crate::sim::{Applied, Command};
@@ -157,7 +156,7 @@ impl Runner {
         if let Some(note) = job.note.take().filter(|_| output.exit == 0) {
             output.stderr += &note;
         }
-        job.ended(output, &mut self.files);
+        job.ended(output, self.world.files());
         if let Err(error) = self.go_on_with(job, by.clone()) {
             self.cannot_go_on(error, by);
         }
@@ -166,11 +165,11 @@ impl Runner {
     /// Runs a line's programs up to the next that has to wait for an answer.
     fn go_on_with(&mut self, mut job: Job, by: By) -> Result<(), Error> {
         while let Some(part) = job.next() {
-            let output = match (job.input(&self.files), part) {
+            let output = match (job.input(self.world.files()), part) {
                 (Err(stderr), _) => ToolOutput { stderr, exit: 1, ..ToolOutput::default() },
-                (Ok(input), Part::Small(program)) => program.run(&input.unwrap_or_default(), &self.files),
+                (Ok(input), Part::Small(program)) => program.run(&input.unwrap_or_default(), self.world.files()),
                 (Ok(input), Part::Tool(invocation, text)) => {
-                    let files = self.files.named_by(&invocation.args);
+                    let files = self.world.files().named_by(&invocation.args);
                     let typed = matches!(by.origin, Origin::Typed(_)) && input.is_none();
                     let invocation = Invocation { stdin: input, files, typed, ..invocation };
                     match self.start_tool(invocation, By { text, ..by.clone() })? {
@@ -184,7 +183,7 @@ impl Runner {
                     }
                 }
             };
-            job.ended(output, &mut self.files);
+            job.ended(output, self.world.files());
         }
         self.end_tool(job.printed, &by);
         Ok(())

@@ -85,7 +85,7 @@ pub(super) struct Slot {
 
 /// The partitions that the stage may show, in order; Kafka's own only when selected.
 pub(super) fn shown(scene: &Scene, selected: Option<&TopicPartition>) -> Vec<TopicPartition> {
-    let wanted = |tp: &&TopicPartition| !is_internal(&tp.topic) || selected == Some(*tp);
+    let wanted = |tp: &&TopicPartition| !(is_internal(&tp.topic) || scene.hides(&tp.topic)) || selected == Some(*tp);
     scene.partitions.keys().filter(wanted).cloned().collect()
 }
 

@@ -20,6 +20,13 @@ pub struct ClientBox {
     pub density: Density,
 }
 
+impl ClientBox {
+    /// From the top of the box of an application's process to its first task.
+    pub const TASKS_TOP: f64 = 21.0;
+    /// How high a task's row is.
+    pub const TASK_ROW: f64 = 15.0;
+}
+
 /// How much of a client there is room for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Density {
@@ -52,6 +59,8 @@ pub(super) type Side = Vec<(u32, Arc<str>, Role)>;
 pub(super) struct Cluster {
     pub(super) group: Option<Arc<str>>,
     pub(super) clients: Side,
+    /// Of an application: how many tasks each box has room for.
+    pub(super) tasks: Option<usize>,
 }
 
 /// Left of the gutter: margin and producers.
@@ -65,6 +74,8 @@ const CONSUMER_W: f64 = 147.0;
 const BRACKET: f64 = 8.0;
 /// Above a group's boxes: its name and its state.
 const GROUP_HEAD: f64 = 38.0;
+/// How many rows of tasks an application has in all its boxes together.
+const TASK_ROWS: usize = 14;
 /// Between clusters, at least.
 const APART: f64 = 14.0;
 /// Below the clients of a side that has more than there is room for.
@@ -121,6 +132,17 @@ impl Density {
 }
 
 impl Cluster {
+    fn alone(client: (u32, Arc<str>, Role)) -> Self {
+        Self { clients: vec![client], ..Self::default() }
+    }
+
+    fn box_height(&self, density: Density) -> f64 {
+        match self.tasks {
+            Some(rows) if density <= Density::Folded => ClientBox::TASKS_TOP + rows as f64 * ClientBox::TASK_ROW + 3.0,
+            _ => density.height(self.group.is_some()),
+        }
+    }
+
     fn per_line(&self, density: Density) -> usize {
         self.clients.first().map_or(1, |(.., role)| density.per_line(*role))
     }
@@ -136,7 +158,7 @@ impl Cluster {
 
     fn height(&self, density: Density) -> f64 {
         let n = self.lines(density) as f64;
-        let boxes = (n * (density.height(self.group.is_some()) + density.gap()) - density.gap()).max(0.0);
+        let boxes = (n * (self.box_height(density) + density.gap()) - density.gap()).max(0.0);
         if self.group.is_some() { GROUP_HEAD + boxes + if n > 0.0 { BRACKET } else { 0.0 } } else { boxes }
     }
 }
@@ -168,7 +190,7 @@ impl Sides {
         let left = left.chain(crashed(scene, |role| role == Role::Producer));
         let registry = scene.registry.iter().map(|it| (it.host, scene.host_name(it.host), Role::Registry));
         let left = left.chain(registry);
-        let alone = |client| Cluster { group: None, clients: vec![client] };
+        let alone = |client| Cluster::alone(client);
         Self { left: Clients::of(left.map(alone).collect()), right: Clients::of(consumers(scene)) }
     }
 
@@ -208,21 +230,30 @@ fn consumers(scene: &Scene) -> Vec<Cluster> {
         let client = (view.host, name.clone(), scene.role(view.host).unwrap_or(Role::Consumer));
         match &view.group {
             Some(id) => groups.entry(id).or_default().push(client),
-            None => alone.push(Cluster { group: None, clients: vec![client] }),
+            None => alone.push(Cluster::alone(client)),
         }
     }
-    for client in crashed(scene, Role::reads) {
+    for client in crashed(scene, Role::reads).filter(|(host, ..)| !scene.processes.contains_key(host)) {
         // Its group has it until its session ends.
         let member = |group: &GroupView| group.members.iter().any(|member| member.client == client.1);
         // A program chooses its own client id.
         let own = scene.hosts.get(&client.0).and_then(|host| host.program.as_ref()?.group.as_ref());
         match scene.groups.iter().find(|(id, group)| member(group) || own == Some(*id)) {
             Some((id, _)) => groups.entry(id).or_default().push(client),
-            None => alone.push(Cluster { group: None, clients: vec![client] }),
+            None => alone.push(Cluster::alone(client)),
         }
     }
-    let cluster = |(id, clients): (&Arc<str>, Side)| Cluster { group: Some(id.clone()), clients };
-    groups.into_iter().map(cluster).chain(alone).collect()
+    // An application takes the bracket of the group that has its name.
+    let mut applications = Vec::new();
+    for it in scene.applications() {
+        let client = |(host, _): &(u32, _)| (*host, scene.host_name(*host), Role::Application(it.kind));
+        let clients: Side = it.processes.iter().map(client).chain(groups.remove(it.name).unwrap_or_default()).collect();
+        let most = it.processes.iter().map(|(_, report)| report.tasks.len()).max().unwrap_or(0);
+        let tasks = Some(most.min(TASK_ROWS / clients.len()).max(2));
+        applications.push(Cluster { group: Some(it.name.clone()), clients, tasks });
+    }
+    let cluster = |(id, clients): (&Arc<str>, Side)| Cluster { group: Some(id.clone()), clients, tasks: None };
+    applications.into_iter().chain(groups.into_iter().map(cluster)).chain(alone).collect()
 }
 
 impl Clients {
@@ -234,7 +265,7 @@ impl Clients {
             // Those in no group share their lines.
             let (grouped, alone): (Vec<_>, Vec<_>) = clusters.into_iter().partition(|cluster| cluster.group.is_some());
             let clients: Side = alone.into_iter().flat_map(|cluster| cluster.clients).collect();
-            let alone = Some(Cluster { group: None, clients }).filter(|cluster| !cluster.clients.is_empty());
+            let alone = Some(Cluster { clients, ..Cluster::default() }).filter(|cluster| !cluster.clients.is_empty());
             clusters = grouped.into_iter().chain(alone).collect();
         }
         // The bracket of a group that lost all of its consumers to the count is gone with them.
@@ -289,7 +320,7 @@ impl Clients {
 
     fn cluster(&self, out: &mut Layout, cluster: &Cluster, area: Rect) {
         let grouped = cluster.group.is_some();
-        let (h, pitch) = (self.density.height(grouped), self.density.height(grouped) + self.density.gap());
+        let (h, pitch) = (cluster.box_height(self.density), cluster.box_height(self.density) + self.density.gap());
         let first = area.y + if grouped { GROUP_HEAD } else { 0.0 };
         let per_line = cluster.per_line(self.density);
         let across = (area.w + self.density.gap()) / per_line as f64;

@@ -7,7 +7,7 @@ use crate::broker::{BrokerProcess, ConfigLayers};
 use crate::client::{Consumer, Producer, ProducerState, TransactionManager};
 use crate::cluster::Controller;
 use crate::quorum::LogBatch;
-use crate::sim::{Cluster, ControllerInfo, World, client_of};
+use crate::sim::{Cluster, ControllerInfo, World, client_of, process_of};
 use crate::view::delta::Delta;
 use crate::view::records::record_words;
 use crate::view::scene::registry::RegistryView;
@@ -37,7 +37,7 @@ impl Observer {
             // What it is follows from the clients that it makes.
             (None, Some(("program", name))) => (Role::Producer, name),
             _ if let Some((_, it)) = world.registry().filter(|(id, _)| *id == host) => (Role::Registry, it.name()),
-            _ => (Role::Tool, &*started),
+            _ => process_of(&started).map_or((Role::Tool, &*started), |(kind, name)| (Role::Application(kind), name)),
         };
         let view = HostView {
             name: called.into(),
@@ -69,6 +69,7 @@ impl Observer {
         match self.scene.hosts.get(&host.0).map(|h| h.role) {
             Some(Role::Broker(id)) => self.broker(world, id, delta),
             Some(Role::Controller(_)) => {}
+            Some(Role::Application(_)) => return self.application(world, host, delta),
             Some(Role::Registry) => return self.registry(world, delta),
             _ => return,
         }
@@ -83,6 +84,13 @@ impl Observer {
         if view != self.scene.registry {
             self.scene.registry.clone_from(&view);
             delta.registry = Some(view);
+        }
+    }
+
+    /// Looks at the process of an application.
+    fn application(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+        if let Some(report) = world.process_report(host) {
+            delta.processes.put(&mut self.scene.processes, host.0, report);
         }
     }
 
@@ -235,6 +243,9 @@ impl Observer {
     /// Clients count without telling the trace, so they are looked at after every step. Gives whether consumers came or
     /// went.
     pub(super) fn clients(&mut self, world: &World, delta: &mut Delta) -> bool {
+        for host in self.scene.processes.keys().copied().collect::<Vec<_>>() {
+            self.application(world, HostId(host), delta);
+        }
         let (mut there, mut came) = (SortedSet::new(), false);
         for (host, p) in world.producers() {
             let (acks, pending, acked, failed) = (p.config().acks, p.pending(), p.acked(), p.failed());

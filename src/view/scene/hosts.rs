@@ -69,12 +69,14 @@ pub enum Role {
     Copier,
     /// The schema registry.
     Registry,
+    /// A process of an application.
+    Application(crate::client::ApplicationKind),
 }
 
 impl Role {
     /// Whether it has a consumer, and stands with its group.
     pub fn reads(self) -> bool {
-        matches!(self, Self::Consumer | Self::Copier)
+        matches!(self, Self::Consumer | Self::Copier | Self::Application(_))
     }
 
     /// Whether it has a producer.
@@ -92,6 +94,7 @@ impl Role {
             Self::Copier => "copier",
             Self::Registry => "registry",
             Self::Tool => "tool",
+            Self::Application(kind) => kind.process_word(),
         }
     }
 }

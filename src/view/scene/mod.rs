@@ -1,8 +1,10 @@
 //! The scene: what the page knows of a world at one moment. Plain values, each read from a machine's state, or, where
 //! it says when something happened, from the trace.
 
+pub(super) mod applications;
 mod clients;
 mod clusters;
+pub(super) mod connect;
 mod data;
 mod groups;
 mod hosts;
@@ -57,6 +59,8 @@ pub struct Scene {
     pub links: SortedMap<(u32, u32), LinkView>,
     /// The schema registry, if there is one.
     pub registry: Option<registry::RegistryView>,
+    /// The processes of applications, by host.
+    pub processes: SortedMap<u32, crate::client::ProcessReport>,
     /// The laws that checkers watch.
     pub laws: Vec<LawView>,
 }

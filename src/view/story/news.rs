@@ -324,7 +324,7 @@ fn broken(text: &str) -> Story {
 /// Who reads what, after a group has shared its partitions out.
 fn assigned(now: &Now<'_>, mark: &Mark) -> Option<Story> {
     let Selection::Group(id) = mark.about.as_ref()? else { return None };
-    let members = &now.scene.groups.get(id)?.members;
+    let members = &now.scene.groups.get(id).filter(|_| !now.scene.is_connect(id))?.members;
     let reads = |member: &MemberInfo| match &member.assigned[..] {
         [] => format!("{} has nothing to read", name(&member.client)),
         some => format!("{} reads {}", name(&member.client), partitions(some)),

@@ -154,6 +154,8 @@ pub(in crate::view) fn command_words(command: &Command) -> Option<String> {
         Command::Call { consumer, call } => call_words(consumer, call),
         Command::Registry { .. } => "started the schema registry".into(),
         Command::Clusters(command) => crate::view::mirroring::command_words(command),
+        Command::Connect(crate::sim::ConnectCommand::Worker { name, .. }) => format!("started worker {name}"),
+        Command::Connect(_) => "wrote to a file or a table".into(),
         Command::Broker(broker) => format!("added broker {}", broker.id),
         Command::Controller(controller) => format!("started controller {}, which joins the cluster", controller.id),
         Command::Fault(_) | Command::Tool(_) | Command::ToolInput(..) => return None,

@@ -39,7 +39,12 @@ impl Past<'_> {
             }
             Fact::GroupAssigned { group, assignment, .. } => {
                 let mut out = self.rebalanced(note, group);
-                out.push(event(assigned(group, assignment)));
+                let is_worker =
+                    |to: &Assigned| self.host_named(&format!("worker {}", member_client(&to.member))).is_some();
+                out.push(event(match assignment.iter().any(is_worker) {
+                    true => format!("The workers of {group} have shared out the connectors and tasks."),
+                    false => assigned(group, assignment),
+                }));
                 out
             }
             Fact::GroupTargeted { group, .. } => self.targeted(note, group),

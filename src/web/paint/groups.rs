@@ -14,7 +14,9 @@ const DASHES: &[f64] = &[5.0, 3.5];
 /// Draws a group's bracket with its name, generation and state.
 pub(crate) fn bracket(b: &Brush, scene: &Scene, group: &GroupBox, narrow: bool) {
     let (p, f) = (b.palette, group.frame);
-    let Some(view) = scene.groups.get(&group.id) else { return };
+    let kind = scene.applications().iter().find(|it| *it.name == group.id).map(|it| it.kind);
+    let no_group = GroupView { state: GroupState::Stable, ..GroupView::default() };
+    let Some(view) = scene.groups.get(&group.id).or(kind.map(|_| &no_group)) else { return };
     let rebalances = view.state.rebalances();
     let color = match view.state {
         GroupState::Unknown => &p.bad,
@@ -35,7 +37,11 @@ pub(crate) fn bracket(b: &Brush, scene: &Scene, group: &GroupBox, narrow: bool) 
         (right, f.bottom()),
         (right - tick + 1.0, f.bottom()),
     ]);
-    if narrow { line(b, scene, group, view) } else { head(b, scene, group, view) }
+    match kind {
+        Some(kind) => super::applications::head(b, scene, group, kind.name(), narrow),
+        None if narrow => line(b, scene, group, view),
+        None => head(b, scene, group, view),
+    }
 }
 
 /// A group's state, as it stands in its head.

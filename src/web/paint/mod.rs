@@ -1,6 +1,7 @@
 //! The stage on its canvas. What is drawn is a function of the player's scene, its time and the layout; only
 //! [`motion`] remembers anything, and only how far a tape has slid and which ways were used.
 
+mod applications;
 mod brush;
 mod clients;
 mod column;

@@ -1,0 +1,112 @@
+//! What a worker asks with an admin client. Each errand has a client of its own.
+
+use crate::base::{Endpoint, SimTime, SortedMap, TopicPartition};
+use crate::client::admin::{Admin, AdminClient, AdminConfig, NewTopic, Step, Stop, caught};
+use crate::machine::{Ctx, Input};
+use crate::wire::ErrorCode;
+
+/// ListOffsets' timestamp for the end of a log.
+const LATEST: i64 = -1;
+
+#[derive(Clone, Debug)]
+pub(super) enum Errand {
+    /// Creates those that do not exist, and learns the cluster's id.
+    CreateTopics(Vec<NewTopic>),
+    EndOffsets(Vec<String>),
+    GroupOffsets(String),
+    DeleteGroup(String),
+}
+
+/// What an errand has found out.
+#[derive(Debug, Default)]
+pub(super) struct Found {
+    pub(super) cluster_id: Option<String>,
+    pub(super) offsets: Vec<(TopicPartition, i64)>,
+}
+
+/// An errand under way.
+#[derive(Clone, Debug)]
+pub(super) struct AdminCall {
+    client: Box<AdminClient>,
+    errand: Errand,
+}
+
+impl AdminCall {
+    pub(super) fn new(client_id: &str, bootstrap: &[Endpoint], errand: Errand) -> Self {
+        Self { client: Box::new(AdminClient::new(AdminConfig::new(client_id, bootstrap.to_vec()))), errand }
+    }
+
+    /// Takes any input of its process.
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        if input.connection().is_none_or(|conn| self.client.owns(conn)) {
+            self.client.handle(input.clone(), ctx);
+        }
+    }
+
+    /// Goes on; what came of it, once it is over.
+    pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) -> Option<Result<Found, String>> {
+        while self.client.has_news() {
+            let result = match self.client.pass(ctx, |admin| run(&self.errand, admin)) {
+                Ok(found) => Ok(found),
+                Err(Stop::Failed(thrown)) => Err(format!("{}: {}", thrown.class(), thrown.message())),
+                Err(Stop::Pending | Stop::Exit(_)) => continue,
+            };
+            self.close(ctx);
+            return Some(result);
+        }
+        None
+    }
+
+    pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
+        self.client.close(ctx);
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        self.client.next_deadline()
+    }
+}
+
+fn run(errand: &Errand, admin: &mut Admin<'_, '_>) -> Step<Found> {
+    let mut found = Found::default();
+    match errand {
+        Errand::CreateTopics(topics) => {
+            for topic in topics {
+                caught(admin.create_topic(topic))?
+                    .or_else(|thrown| if thrown.is(ErrorCode::TOPIC_ALREADY_EXISTS) { Ok(()) } else { Err(thrown) })?;
+            }
+            found.cluster_id = admin.describe_cluster(false)?.cluster_id;
+        }
+        Errand::EndOffsets(topics) => {
+            let mut wanted = SortedMap::new();
+            for topic in admin.describe_all_topics(&topics.iter().cloned().collect(), 2_000)? {
+                for partition in &topic.partitions {
+                    wanted.insert(TopicPartition::new(topic.name.as_str(), partition.partition), LATEST);
+                }
+            }
+            for (partition, listed) in admin.list_offsets(&wanted, None)? {
+                found.offsets.push((partition, listed?.offset));
+            }
+        }
+        Errand::GroupOffsets(group) => {
+            let committed = admin.list_consumer_group_offsets(group, None)?.into_iter();
+            found.offsets = committed.filter_map(|(partition, it)| Some((partition, it?.offset))).collect();
+        }
+        Errand::DeleteGroup(group) => {
+            for (_, result) in admin.delete_consumer_groups(std::slice::from_ref(group), None)? {
+                result.or_else(|thrown| if thrown.is(ErrorCode::GROUP_ID_NOT_FOUND) { Ok(()) } else { Err(thrown) })?;
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// A topic to be created.
+pub(super) fn new_topic(name: &str, partitions: i32, replicas: i32, configs: &[(&str, &str)]) -> NewTopic {
+    NewTopic {
+        name: name.into(),
+        partitions: Some(partitions),
+        replication_factor: i16::try_from(replicas).ok().filter(|replicas| *replicas != -1),
+        assignments: Vec::new(),
+        configs: configs.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect(),
+    }
+}

@@ -1,0 +1,154 @@
+//! Converters: between the bytes of a record and Connect's data.
+//!
+//! Data is JSON here. Of a schema only one thing is kept, whether there is one: its fields and types are those of the value.
+
+use super::config::{Properties, WorkerConfig};
+use crate::base::Json;
+use bytes::Bytes;
+
+const JSON: &str = "org.apache.kafka.connect.json.JsonConverter";
+const STRING: &str = "org.apache.kafka.connect.storage.StringConverter";
+
+/// A key or a value.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Data {
+    pub(super) json: Json,
+    /// With one, an object is a `Struct`; without, a `Map`.
+    pub(super) has_schema: bool,
+}
+
+impl Data {
+    pub(super) const NULL: Self = Self { json: Json::Null, has_schema: false };
+
+    pub(super) fn with_schema(json: Json) -> Self {
+        Self { json, has_schema: true }
+    }
+
+    /// As Java's `toString` writes it.
+    pub(super) fn text(&self) -> String {
+        java_text(&self.json, self.has_schema)
+    }
+}
+
+pub(super) fn java_text(json: &Json, has_schema: bool) -> String {
+    let field = |(name, value): &(String, Json)| format!("{name}={}", java_text(value, has_schema));
+    match json {
+        Json::Text(text) => text.clone(),
+        Json::Array(all) => {
+            format!("[{}]", all.iter().map(|it| java_text(it, has_schema)).collect::<Vec<_>>().join(", "))
+        }
+        Json::Object(fields) if has_schema => {
+            let set = fields.iter().filter(|(_, value)| *value != Json::Null);
+            format!("Struct{{{}}}", set.map(field).collect::<Vec<_>>().join(","))
+        }
+        Json::Object(fields) => format!("{{{}}}", fields.iter().map(field).collect::<Vec<_>>().join(", ")),
+        plain => plain.to_string(),
+    }
+}
+
+/// A record between a connector and the converters.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct ConnectRecord {
+    pub(super) topic: String,
+    /// Its partition and offset, on its way to a sink.
+    pub(super) place: Option<(i32, i64)>,
+    pub(super) key: Data,
+    pub(super) value: Data,
+}
+
+/// Why a converter or a transform refuses a record: a `DataException`.
+#[derive(Clone, Debug)]
+pub(super) struct DataError {
+    /// `VALUE_CONVERTER`, `TRANSFORMATION`.
+    pub(super) stage: &'static str,
+    /// The class that threw it.
+    pub(super) class: String,
+    pub(super) message: String,
+}
+
+impl DataError {
+    pub(super) const CLASS: &str = "org.apache.kafka.connect.errors.DataException";
+
+    /// The trace of a task that fails of it.
+    pub(super) fn trace(&self) -> String {
+        let thrown = "org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded in error handler";
+        format!("{thrown}\nCaused by: {}: {}", Self::CLASS, self.message)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Converter {
+    String,
+    Json { schemas: bool },
+}
+
+fn is_class(name: &str, class: &str) -> bool {
+    class == name || class.rsplit('.').next() == Some(name)
+}
+
+pub(super) fn is_known(name: &str) -> bool {
+    is_class(name, JSON) || is_class(name, STRING)
+}
+
+impl Converter {
+    /// The converter of a task's `key` or `value`. The connector's settings count only if it names the converter, too.
+    pub(super) fn of(part: &str, task: &Properties, worker: &WorkerConfig) -> Self {
+        let (name, schemas) = (format!("{part}.converter"), format!("{part}.converter.schemas.enable"));
+        let (class, schemas) = match task.get(&name) {
+            Some(class) => (class, task.flag(&schemas, true)),
+            None => (worker.name(&name), worker.name(&schemas).eq_ignore_ascii_case("true")),
+        };
+        if is_class(class, STRING) { Self::String } else { Self::Json { schemas } }
+    }
+
+    pub(super) fn write(self, data: &Data) -> Option<Bytes> {
+        let text = match self {
+            _ if data.json == Json::Null => return None,
+            Self::String => data.text(),
+            Self::Json { schemas: false } => data.json.to_string(),
+            Self::Json { schemas: true } => {
+                let schema = if data.has_schema { Json::Object(schema(&data.json, false)) } else { Json::Null };
+                Json::object([("schema", schema), ("payload", data.json.clone())]).to_string()
+            }
+        };
+        Some(text.into())
+    }
+
+    pub(super) fn read(self, bytes: Option<&Bytes>, stage: &'static str) -> Result<Data, DataError> {
+        let Some(text) = bytes.map(|bytes| String::from_utf8_lossy(bytes)) else { return Ok(Data::NULL) };
+        let Self::Json { schemas } = self else { return Ok(Data::with_schema(text.into_owned().into())) };
+        let error = |message: &str| DataError { stage, class: JSON.into(), message: message.into() };
+        let json = Json::parse(&text)
+            .map_err(|_| error("Converting byte[] to Kafka Connect data failed due to serialization error: "))?;
+        match (&json, json.field("schema"), json.field("payload")) {
+            _ if !schemas => Ok(Data { json, has_schema: false }),
+            (Json::Object(fields), Some(schema), Some(payload)) if fields.len() == 2 => {
+                Ok(Data { json: payload.clone(), has_schema: *schema != Json::Null })
+            }
+            _ => Err(error(
+                "JsonConverter with schemas.enable requires \"schema\" and \"payload\" fields and may not contain \
+                 additional fields. If you are trying to deserialize plain JSON data, set schemas.enable=false in your \
+                 converter configuration.",
+            )),
+        }
+    }
+}
+
+/// The fields of the schema that fits a value.
+fn schema(json: &Json, is_optional: bool) -> Vec<(String, Json)> {
+    let field = |(name, value): &(String, Json)| {
+        let mut fields = schema(value, true);
+        fields.push(("field".into(), name.as_str().into()));
+        Json::Object(fields)
+    };
+    let (kind, inner) = match json {
+        Json::Null | Json::Text(_) => ("string", None),
+        Json::Bool(_) => ("boolean", None),
+        Json::Number(_) => ("int64", None),
+        Json::Decimal(_) => ("double", None),
+        Json::Array(all) => ("array", Some(("items", Json::Object(schema(all.first().unwrap_or(&Json::Null), true))))),
+        Json::Object(fields) => ("struct", Some(("fields", Json::array(fields.iter().map(field))))),
+    };
+    let all = [Some(("type", kind.into())), inner, Some(("optional", is_optional.into()))];
+    all.into_iter().flatten().map(|(name, value)| (name.to_owned(), value)).collect()
+}

@@ -1,0 +1,241 @@
+//! The three internal topics (`KafkaBasedLog`): a worker creates them, reads them for ever, and writes to them.
+
+use super::admin::{AdminCall, Errand, new_topic};
+use super::config::{Properties, WorkerConfig};
+use super::protocol::JobId;
+use super::stores::{Change, Stores};
+use crate::base::{Endpoint, Json, SimDuration, SimTime, TopicPartition, earlier};
+use crate::client::{
+    Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerConfig, ProducerRecord, Reads, process,
+};
+use crate::machine::{ConnectFact, Ctx, Input};
+use crate::wire::records::Record;
+use bytes::Bytes;
+use std::sync::Arc;
+
+/// How long it waits before it asks for the ends of the topics again.
+const BACKOFF: SimDuration = SimDuration::from_millis(100);
+
+/// Stands for a wish to read to the end: see [`Logs::has_read`].
+pub(super) type Ticket = u64;
+
+#[derive(Clone, Debug)]
+pub(super) struct Logs {
+    pub(super) stores: Stores,
+    pub(super) cluster_id: String,
+    /// The `client.id` of the worker's admin clients.
+    admin_id: String,
+    pub(super) bootstrap: Vec<Endpoint>,
+    /// Configs, offsets, status.
+    topics: [Arc<str>; 3],
+    consumer: Consumer,
+    producer: Producer,
+    stage: Stage,
+    /// The last wish to read to the end, and the last that is fulfilled.
+    wanted: Ticket,
+    read: Ticket,
+    /// Records of the config topic that are sent and not answered yet.
+    unanswered: usize,
+    /// The offset behind the last record that it wrote there.
+    written: i64,
+}
+
+#[derive(Clone, Debug)]
+enum Stage {
+    Creating(AdminCall),
+    Following,
+    AsksForEnds(Ticket, AdminCall),
+    BacksOff(SimTime),
+    ReadsTo(Ticket, Vec<(TopicPartition, i64)>),
+}
+
+/// The configs of a producer that never gives up and never reorders, as all of Connect's are.
+pub(super) fn patient_producer() -> ProducerConfig {
+    let forever = SimDuration::from_millis(i32::MAX as u64);
+    ProducerConfig {
+        enable_idempotence: Some(false),
+        max_in_flight: 1,
+        max_block: forever,
+        given_delivery_timeout: Some(forever),
+        ..ProducerConfig::default()
+    }
+}
+
+impl Logs {
+    pub(super) fn new(worker: &str, config: &WorkerConfig, bootstrap: Vec<Endpoint>) -> Self {
+        let (topics, id) = (config.topics(), format!("{}-{worker}", config.name("group.id")));
+        let topic = |name: &str, kind: &str, partitions| {
+            let replicas = config.number(&format!("{kind}.storage.replication.factor"));
+            new_topic(name, partitions, replicas, &[("cleanup.policy", "compact")])
+        };
+        let wanted = vec![
+            topic(topics[1], "offset", config.number("offset.storage.partitions")),
+            topic(topics[2], "status", config.number("status.storage.partitions")),
+            topic(topics[0], "config", 1),
+        ];
+        let reading = ConsumerConfig {
+            auto_offset_reset: OffsetReset::Earliest,
+            allow_auto_create_topics: false,
+            ..ConsumerConfig::default()
+        };
+        let consumer = Consumer::new(&id, Reads::All(topics.map(Into::into).into()), reading, bootstrap.clone());
+        let admin_id = format!("{id}-shared-admin");
+        Self {
+            stores: Stores::new(),
+            cluster_id: String::new(),
+            stage: Stage::Creating(AdminCall::new(&admin_id, &bootstrap, Errand::CreateTopics(wanted))),
+            admin_id,
+            topics: topics.map(Into::into),
+            consumer: consumer.reading(usize::MAX, true),
+            producer: Producer::new(&id, topics[0], patient_producer(), None, bootstrap.clone()).reporting(),
+            bootstrap,
+            wanted: 1,
+            read: 0,
+            unanswered: 0,
+            written: -1,
+        }
+    }
+
+    pub(super) fn admin(&self, errand: Errand) -> AdminCall {
+        AdminCall::new(&self.admin_id, &self.bootstrap, errand)
+    }
+
+    /// Whether it has read all that the topics had when it started.
+    pub(super) fn is_loaded(&self) -> bool {
+        self.read > 0
+    }
+
+    /// Asks that everything is read that has been written so far, by anybody.
+    pub(super) fn read_to_end(&mut self) -> Ticket {
+        self.wanted += 1;
+        self.wanted
+    }
+
+    pub(super) fn has_read(&self, ticket: Ticket) -> bool {
+        self.read >= ticket
+    }
+
+    /// Whether it has written configs that it has not read back yet.
+    pub(super) fn is_writing_configs(&self) -> bool {
+        self.unanswered > 0 || self.stores.offset < self.written
+    }
+
+    /// Whether all that it wrote is acknowledged.
+    pub(super) fn is_flushed(&self) -> bool {
+        self.producer.pending() == 0
+    }
+
+    pub(super) fn write_config(&mut self, key: String, value: Option<Json>, ctx: &mut Ctx<'_>) {
+        self.unanswered += 1;
+        self.write(0, key, value, ctx);
+    }
+
+    pub(super) fn write_tasks(&mut self, connector: &str, tasks: &[Properties], ctx: &mut Ctx<'_>) {
+        for (n, task) in tasks.iter().enumerate() {
+            self.write_config(format!("task-{connector}-{n}"), Some(Json::object([("properties", task.json())])), ctx);
+        }
+        let count = Json::object([("tasks", (tasks.len() as i64).into())]);
+        self.write_config(format!("commit-{connector}"), Some(count), ctx);
+    }
+
+    pub(super) fn write_offset(&mut self, connector: &str, partition: &str, value: Option<Json>, ctx: &mut Ctx<'_>) {
+        self.write(1, format!("[{},{partition}]", Json::from(connector)), value, ctx);
+    }
+
+    pub(super) fn write_status(&mut self, job: &JobId, value: Option<Json>, ctx: &mut Ctx<'_>) {
+        let kind = if job.task.is_some() { "task" } else { "connector" };
+        self.write(2, format!("status-{kind}-{job}"), value, ctx);
+    }
+
+    fn write(&mut self, topic: usize, key: String, value: Option<Json>, ctx: &mut Ctx<'_>) {
+        let (key, value) = (Some(key.into()), value.map(|value| value.to_string().into()));
+        let record = Record { key, value, ..Record::default() };
+        let record = ProducerRecord { topic: Some(self.topics[topic].clone()), record, ..ProducerRecord::default() };
+        // A record that fails has an outcome like any other.
+        let _ = self.producer.send(record, ctx);
+    }
+
+    /// Takes any input of its process.
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        if let Stage::Creating(call) | Stage::AsksForEnds(_, call) = &mut self.stage {
+            call.handle(input, ctx);
+        }
+        if !matches!(self.stage, Stage::Creating(_)) {
+            ctx.without_facts(|ctx| process::give(&mut [&mut self.consumer, &mut self.producer], input, ctx));
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        let own = match &self.stage {
+            Stage::Creating(call) => return call.next_deadline(),
+            Stage::AsksForEnds(_, call) => call.next_deadline(),
+            Stage::BacksOff(until) => Some(*until),
+            Stage::Following | Stage::ReadsTo(..) => None,
+        };
+        earlier(own, process::next_deadline(&[&self.consumer, &self.producer]))
+    }
+
+    /// Takes in what was read and acknowledged; what the worker has to act on.
+    pub(super) fn take_changes(&mut self, ctx: &mut Ctx<'_>) -> Vec<Change> {
+        for outcome in self.producer.take_outcomes().into_iter().filter(|outcome| outcome.topic == self.topics[0]) {
+            self.unanswered = self.unanswered.saturating_sub(outcome.records.len());
+            match outcome.result {
+                Ok((_, first)) => self.written = first + outcome.records.len() as i64,
+                Err((_, why)) => {
+                    ctx.fact(ConnectFact::Trouble { message: format!("cannot write configs: {why}") }.into())
+                }
+            }
+        }
+        self.consumer.take_records().iter().filter_map(|record| self.take(record)).collect()
+    }
+
+    fn take(&mut self, ConsumerRecord { partition, offset, record }: &ConsumerRecord) -> Option<Change> {
+        let text = |bytes: &Bytes| String::from_utf8_lossy(bytes).into_owned();
+        let key = record.key.as_ref().map(text).unwrap_or_default();
+        let value = record.value.as_ref().map(|value| Json::parse(&text(value)).unwrap_or(Json::Null));
+        match self.topics.iter().position(|topic| *topic == partition.topic) {
+            Some(0) => return self.stores.read_config(*offset, &key, value),
+            Some(1) => self.stores.read_offset(&key, value),
+            _ => self.stores.read_status(&key, value),
+        }
+        None
+    }
+
+    /// Goes on creating the topics, or reading to their end; whether it got further.
+    ///
+    /// # Errors
+    /// The topics cannot be created: the worker cannot start.
+    pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<bool, String> {
+        self.stage = match &mut self.stage {
+            Stage::Creating(call) => {
+                let Some(found) = call.drive(ctx) else { return Ok(false) };
+                self.cluster_id = found?.cluster_id.unwrap_or_default();
+                ctx.without_facts(|ctx| {
+                    process::give(&mut [&mut self.consumer, &mut self.producer], &Input::Started, ctx)
+                });
+                Stage::Following
+            }
+            Stage::Following if self.wanted > self.read && self.producer.pending() == 0 => {
+                let topics = self.topics.iter().map(ToString::to_string).collect();
+                Stage::AsksForEnds(self.wanted, self.admin(Errand::EndOffsets(topics)))
+            }
+            Stage::AsksForEnds(ticket, call) => match call.drive(ctx) {
+                Some(Ok(found)) => Stage::ReadsTo(*ticket, found.offsets),
+                Some(Err(_)) => Stage::BacksOff(ctx.after(BACKOFF)),
+                None => return Ok(false),
+            },
+            Stage::BacksOff(until) if *until <= ctx.now() => Stage::Following,
+            Stage::ReadsTo(ticket, ends) => {
+                let positions = self.consumer.positions();
+                ends.retain(|(of, end)| *end > 0 && !positions.iter().any(|(tp, at)| tp == of && at >= end));
+                if !ends.is_empty() {
+                    return Ok(false);
+                }
+                self.read = *ticket;
+                Stage::Following
+            }
+            Stage::Following | Stage::BacksOff(_) => return Ok(false),
+        };
+        Ok(true)
+    }
+}

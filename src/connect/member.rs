@@ -1,0 +1,352 @@
+//! A worker as a member of its group (`WorkerCoordinator`): a classic group whose protocol type is `connect`.
+
+use super::assignor::{Assignor, Load};
+use super::config::WorkerConfig;
+use super::protocol::{Assignment, JobId, PROTOCOLS, WorkerState};
+use super::stores::Stores;
+use crate::base::{Endpoint, SimDuration, SimTime, Sort, earlier};
+use crate::machine::{ConnectFact, Ctx, Input};
+use crate::network::{Limits, NetEvent, NetworkClient, NetworkConfig, NodeId};
+use crate::wire::messages::join_group_request::JoinGroupRequestProtocol;
+use crate::wire::messages::leave_group_request::MemberIdentity;
+use crate::wire::messages::sync_group_request::SyncGroupRequestAssignment;
+use crate::wire::messages::{
+    FindCoordinatorRequest, GroupId, HeartbeatRequest, JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest,
+    SyncGroupRequest,
+};
+use crate::wire::{ApiKey, ErrorCode, RequestKind, ResponseKind, StrBytes};
+use std::sync::Arc;
+
+/// `retry.backoff.ms`.
+const BACKOFF: SimDuration = SimDuration::from_millis(100);
+/// How much longer than the rebalance timeout JoinGroup waits for its answer.
+const JOIN_LAPSE: SimDuration = SimDuration::from_secs(5);
+/// The number under which the coordinator has a connection of its own.
+const COORDINATOR: NodeId = i32::MAX;
+
+#[derive(Clone, Debug)]
+pub(super) struct Member {
+    config: Arc<WorkerConfig>,
+    url: String,
+    net: NetworkClient<()>,
+    bootstrap: Vec<Endpoint>,
+    /// Which of them is asked for the coordinator.
+    asks: usize,
+    coordinator: Option<Endpoint>,
+    /// Since when it looks for its coordinator.
+    seeks_since: Option<SimTime>,
+    stage: Stage,
+    /// It has one request under way at most.
+    is_asking: bool,
+    not_before: SimTime,
+    id: StrBytes,
+    generation: i32,
+    /// The last generation whose assignment it got.
+    completed: i32,
+    /// Its last assignment, with all that it holds.
+    allocation: Option<Assignment>,
+    rejoin_at: Option<SimTime>,
+    heartbeat_at: SimTime,
+    /// When its coordinator last answered.
+    heard_at: SimTime,
+    assignor: Assignor,
+    wake_at: Option<SimTime>,
+}
+
+#[derive(Clone, Debug)]
+enum Stage {
+    Joining,
+    /// It has joined and has yet to sync.
+    Joined(Box<JoinGroupResponse>),
+    Stable,
+    Leaving,
+    Left,
+}
+
+impl Member {
+    pub(super) fn new(name: &str, url: String, config: Arc<WorkerConfig>, bootstrap: Vec<Endpoint>) -> Self {
+        Self {
+            config,
+            url,
+            net: NetworkClient::new(NetworkConfig::new(name)),
+            bootstrap,
+            asks: 0,
+            coordinator: None,
+            seeks_since: None,
+            stage: Stage::Joining,
+            is_asking: false,
+            not_before: SimTime::ZERO,
+            id: StrBytes::default(),
+            generation: -1,
+            completed: -1,
+            allocation: None,
+            rejoin_at: None,
+            heartbeat_at: SimTime::ZERO,
+            heard_at: SimTime::ZERO,
+            assignor: Assignor::default(),
+            wake_at: None,
+        }
+    }
+
+    /// The connectors and tasks that are its own.
+    pub(super) fn holds(&self) -> &[JobId] {
+        self.allocation.as_ref().map_or(&[], |allocation| &allocation.assigned)
+    }
+
+    /// Its assignment, unless a rebalance is under way or due.
+    pub(super) fn settled(&self, now: SimTime) -> Option<&Assignment> {
+        let is_settled = matches!(self.stage, Stage::Stable) && self.rejoin_at.is_none_or(|at| at > now);
+        self.allocation.as_ref().filter(|_| is_settled)
+    }
+
+    pub(super) fn is_rebalancing(&self) -> bool {
+        matches!(self.stage, Stage::Joining | Stage::Joined(_))
+    }
+
+    pub(super) fn is_leader(&self) -> bool {
+        self.allocation.as_ref().is_some_and(|allocation| allocation.leader == self.id.as_str())
+    }
+
+    /// When the work of a lost worker is assigned, while it waits.
+    pub(super) fn delayed_until(&self) -> Option<SimTime> {
+        self.rejoin_at.filter(|_| self.allocation.as_ref().is_some_and(|allocation| allocation.delay > 0))
+    }
+
+    pub(super) fn completed_generation(&self) -> i32 {
+        self.completed
+    }
+
+    pub(super) fn rejoin(&mut self, now: SimTime) {
+        self.rejoin_at = Some(now);
+    }
+
+    /// Leaves the group; whether that is done.
+    pub(super) fn leave(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        if !matches!(self.stage, Stage::Leaving | Stage::Left) {
+            // A JoinGroup that waits would hold LeaveGroup up.
+            if std::mem::take(&mut self.is_asking) {
+                self.net.close(ctx);
+            }
+            self.stage = if self.id.is_empty() { Stage::Left } else { Stage::Leaving };
+        }
+        matches!(self.stage, Stage::Left)
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        earlier(self.net.next_deadline(), self.wake_at)
+    }
+
+    /// Takes any input of its process.
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        if input.connection().is_some_and(|conn| !self.net.owns(conn)) {
+            return;
+        }
+        for event in self.net.handle(input.clone(), ctx) {
+            match event {
+                NetEvent::Response(_, (), response) => {
+                    (self.is_asking, self.heard_at) = (false, ctx.now());
+                    self.answered(&response.body, ctx);
+                }
+                NetEvent::Failed(..) => self.is_asking = false,
+                NetEvent::Disconnected(COORDINATOR) => self.lose_coordinator(ctx),
+                NetEvent::Disconnected(_) => self.asks += 1,
+            }
+        }
+    }
+
+    fn lose_coordinator(&mut self, ctx: &mut Ctx<'_>) {
+        if self.coordinator.take().is_some() {
+            self.net.disconnect(COORDINATOR, ctx);
+            (self.is_asking, self.not_before) = (false, ctx.after(BACKOFF));
+            self.seeks_since.get_or_insert(ctx.now());
+        }
+        if matches!(self.stage, Stage::Joined(_)) {
+            self.stage = Stage::Joining;
+        }
+    }
+
+    fn answered(&mut self, body: &ResponseKind, ctx: &mut Ctx<'_>) {
+        match body {
+            ResponseKind::FindCoordinator(body) => match body.coordinators.first().filter(|it| it.error_code == 0) {
+                Some(it) => self.coordinator = Some(Endpoint { host: it.host.as_str().into(), port: it.port as u16 }),
+                None => self.not_before = ctx.after(BACKOFF),
+            },
+            ResponseKind::JoinGroup(body) => match ErrorCode(body.error_code) {
+                ErrorCode::MEMBER_ID_REQUIRED => self.id = body.member_id.clone(),
+                ErrorCode::NONE => {
+                    (self.id, self.generation) = (body.member_id.clone(), body.generation_id);
+                    self.stage = Stage::Joined(Box::new(body.clone()));
+                }
+                error => self.refused(error, ctx),
+            },
+            ResponseKind::SyncGroup(body) => {
+                self.stage = Stage::Joining;
+                match Assignment::decode(&body.assignment).filter(|_| body.error_code == 0) {
+                    Some(assignment) => self.take(assignment, ctx),
+                    None => self.refused(ErrorCode(body.error_code), ctx),
+                }
+            }
+            ResponseKind::Heartbeat(body) if body.error_code != 0 => self.refused(ErrorCode(body.error_code), ctx),
+            ResponseKind::LeaveGroup(_) => self.stage = Stage::Left,
+            _ => {}
+        }
+    }
+
+    fn refused(&mut self, error: ErrorCode, ctx: &mut Ctx<'_>) {
+        match error {
+            ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => self.lose_coordinator(ctx),
+            ErrorCode::REBALANCE_IN_PROGRESS | ErrorCode::ILLEGAL_GENERATION => self.rejoin(ctx.now()),
+            ErrorCode::UNKNOWN_MEMBER_ID => (self.id, self.stage) = (StrBytes::default(), Stage::Joining),
+            ErrorCode::COORDINATOR_LOAD_IN_PROGRESS => self.not_before = ctx.after(BACKOFF),
+            _ => {
+                ctx.fact(
+                    ConnectFact::Trouble { message: format!("cannot join its group: {}", error.message()) }.into(),
+                );
+                self.not_before = ctx.after(self.config.duration("session.timeout.ms"));
+            }
+        }
+    }
+
+    fn take(&mut self, assignment: Assignment, ctx: &mut Ctx<'_>) {
+        let names = |jobs: &[JobId]| jobs.iter().map(ToString::to_string).collect();
+        let delay = SimDuration::from_millis(assignment.delay.max(0) as u64);
+        let (assigned, revoked) = (names(&assignment.assigned), names(&assignment.revoked));
+        ctx.fact(ConnectFact::Assigned { generation: self.generation, assigned, revoked, delay }.into());
+        let kept = self.holds().iter().filter(|job| !assignment.revoked.contains(job));
+        let mut assigned: Vec<JobId> = assignment.assigned.iter().chain(kept).cloned().collect();
+        assigned.order_by(|a, b| a.connector.cmp(&b.connector));
+        if !assignment.revoked.is_empty() {
+            self.rejoin(ctx.now());
+        } else if delay > SimDuration::ZERO {
+            self.rejoin_at.get_or_insert(ctx.after(delay));
+        }
+        self.allocation = Some(Assignment { assigned, revoked: Vec::new(), ..assignment });
+        (self.stage, self.completed) = (Stage::Stable, self.generation);
+        self.heartbeat_at = ctx.after(self.config.duration("heartbeat.interval.ms"));
+    }
+
+    /// Whether a moment has come; if not, it is woken then.
+    fn is_due(&mut self, at: SimTime, ctx: &Ctx<'_>) -> bool {
+        if at > ctx.now() {
+            self.wake_at = earlier(self.wake_at, Some(at));
+        }
+        at <= ctx.now()
+    }
+
+    /// Sends what is due. It joins only when the worker has stopped what was revoked (`may_join`).
+    pub(super) fn drive(&mut self, stores: &Stores, may_join: bool, ctx: &mut Ctx<'_>) {
+        self.wake_at = None;
+        self.watch(ctx);
+        if matches!(self.stage, Stage::Stable) && self.rejoin_at.is_some_and(|at| self.is_due(at, ctx)) && may_join {
+            self.stage = Stage::Joining;
+        }
+        if self.is_asking || matches!(self.stage, Stage::Left) || !self.is_due(self.not_before, ctx) {
+            return;
+        }
+        let nth = self.asks % self.bootstrap.len();
+        let (node, endpoint) = match &self.coordinator {
+            Some(endpoint) => (COORDINATOR, endpoint),
+            None => (nth as NodeId, &self.bootstrap[nth]),
+        };
+        if !self.net.ready(node, endpoint, ctx) {
+            self.wake_at = earlier(self.wake_at, self.net.retry_at(node));
+            return;
+        }
+        let Some((api, request)) = self.request(stores, may_join, ctx) else { return };
+        let long = self.config.duration("rebalance.timeout.ms") + JOIN_LAPSE;
+        let limits = Limits { timeout: (api == ApiKey::JoinGroup).then_some(long), version: None };
+        self.net.send_with(limits, node, api, Some(()), ctx, |_| request);
+        self.is_asking = true;
+    }
+
+    /// A worker that cannot reach its coordinator gives up its work: others may have been given it.
+    fn watch(&mut self, ctx: &mut Ctx<'_>) {
+        if self.coordinator.is_some() {
+            let silent_at = self.heard_at + self.config.duration("session.timeout.ms");
+            if matches!(self.stage, Stage::Stable) && self.is_due(silent_at, ctx) {
+                self.lose_coordinator(ctx);
+            } else if self.net.in_flight(COORDINATOR).is_some() {
+                self.seeks_since = None;
+            }
+        }
+        let patience = self.config.duration("heartbeat.interval.ms");
+        if self.allocation.is_some() && self.seeks_since.is_some_and(|since| self.is_due(since + patience, ctx)) {
+            ctx.fact(
+                ConnectFact::Trouble { message: "cannot reach its coordinator and stops its tasks".into() }.into(),
+            );
+            self.allocation = None;
+            self.rejoin(ctx.now());
+        }
+    }
+
+    fn request(&mut self, stores: &Stores, may_join: bool, ctx: &Ctx<'_>) -> Option<(ApiKey, RequestKind)> {
+        let group = GroupId(StrBytes::from_string(self.config.name("group.id").to_owned()));
+        if self.coordinator.is_none() {
+            let request = FindCoordinatorRequest::default().with_coordinator_keys(vec![group.0]);
+            return Some((ApiKey::FindCoordinator, request.into()));
+        }
+        Some(match self.stage.clone() {
+            Stage::Joining if may_join => (ApiKey::JoinGroup, self.join(stores).with_group_id(group).into()),
+            Stage::Joined(joined) => (ApiKey::SyncGroup, self.sync(&joined, stores, ctx)?.with_group_id(group).into()),
+            Stage::Stable if self.is_due(self.heartbeat_at, ctx) => {
+                self.heartbeat_at = ctx.after(self.config.duration("heartbeat.interval.ms"));
+                let request = HeartbeatRequest::default().with_group_id(group).with_generation_id(self.generation);
+                (ApiKey::Heartbeat, request.with_member_id(self.id.clone()).into())
+            }
+            Stage::Leaving => {
+                let reason = Some(StrBytes::from_static_str("the consumer is being closed"));
+                let me = MemberIdentity::default().with_member_id(self.id.clone()).with_reason(reason);
+                (ApiKey::LeaveGroup, LeaveGroupRequest::default().with_group_id(group).with_members(vec![me]).into())
+            }
+            _ => return None,
+        })
+    }
+
+    fn join(&mut self, stores: &Stores) -> JoinGroupRequest {
+        self.rejoin_at = None;
+        let state =
+            WorkerState { url: self.url.clone(), config_offset: stores.offset, allocation: self.allocation.clone() };
+        let protocol = |(name, version)| {
+            let name = StrBytes::from_static_str(name);
+            JoinGroupRequestProtocol::default().with_name(name).with_metadata(state.encode(version))
+        };
+        JoinGroupRequest::default()
+            .with_session_timeout_ms(self.config.number("session.timeout.ms"))
+            .with_rebalance_timeout_ms(self.config.number("rebalance.timeout.ms"))
+            .with_member_id(self.id.clone())
+            .with_protocol_type(StrBytes::from_static_str("connect"))
+            .with_protocols(PROTOCOLS.map(protocol).into())
+    }
+
+    /// None while it leads and has read less of the config topic than another member.
+    fn sync(&mut self, joined: &JoinGroupResponse, stores: &Stores, ctx: &Ctx<'_>) -> Option<SyncGroupRequest> {
+        let (leader, leader_url) = (self.id.to_string(), self.url.clone());
+        let told = Assignment { leader, leader_url, config_offset: stores.offset, ..Assignment::default() };
+        let mut loads = Vec::new();
+        for member in &joined.members {
+            let state = WorkerState::decode(&member.metadata).unwrap_or_default();
+            if state.config_offset > stores.offset {
+                return None;
+            }
+            let holds = state.allocation.map(|allocation| allocation.assigned).unwrap_or_default();
+            loads.push(Load { member: member.member_id.to_string(), holds, assignment: told.clone() });
+        }
+        loads.order_by(|a, b| a.member.cmp(&b.member));
+        if !loads.is_empty() {
+            let time = (ctx.now(), self.config.duration("scheduled.rebalance.max.delay.ms"));
+            self.assignor.assign(&mut loads, &stores.configured(), (self.completed, self.generation), time);
+        }
+        let assignment = |mut load: Load| {
+            load.assignment.assigned.order_by(Ord::cmp);
+            load.assignment.revoked.order_by(Ord::cmp);
+            let (member, bytes) = (StrBytes::from_string(load.member), load.assignment.encode(PROTOCOLS[0].1));
+            SyncGroupRequestAssignment::default().with_member_id(member).with_assignment(bytes)
+        };
+        let request = SyncGroupRequest::default()
+            .with_generation_id(self.generation)
+            .with_member_id(self.id.clone())
+            .with_protocol_type(joined.protocol_type.clone())
+            .with_protocol_name(joined.protocol_name.clone());
+        Some(request.with_assignments(loads.into_iter().map(assignment).collect()))
+    }
+}

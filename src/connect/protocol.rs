@@ -1,0 +1,149 @@
+//! What workers say to each other inside JoinGroup and SyncGroup (`IncrementalCooperativeConnectProtocol`).
+
+use bytes::{Buf, BufMut, Bytes};
+use std::fmt;
+use std::sync::Arc;
+
+/// The protocols that a worker offers, the preferred one first, each with its version.
+pub(super) const PROTOCOLS: [(&str, i16); 3] = [("sessioned", 2), ("compatible", 1), ("default", 0)];
+
+/// The task number that stands for the connector itself.
+const CONNECTOR: i32 = -1;
+
+/// What a worker can be assigned: a connector, or one of its tasks.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct JobId {
+    pub(super) connector: Arc<str>,
+    /// None is the connector itself.
+    pub(super) task: Option<i32>,
+}
+
+impl JobId {
+    pub(super) fn new(connector: &str, task: Option<i32>) -> Self {
+        Self { connector: connector.into(), task }
+    }
+
+    /// Reads `NAME-3`.
+    pub(super) fn of_task(text: &str) -> Option<Self> {
+        let (connector, task) = text.rsplit_once('-')?;
+        Some(Self::new(connector, Some(task.parse().ok()?)))
+    }
+}
+
+impl fmt::Display for JobId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.task {
+            Some(task) => write!(f, "{}-{task}", self.connector),
+            None => f.write_str(&self.connector),
+        }
+    }
+}
+
+/// What the leader tells a worker. It is an increment: what is not revoked goes on.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Assignment {
+    pub(super) leader: String,
+    pub(super) leader_url: String,
+    /// How far the worker must have read the config topic.
+    pub(super) config_offset: i64,
+    pub(super) assigned: Vec<JobId>,
+    pub(super) revoked: Vec<JobId>,
+    /// In how many milliseconds all workers join again.
+    pub(super) delay: i32,
+}
+
+/// What a worker says when it joins.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct WorkerState {
+    pub(super) url: String,
+    pub(super) config_offset: i64,
+    /// Its last assignment, with all that it holds now; none at first.
+    pub(super) allocation: Option<Assignment>,
+}
+
+impl Assignment {
+    pub(super) fn encode(&self, version: i16) -> Bytes {
+        let mut out = Vec::new();
+        out.put_i16(version);
+        out.put_i16(0);
+        put_text(&mut out, &self.leader);
+        put_text(&mut out, &self.leader_url);
+        out.put_i64(self.config_offset);
+        put_jobs(&mut out, &self.assigned);
+        put_jobs(&mut out, &self.revoked);
+        out.put_i32(self.delay);
+        out.into()
+    }
+
+    /// None if the bytes are no assignment, or tell of an error.
+    pub(super) fn decode(mut bytes: &[u8]) -> Option<Self> {
+        let (_version, error) = (bytes.try_get_i16().ok()?, bytes.try_get_i16().ok()?);
+        let assignment = Self {
+            leader: text(&mut bytes)?,
+            leader_url: text(&mut bytes)?,
+            config_offset: bytes.try_get_i64().ok()?,
+            assigned: jobs(&mut bytes)?,
+            revoked: jobs(&mut bytes)?,
+            delay: bytes.try_get_i32().ok()?,
+        };
+        (error == 0).then_some(assignment)
+    }
+}
+
+impl WorkerState {
+    pub(super) fn encode(&self, version: i16) -> Bytes {
+        let mut out = Vec::new();
+        out.put_i16(version);
+        put_text(&mut out, &self.url);
+        out.put_i64(self.config_offset);
+        match self.allocation.as_ref().map(|allocation| allocation.encode(version)) {
+            _ if version == 0 => {}
+            Some(allocation) => {
+                out.put_i32(allocation.len() as i32);
+                out.put(allocation);
+            }
+            None => out.put_i32(-1),
+        }
+        out.into()
+    }
+
+    pub(super) fn decode(mut bytes: &[u8]) -> Option<Self> {
+        bytes.try_get_i16().ok()?;
+        let (url, config_offset) = (text(&mut bytes)?, bytes.try_get_i64().ok()?);
+        let allocation = bytes.try_get_i32().ok().and_then(|_| Assignment::decode(bytes));
+        Some(Self { url, config_offset, allocation })
+    }
+}
+
+fn put_text(out: &mut Vec<u8>, text: &str) {
+    out.put_i16(text.len() as i16);
+    out.put(text.as_bytes());
+}
+
+fn text(bytes: &mut &[u8]) -> Option<String> {
+    let length = usize::try_from(bytes.try_get_i16().ok()?).ok()?;
+    let (text, rest) = bytes.split_at_checked(length)?;
+    *bytes = rest;
+    String::from_utf8(text.to_vec()).ok()
+}
+
+fn put_jobs(out: &mut Vec<u8>, jobs: &[JobId]) {
+    let connectors: Vec<&[JobId]> = jobs.chunk_by(|a, b| a.connector == b.connector).collect();
+    out.put_i32(connectors.len() as i32);
+    for jobs in connectors {
+        put_text(out, &jobs[0].connector);
+        out.put_i32(jobs.len() as i32);
+        jobs.iter().for_each(|job| out.put_i32(job.task.unwrap_or(CONNECTOR)));
+    }
+}
+
+fn jobs(bytes: &mut &[u8]) -> Option<Vec<JobId>> {
+    let mut all = Vec::new();
+    for _ in 0..bytes.try_get_i32().ok()? {
+        let connector = text(bytes)?;
+        for _ in 0..bytes.try_get_i32().ok()? {
+            all.push(JobId::new(&connector, Some(bytes.try_get_i32().ok()?).filter(|task| *task != CONNECTOR)));
+        }
+    }
+    Some(all)
+}

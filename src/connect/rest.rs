@@ -1,0 +1,322 @@
+//! The REST API: requests that wait, and those that change something.
+//!
+//! A change is a record in the config topic. Only the leader writes there, so other workers pass the request on. The answer
+//! says that the record is written, not that anything runs.
+
+use super::admin::{AdminCall, Errand, Found};
+use super::answers::{self, error, not_found};
+use super::config::Properties;
+use super::logs::Ticket;
+use super::plugins::Plugin;
+use super::protocol::JobId;
+use super::stores::TargetState;
+use super::worker::Worker;
+use crate::base::{ConnId, Endpoint, Json, SimDuration, SimTime, earlier};
+use crate::client::HttpCall;
+use crate::machine::{ConnectFact, Ctx, Input};
+use crate::wire::Message;
+use crate::wire::http::{HttpRequest, HttpResponse, Url};
+use std::sync::Arc;
+
+/// `DEFAULT_REST_REQUEST_TIMEOUT_MS`.
+const TIMEOUT: SimDuration = SimDuration::from_secs(90);
+/// Marks a request that a worker has passed on: it is not passed on again.
+const FORWARDED: &str = "forward=false";
+const RESET: &str = "The offsets for this connector have been reset successfully";
+
+/// A request that is not answered yet.
+#[derive(Clone, Debug)]
+pub(super) struct Pending {
+    conn: ConnId,
+    request: Arc<HttpRequest>,
+    deadline: SimTime,
+    stage: Stage,
+}
+
+#[derive(Clone, Debug)]
+enum Stage {
+    /// It waits for the worker to start, or for a rebalance to end.
+    New,
+    /// The answer follows when the worker has read the configs that it wrote.
+    Writing(HttpResponse),
+    Forwarded(HttpCall),
+    /// It is about a source's offsets, so the offsets topic is read to its end first.
+    Reading(Ticket),
+    /// It is about a sink's offsets, which its consumer group has.
+    Asking(AdminCall),
+    Answered(HttpResponse),
+}
+
+impl Pending {
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        let own = match &self.stage {
+            Stage::Asking(call) => call.next_deadline(),
+            _ => None,
+        };
+        earlier(own, Some(self.deadline))
+    }
+}
+
+/// What comes of a request now; an error is an answer, too.
+type Outcome = Result<Stage, HttpResponse>;
+
+impl Worker {
+    pub(super) fn hear_http(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        if let Input::Received(conn, Message::HttpRequest(request)) = input {
+            let (conn, request) = (*conn, request.clone());
+            self.requests.push(Pending { conn, request, deadline: ctx.after(TIMEOUT), stage: Stage::New });
+        }
+        for Pending { stage, .. } in &mut self.requests {
+            match stage {
+                Stage::Asking(call) => call.handle(input, ctx),
+                Stage::Forwarded(call) => match call.handle(input, ctx) {
+                    Some(Ok(response)) => *stage = Stage::Answered((*response).clone()),
+                    Some(Err(_)) => *stage = Stage::Answered(error(500, "IO Error trying to forward REST request")),
+                    None => {}
+                },
+                _ => {}
+            }
+        }
+    }
+
+    /// Takes each request as far as it can go. Those of one connection keep their order.
+    pub(super) fn serve(&mut self, ctx: &mut Ctx<'_>) {
+        for mut pending in std::mem::take(&mut self.requests) {
+            if self.requests.iter().all(|before| before.conn != pending.conn) {
+                let stage = std::mem::replace(&mut pending.stage, Stage::New);
+                pending.stage = self.advance(&pending.request, stage, ctx).unwrap_or_else(Stage::Answered);
+            }
+            match &mut pending.stage {
+                Stage::Answered(response) => ctx.send(pending.conn, response.clone().into()),
+                stage if pending.deadline <= ctx.now() => {
+                    if let Stage::Asking(call) = stage {
+                        call.close(ctx);
+                    }
+                    ctx.send(pending.conn, error(500, "Request timed out").into());
+                }
+                _ => self.requests.push(pending),
+            }
+        }
+    }
+
+    fn advance(&mut self, request: &HttpRequest, stage: Stage, ctx: &mut Ctx<'_>) -> Outcome {
+        let segments = request.segments();
+        let path: Vec<&str> = segments.iter().map(String::as_str).collect();
+        let stage = match stage {
+            Stage::New if self.logs.is_loaded() => self.route(request, &path, ctx)?,
+            stage => stage,
+        };
+        match stage {
+            Stage::Writing(response) if !self.logs.is_writing_configs() => Ok(Stage::Answered(response)),
+            Stage::Reading(ticket) if self.logs.has_read(ticket) => Ok(self.source_offsets(request, path[1], ctx)),
+            Stage::Asking(mut call) => match call.drive(ctx) {
+                Some(found) => Ok(sink_offsets(request, &found.map_err(|why| error(500, &why))?)),
+                None => Ok(Stage::Asking(call)),
+            },
+            stage => Ok(stage),
+        }
+    }
+
+    fn route(&mut self, request: &HttpRequest, path: &[&str], ctx: &mut Ctx<'_>) -> Outcome {
+        let restarts_more = ["includeTasks", "onlyFailed"].iter().any(|name| is_true(request, name));
+        match (request.method.as_str(), path) {
+            ("GET", ["connectors", name, "offsets"]) => self.offsets(name, Errand::GroupOffsets),
+            ("GET", _) => {
+                let json = answers::get(request, path, &self.logs.stores, &self.logs.cluster_id)?;
+                Ok(Stage::Answered(HttpResponse::json(200, &json)))
+            }
+            ("PATCH", _) | ("PUT", ["connector-plugins", ..]) => {
+                Err(error(501, "This part of the REST API is not simulated."))
+            }
+            _ if !self.is_ready(ctx.now()) || self.logs.is_writing_configs() => Ok(Stage::New),
+            ("POST", ["connectors", name, "restart"]) if !restarts_more => {
+                self.restart(request, &JobId::new(name, None), ctx)
+            }
+            ("POST", ["connectors", name, "tasks", task, "restart"]) => {
+                self.restart(request, &JobId::new(name, Some(task.parse().map_err(|_| not_found())?)), ctx)
+            }
+            _ if !self.member.is_leader() => forward(request, self.leader(ctx.now()), ctx),
+            _ => self.change(request, path, ctx),
+        }
+    }
+
+    /// What the leader does.
+    fn change(&mut self, request: &HttpRequest, path: &[&str], ctx: &mut Ctx<'_>) -> Outcome {
+        let method = request.method.as_str();
+        let (name, rest) = match (method, path) {
+            ("POST", ["connectors"]) => return self.create(&body(request)?, ctx),
+            ("PUT", ["connectors", name, "config"]) => return self.configure(name, &body(request)?, ctx),
+            (_, ["connectors", name, rest @ ..]) => (*name, rest),
+            _ => return Err(not_found()),
+        };
+        let known = self.logs.stores.connector(name)?.tasks.clone();
+        let mut aim = |target: TargetState, status| {
+            if target == TargetState::Stopped {
+                self.logs.write_tasks(name, &[], ctx);
+            }
+            self.logs.write_config(format!("target-state-{name}"), Some(target.json()), ctx);
+            HttpResponse::new(status)
+        };
+        Ok(Stage::Writing(match (method, rest) {
+            ("PUT", ["pause"]) => aim(TargetState::Paused, 202),
+            ("PUT", ["resume"]) => aim(TargetState::Started, 202),
+            ("PUT", ["stop"]) => aim(TargetState::Stopped, 204),
+            ("DELETE", []) => {
+                self.logs.write_config(format!("connector-{name}"), None, ctx);
+                self.logs.write_config(format!("target-state-{name}"), None, ctx);
+                HttpResponse::new(204)
+            }
+            ("DELETE", ["offsets"]) => return self.reset_offsets(name, ctx),
+            ("POST", ["restart"]) => {
+                let (tasks, failed) = (is_true(request, "includeTasks"), is_true(request, "onlyFailed"));
+                let restarts =
+                    |job: &JobId, state: &str| (tasks || job.task.is_none()) && (state == "FAILED" || !failed);
+                let status = self.logs.stores.connector_status(name, restarts)?;
+                let value = Json::object([("include-tasks", tasks.into()), ("only-failed", failed.into())]);
+                self.logs.write_config(format!("restart-connector-{name}"), Some(value), ctx);
+                HttpResponse::json(202, &status)
+            }
+            ("POST", ["tasks"]) => {
+                let tasks = body(request)?.elements().and_then(|all| all.iter().map(Properties::from_json).collect());
+                let tasks: Vec<Properties> =
+                    tasks.ok_or_else(|| error(400, "Task configs must be a list of objects"))?;
+                if *tasks != *known && self.logs.stores.target(name) == TargetState::Started {
+                    self.logs.write_tasks(name, &tasks, ctx);
+                }
+                HttpResponse::new(204)
+            }
+            (_, [] | ["config" | "status" | "tasks" | "offsets" | "pause" | "resume" | "stop" | "restart"]) => {
+                error(405, "HTTP 405 Method Not Allowed")
+            }
+            _ => not_found(),
+        }))
+    }
+
+    fn create(&mut self, body: &Json, ctx: &mut Ctx<'_>) -> Outcome {
+        let name = body.field("name").and_then(Json::text).unwrap_or_default().trim();
+        if self.knows(name) {
+            return Err(error(409, &format!("Connector {name} already exists")));
+        }
+        if body.field("initial_state").is_some() {
+            return Err(error(501, "initial_state is not simulated."));
+        }
+        self.configure(name, body.field("config").unwrap_or(&Json::Null), ctx)
+    }
+
+    fn configure(&mut self, name: &str, config: &Json, ctx: &mut Ctx<'_>) -> Outcome {
+        let config = checked(name, config).map_err(|message| error(400, &message))?;
+        let status = if self.knows(name) { 200 } else { 201 };
+        let value = Json::object([("properties", config.json())]);
+        self.logs.write_config(format!("connector-{name}"), Some(value), ctx);
+        Ok(Stage::Writing(HttpResponse::json(status, &self.logs.stores.info(name, &config))))
+    }
+
+    /// The worker that runs a connector or task restarts it.
+    fn restart(&mut self, request: &HttpRequest, id: &JobId, ctx: &mut Ctx<'_>) -> Outcome {
+        if self.logs.stores.config(id).is_none() {
+            return Err(error(404, &format!("Unknown {}: {id}", if id.task.is_some() { "task" } else { "connector" })));
+        }
+        if let Some(job) = self.jobs.iter_mut().find(|job| job.id == *id) {
+            job.restarts = true;
+            return Ok(Stage::Answered(HttpResponse::new(204)));
+        }
+        let owner = self.logs.stores.status(id, "worker_id").and_then(|id| Url::parse(&format!("http://{id}/")).ok());
+        forward(request, owner.map(|url| url.endpoint), ctx)
+    }
+
+    fn offsets(&mut self, name: &str, of_group: fn(String) -> Errand) -> Outcome {
+        let config = &self.logs.stores.connector(name)?.config;
+        Ok(match Plugin::of(config).is_some_and(Plugin::is_sink) {
+            true => {
+                let group = config.get("consumer.override.group.id").map_or(format!("connect-{name}"), Into::into);
+                Stage::Asking(self.logs.admin(of_group(group)))
+            }
+            false => Stage::Reading(self.logs.read_to_end()),
+        })
+    }
+
+    fn reset_offsets(&mut self, name: &str, ctx: &mut Ctx<'_>) -> Outcome {
+        if self.logs.stores.target(name) != TargetState::Stopped {
+            let message = format!(
+                "Connectors must be in the STOPPED state before their offsets can be modified. This can be done for the \
+                 specified connector by issuing a 'PUT' request to the '/connectors/{name}/stop' endpoint"
+            );
+            return Err(error(400, &message));
+        }
+        ctx.fact(ConnectFact::OffsetsReset { connector: name.into() }.into());
+        self.offsets(name, Errand::DeleteGroup)
+    }
+
+    fn source_offsets(&mut self, request: &HttpRequest, name: &str, ctx: &mut Ctx<'_>) -> Stage {
+        let own = self.logs.stores.offsets.iter().filter(|((connector, _), _)| **connector == *name);
+        let own: Vec<(String, Json)> = own.map(|((_, key), offset)| (key.clone(), offset.clone())).collect();
+        if request.method == "DELETE" {
+            own.iter().for_each(|(key, _)| self.logs.write_offset(name, key, None, ctx));
+        }
+        offsets(
+            request,
+            own.into_iter().map(|(key, offset)| (Json::parse(&key).unwrap_or(Json::Null), offset)).collect(),
+        )
+    }
+}
+
+fn sink_offsets(request: &HttpRequest, found: &Found) -> Stage {
+    let all = found.offsets.iter().map(|(tp, offset)| {
+        let partition = Json::object([("kafka_partition", tp.partition.into()), ("kafka_topic", (&*tp.topic).into())]);
+        (partition, Json::object([("kafka_offset", (*offset).into())]))
+    });
+    offsets(request, all.collect())
+}
+
+fn offsets(request: &HttpRequest, all: Vec<(Json, Json)>) -> Stage {
+    let all = all.into_iter().map(|(partition, offset)| Json::object([("partition", partition), ("offset", offset)]));
+    let field = if request.method == "DELETE" { ("message", RESET.into()) } else { ("offsets", Json::array(all)) };
+    Stage::Answered(HttpResponse::json(200, &Json::object([field])))
+}
+
+fn forward(request: &HttpRequest, to: Option<Endpoint>, ctx: &mut Ctx<'_>) -> Outcome {
+    let Some(to) = to.filter(|_| !request.target.contains(FORWARDED)) else {
+        return Err(error(409, "Cannot complete request because of a conflicting operation (e.g. worker rebalance)"));
+    };
+    let mut request = request.clone();
+    request.target += &format!("{}{FORWARDED}", if request.target.contains('?') { '&' } else { '?' });
+    Ok(Stage::Forwarded(HttpCall::start(&to, request, TIMEOUT, ctx)))
+}
+
+fn is_true(request: &HttpRequest, name: &str) -> bool {
+    request.query(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
+}
+
+fn body(request: &HttpRequest) -> Result<Json, HttpResponse> {
+    if !request.header("Content-Type").is_none_or(|kind| kind.contains("application/json")) {
+        return Err(error(415, "HTTP 415 Unsupported Media Type"));
+    }
+    request.json().map_err(|why| error(400, &why))
+}
+
+/// A connector's config with its name in it, or what is wrong with it.
+fn checked(name: &str, config: &Json) -> Result<Properties, String> {
+    let mut config = Properties::from_json(config).ok_or("A connector's config must be an object of strings")?;
+    if let Some(other) = config.get("name").filter(|other| *other != name) {
+        return Err(format!("Connector name configuration ({other}) doesn't match connector name in the URL ({name})"));
+    }
+    config.set("name", name);
+    let class = config.get("connector.class").ok_or("Connector config contains no connector type")?;
+    let all = Plugin::ALL.map(Plugin::class).join(", ");
+    let plugin = Plugin::of(&config).ok_or_else(|| {
+        format!("Failed to find any class that implements Connector and which name matches {class}, available connectors are: {all}")
+    })?;
+    let mut errors = plugin.errors(&config);
+    if name.is_empty() || name.len() > 200 || name.contains(char::is_control) {
+        errors.push(format!("Invalid value {name} for configuration name: It must have 1 to 200 printable characters"));
+    }
+    if errors.is_empty() {
+        return Ok(config);
+    }
+    Err(format!(
+        "Connector configuration is invalid and contains the following {} error(s):\n{}\nYou can also find the above list \
+         of errors at the endpoint `/connector-plugins/{{connectorType}}/config/validate`",
+        errors.len(),
+        errors.join("\n")
+    ))
+}

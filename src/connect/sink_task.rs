@@ -1,0 +1,301 @@
+//! A sink task (`WorkerSinkTask`): a consumer in the group `connect-NAME` whose records are converted, transformed and put.
+//!
+//! That group shares the partitions between the tasks, not Connect. So a task that fails on a record hands it on to the next
+//! task, and the tasks of a crashed worker block all others until their consumers' sessions end.
+
+use super::admin::{AdminCall, Errand, new_topic};
+use super::config::WorkerConfig;
+use super::converters::{ConnectRecord, DataError};
+use super::job::{EXCEPTION, Setup};
+use super::logs::{Logs, patient_producer};
+use super::sinks;
+use super::systems::Systems;
+use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
+use crate::client::{
+    Call, Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerRecord, Reads, SeekTo, TaskHealth,
+    process,
+};
+use crate::machine::{ConnectFact, Ctx, Input, Mutant};
+use std::sync::Arc;
+
+/// How long a poll waits for records.
+const POLL: SimDuration = SimDuration::from_secs(3_600);
+
+const DEAD_LETTERS: &str = "errors.deadletterqueue.topic.name";
+
+#[derive(Clone, Debug)]
+pub(super) struct SinkTask {
+    setup: Arc<Setup>,
+    consumer: Consumer,
+    /// It writes to the dead letter queue.
+    producer: Producer,
+    stage: Stage,
+    is_paused: bool,
+    put: u64,
+    bad: u64,
+}
+
+#[derive(Clone, Debug)]
+enum Stage {
+    /// It creates its dead letter queue, if it has one.
+    Starting(Option<AdminCall>),
+    Running,
+    /// It closes its producer, and then its consumer, which commits.
+    Closing,
+    Ended,
+}
+
+impl SinkTask {
+    pub(super) fn new(setup: Arc<Setup>, worker: &WorkerConfig, logs: &Logs) -> Result<Self, String> {
+        let (id, task) = (&setup.id, &setup.config);
+        let mut config = ConsumerConfig {
+            group_id: Some(format!("connect-{}", id.connector)),
+            auto_offset_reset: OffsetReset::Earliest,
+            ..ConsumerConfig::default()
+        };
+        for (name, value) in worker.of_client("consumer", task) {
+            config.set(&name, &value).map_err(|error| error.to_string())?;
+        }
+        // Connect commits at this interval, before it gives partitions up, and at its end. Auto-commit has the same three
+        // moments, and it only acts inside a poll, when all earlier records are put.
+        (config.enable_auto_commit, config.auto_commit_interval) =
+            (Some(true), worker.duration("offset.flush.interval.ms"));
+        config.application.by_hand = true;
+        config.validate().map_err(|error| error.to_string())?;
+        let reads = task.get("topics.regex").map_or(Reads::Topics(task.list("topics")), |it| Reads::Pattern(it.into()));
+        let consumer = Consumer::new(&format!("connector-consumer-{id}"), reads, config, logs.bootstrap.clone());
+        let (name, queue) = (format!("connector-dlq-producer-{id}"), task.get(DEAD_LETTERS));
+        let producer =
+            Producer::new(&name, queue.unwrap_or_default(), patient_producer(), None, logs.bootstrap.clone());
+        let replicas = task.number("errors.deadletterqueue.topic.replication.factor", 3);
+        let create = queue.map(|queue| logs.admin(Errand::CreateTopics(vec![new_topic(queue, 1, replicas, &[])])));
+        let (consumer, stage) = (consumer.reading(usize::MAX, true), Stage::Starting(create));
+        Ok(Self { setup, consumer, producer, stage, is_paused: false, put: 0, bad: 0 })
+    }
+
+    /// Whether its producer is at work. Without a bad record it never starts.
+    fn writes(&self) -> bool {
+        self.producer.acked() + self.producer.failed() + self.producer.pending() > 0 && !self.producer.has_ended()
+    }
+
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        match &mut self.stage {
+            Stage::Starting(call) => call.iter_mut().for_each(|call| call.handle(input, ctx)),
+            Stage::Running | Stage::Closing => {
+                ctx.without_facts(|ctx| process::give(&mut [&mut self.consumer], input, ctx));
+                if self.writes() {
+                    process::give(&mut [&mut self.producer], input, ctx);
+                }
+            }
+            Stage::Ended => {}
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        match &self.stage {
+            Stage::Starting(call) => call.as_ref()?.next_deadline(),
+            Stage::Ended => None,
+            _ if self.writes() => process::next_deadline(&[&self.consumer, &self.producer]),
+            _ => self.consumer.next_deadline(),
+        }
+    }
+
+    pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
+        match &mut self.stage {
+            Stage::Starting(call) => {
+                call.iter_mut().for_each(|call| call.close(ctx));
+                self.stage = Stage::Ended;
+            }
+            Stage::Running => {
+                self.stage = Stage::Closing;
+                let unseen = self.consumer.take_records();
+                self.go_back(&unseen, ctx);
+                self.producer.close(ctx);
+                self.go_on_closing(ctx);
+            }
+            Stage::Closing | Stage::Ended => {}
+        }
+    }
+
+    fn go_on_closing(&mut self, ctx: &mut Ctx<'_>) {
+        if !self.writes() {
+            ctx.without_facts(|ctx| self.consumer.close(ctx));
+        }
+        if self.consumer.has_ended() {
+            self.stage = Stage::Ended;
+        }
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        matches!(self.stage, Stage::Ended)
+    }
+
+    fn call(&mut self, call: Call, ctx: &mut Ctx<'_>) {
+        // It refuses calls about a partition that it has lost meanwhile, and those need no making.
+        let _ = ctx.without_facts(|ctx| self.consumer.call(call, ctx));
+    }
+
+    /// Does what is due; the trace of its failure, if it fails.
+    pub(super) fn drive(&mut self, is_paused: bool, systems: &mut Systems, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        if let Stage::Starting(call) = &mut self.stage {
+            if let Some(call) = call {
+                let Some(created) = call.drive(ctx) else { return Ok(()) };
+                let queue = self.producer.topic();
+                created.map_err(|why| {
+                    format!("{EXCEPTION}: Could not initialize dead letter queue with topic={queue}\nCaused by: {why}")
+                })?;
+            }
+            self.stage = Stage::Running;
+            ctx.without_facts(|ctx| self.consumer.handle(Input::Started, ctx));
+        }
+        if matches!(self.stage, Stage::Closing) {
+            self.go_on_closing(ctx);
+        }
+        while matches!(self.stage, Stage::Running) {
+            if self.consumer.is_closing() {
+                return Err(format!("{EXCEPTION}: {}", self.consumer.last_error().unwrap_or_default()));
+            }
+            let records = self.consumer.take_records();
+            if is_paused {
+                self.go_back(&records, ctx);
+            } else {
+                self.deliver(&records, systems, ctx)?;
+            }
+            // A rebalance may have given a paused task partitions that are not paused.
+            if std::mem::replace(&mut self.is_paused, is_paused) != is_paused || is_paused && !records.is_empty() {
+                for partition in self.consumer.assigned() {
+                    self.call(if is_paused { Call::Pause(partition) } else { Call::Resume(partition) }, ctx);
+                }
+            } else if self.consumer.is_idle() && self.producer.pending() == 0 {
+                self.call(Call::Poll(POLL), ctx);
+            } else {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// These records were not put: no commit may pass them.
+    fn go_back(&mut self, records: &[ConsumerRecord], ctx: &mut Ctx<'_>) {
+        for (partition, offsets) in by_partition(records) {
+            self.call(Call::Seek(partition, SeekTo::Offset(offsets[0])), ctx);
+        }
+    }
+
+    fn deliver(&mut self, records: &[ConsumerRecord], systems: &mut Systems, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        let result = self.convert_and_put(records, systems, ctx);
+        for (tp, offsets) in by_partition(records) {
+            let connector = self.setup.id.connector.clone();
+            ctx.fact(Into::into(match result {
+                Ok(()) => {
+                    let ends: Vec<i64> = offsets.iter().map(|offset| offset + 1).collect();
+                    ConnectFact::Copied {
+                        connector,
+                        partition: tp.to_string().into(),
+                        reached: ends[ends.len() - 1],
+                        ends,
+                    }
+                }
+                Err(_) => ConnectFact::NotPut { connector, partition: tp, offset: offsets[0] },
+            }));
+        }
+        if result.is_err() && !ctx.is_mutant(Mutant::SinkCommitsWhatFailed) {
+            self.go_back(records, ctx);
+        }
+        result
+    }
+
+    /// All records of a poll are converted before the first is put, so one bad record holds back the good ones before it.
+    fn convert_and_put(
+        &mut self,
+        records: &[ConsumerRecord],
+        systems: &mut Systems,
+        ctx: &mut Ctx<'_>,
+    ) -> Result<(), String> {
+        let mut batch = Vec::new();
+        for record in records {
+            match self.convert(record) {
+                Ok(converted) => batch.extend(converted),
+                Err(error) => {
+                    self.report_error(record, &error, ctx);
+                    if !self.setup.tolerates {
+                        return Err(error.trace());
+                    }
+                }
+            }
+        }
+        for record in &batch {
+            sinks::put(self.setup.plugin, &self.setup.config, record, systems).map_err(|why| {
+                format!(
+                    "{EXCEPTION}: Exiting WorkerSinkTask due to unrecoverable exception.\nCaused by: {EXCEPTION}: {why}"
+                )
+            })?;
+            self.put += 1;
+        }
+        Ok(())
+    }
+
+    fn convert(
+        &self,
+        ConsumerRecord { partition, offset, record }: &ConsumerRecord,
+    ) -> Result<Option<ConnectRecord>, DataError> {
+        self.setup.transforms.apply(ConnectRecord {
+            topic: partition.topic.to_string(),
+            place: Some((partition.partition, *offset)),
+            key: self.setup.key_converter.read(record.key.as_ref(), "KEY_CONVERTER")?,
+            value: self.setup.value_converter.read(record.value.as_ref(), "VALUE_CONVERTER")?,
+        })
+    }
+
+    /// Sends the record, as it was, to the dead letter queue if there is one.
+    fn report_error(&mut self, bad: &ConsumerRecord, error: &DataError, ctx: &mut Ctx<'_>) {
+        let (id, queue) = (&self.setup.id, self.setup.config.get(DEAD_LETTERS));
+        self.bad += 1;
+        if self.setup.tolerates {
+            let (partition, offset, queue) = (bad.partition.clone(), bad.offset, queue.map(Into::into));
+            ctx.fact(ConnectFact::Skipped { task: id.to_string(), partition, offset, queue }.into());
+        }
+        if queue.is_none() {
+            return;
+        }
+        let mut record = (*bad.record).clone();
+        if self.setup.config.flag("errors.deadletterqueue.context.headers.enable", false) {
+            let headers = [
+                ("topic", bad.partition.topic.to_string()),
+                ("partition", bad.partition.partition.to_string()),
+                ("offset", bad.offset.to_string()),
+                ("connector.name", id.connector.to_string()),
+                ("task.id", id.task.unwrap_or_default().to_string()),
+                ("stage", error.stage.into()),
+                ("class.name", error.class.clone()),
+                ("exception.class.name", DataError::CLASS.into()),
+                ("exception.message", error.message.clone()),
+                ("exception.stacktrace", format!("{}: {}", DataError::CLASS, error.message)),
+            ];
+            record
+                .headers
+                .extend(headers.map(|(name, value)| (format!("__connect.errors.{name}"), Some(value.into()))));
+        }
+        // Kafka, too, only logs that a dead letter cannot be written.
+        let _ = self.producer.send(ProducerRecord { record, ..ProducerRecord::default() }, ctx);
+    }
+
+    pub(super) fn report(&self) -> (TaskHealth, String) {
+        let assigned: Vec<String> = self.consumer.assigned().iter().map(ToString::to_string).collect();
+        let bad = if self.bad > 0 { format!(" · {} skipped", self.bad) } else { String::new() };
+        let (health, words) = match assigned.is_empty() {
+            false => (TaskHealth::Working, assigned.join(", ")),
+            true if self.consumer.is_rebalancing() || self.consumer.membership().is_none() => {
+                (TaskHealth::Waiting, format!("it waits for the group {}", self.consumer.group().unwrap_or_default()))
+            }
+            true => (TaskHealth::Idle, "its group has no partition left for it".into()),
+        };
+        (health, format!("{} put · {words}{bad}", self.put))
+    }
+}
+
+fn by_partition(records: &[ConsumerRecord]) -> SortedMap<TopicPartition, Vec<i64>> {
+    let mut all: SortedMap<TopicPartition, Vec<i64>> = SortedMap::new();
+    records.iter().for_each(|record| all.entry(record.partition.clone()).or_default().push(record.offset));
+    all
+}

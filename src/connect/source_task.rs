@@ -1,0 +1,212 @@
+//! A source task (`WorkerSourceTask`): it polls, transforms, converts and sends.
+//!
+//! It writes down how far it is only every `offset.flush.interval.ms`, and only for records that Kafka has acknowledged.
+//! Its successor after a crash starts there, so nothing is lost and the rest comes twice.
+
+use super::config::WorkerConfig;
+use super::job::{EXCEPTION, Setup};
+use super::logs::{Logs, Ticket, patient_producer};
+use super::sources::{self, BATCH, Item};
+use super::systems::Systems;
+use crate::base::{Json, SimDuration, SimTime, earlier};
+use crate::client::{Producer, ProducerRecord, TaskHealth, process};
+use crate::machine::{ConnectFact, Ctx, Input, Mutant};
+use crate::wire::records::Record;
+use std::sync::Arc;
+
+#[derive(Clone, Debug)]
+pub(super) struct SourceTask {
+    setup: Arc<Setup>,
+    producer: Producer,
+    stage: Stage,
+    inputs: Vec<Progress>,
+    /// None while it is paused or waits for acknowledgements.
+    wake_at: Option<SimTime>,
+    poll_at: SimTime,
+    flush_at: SimTime,
+    flush_interval: SimDuration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    /// It reads the offsets topic to its end.
+    Starting(Ticket),
+    Running,
+    Closing,
+    Ended,
+}
+
+/// How far a task is in one input.
+#[derive(Clone, Debug)]
+struct Progress {
+    input: sources::Input,
+    polled: Option<i64>,
+    acked: Option<i64>,
+    flushed: Option<i64>,
+    /// The offset behind each record that is not acknowledged yet.
+    sent: Vec<i64>,
+}
+
+impl SourceTask {
+    pub(super) fn start(
+        setup: Arc<Setup>,
+        worker: &WorkerConfig,
+        logs: &mut Logs,
+        ctx: &mut Ctx<'_>,
+    ) -> Result<Self, String> {
+        let mut config = patient_producer();
+        for (name, value) in worker.of_client("producer", &setup.config) {
+            config.set(&name, &value).map_err(|error| error.to_string())?;
+        }
+        config.transactional_id = None;
+        config.validate().map_err(|error| error.to_string())?;
+        let mut producer =
+            Producer::new(&format!("connector-producer-{}", setup.id), "", config, None, logs.bootstrap.clone());
+        producer.handle(Input::Started, ctx);
+        let progress = |input| Progress { input, polled: None, acked: None, flushed: None, sent: Vec::new() };
+        let flush_interval = worker.duration("offset.flush.interval.ms");
+        Ok(Self {
+            inputs: sources::Input::all(setup.plugin, &setup.config).into_iter().map(progress).collect(),
+            setup,
+            producer,
+            stage: Stage::Starting(logs.read_to_end()),
+            wake_at: None,
+            poll_at: ctx.now(),
+            flush_at: ctx.after(flush_interval),
+            flush_interval,
+        })
+    }
+
+    pub(super) fn handle(&mut self, input: &Input, ctx: &mut Ctx<'_>) {
+        if !self.producer.has_ended() {
+            process::give(&mut [&mut self.producer], input, ctx);
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        match self.stage {
+            Stage::Ended => None,
+            // Its last offsets are still to be written.
+            Stage::Closing if self.producer.has_ended() => Some(SimTime::ZERO),
+            Stage::Running => earlier(self.producer.next_deadline(), earlier(self.wake_at, Some(self.flush_at))),
+            Stage::Starting(_) | Stage::Closing => self.producer.next_deadline(),
+        }
+    }
+
+    pub(super) fn close(&mut self, ctx: &mut Ctx<'_>) {
+        if !matches!(self.stage, Stage::Closing | Stage::Ended) {
+            self.stage = Stage::Closing;
+            self.producer.close(ctx);
+        }
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        self.stage == Stage::Ended
+    }
+
+    /// Does what is due; the trace of its failure, if it fails.
+    pub(super) fn drive(
+        &mut self,
+        is_paused: bool,
+        logs: &mut Logs,
+        systems: &Systems,
+        ctx: &mut Ctx<'_>,
+    ) -> Result<(), String> {
+        if matches!(self.stage, Stage::Starting(ticket) if logs.has_read(ticket)) {
+            for it in &mut self.inputs {
+                let stored = logs.stores.offsets.get(&(self.setup.id.connector.clone(), it.input.key.clone()));
+                let stored = stored.and_then(|offset| offset.field(it.input.field?)?.integer());
+                (it.polled, it.acked, it.flushed) = (stored, stored, stored);
+            }
+            self.stage = Stage::Running;
+        }
+        let has_lost = self.producer.failed() > 0 && !self.setup.tolerates;
+        if self.producer.pending() == 0 && !has_lost {
+            self.acknowledged(ctx);
+        }
+        match self.stage {
+            Stage::Closing if self.producer.has_ended() => {
+                self.flush(logs, ctx);
+                self.stage = Stage::Ended;
+            }
+            Stage::Running if has_lost => {
+                let why = self.producer.last_error().unwrap_or_default();
+                return Err(format!("{EXCEPTION}: Unrecoverable exception from producer send callback: {why}"));
+            }
+            Stage::Running => {
+                if self.flush_at <= ctx.now() {
+                    self.flush(logs, ctx);
+                }
+                if !is_paused && self.producer.pending() == 0 && self.poll_at <= ctx.now() {
+                    self.poll(systems, ctx)?;
+                }
+                self.wake_at = Some(self.poll_at).filter(|_| !is_paused && self.producer.pending() == 0);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn poll(&mut self, systems: &Systems, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        self.poll_at = ctx.after(sources::poll_interval(self.setup.plugin, &self.setup.config));
+        for n in 0..self.inputs.len() {
+            let Progress { input, polled, .. } = &self.inputs[n];
+            let items = input.read(*polled, &self.setup.config, systems);
+            if items.len() == BATCH && input.field.is_some() {
+                self.poll_at = ctx.now();
+            }
+            items.into_iter().try_for_each(|item| self.send(n, item, ctx))?;
+        }
+        Ok(())
+    }
+
+    fn send(&mut self, input: usize, (records, end): Item, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        for record in records {
+            let record = match self.setup.transforms.apply(record) {
+                Ok(Some(record)) => record,
+                Err(error) if !self.setup.tolerates => return Err(error.trace()),
+                Ok(None) | Err(_) => continue,
+            };
+            let (key, value) =
+                (self.setup.key_converter.write(&record.key), self.setup.value_converter.write(&record.value));
+            let (topic, record) = (Some(record.topic.into()), Record { key, value, ..Record::default() });
+            // The producer counts what it refuses, and `drive` looks at that count.
+            let _ = self.producer.send(ProducerRecord { topic, record, ..ProducerRecord::default() }, ctx);
+            self.inputs[input].sent.push(end);
+        }
+        self.inputs[input].polled = Some(end);
+        Ok(())
+    }
+
+    /// Kafka has all that was polled.
+    fn acknowledged(&mut self, ctx: &mut Ctx<'_>) {
+        for it in &mut self.inputs {
+            let ends = std::mem::take(&mut it.sent);
+            if let Some(reached) = it.polled.filter(|_| it.polled != it.acked && it.input.field.is_some()) {
+                let (connector, partition) = (self.setup.id.connector.clone(), it.input.key.as_str().into());
+                ctx.fact(ConnectFact::Copied { connector, partition, ends, reached }.into());
+            }
+            it.acked = it.polled;
+        }
+    }
+
+    fn flush(&mut self, logs: &mut Logs, ctx: &mut Ctx<'_>) {
+        self.flush_at = ctx.after(self.flush_interval);
+        for it in &mut self.inputs {
+            let safe = if ctx.is_mutant(Mutant::SourceFlushesBeforeAck) { it.polled } else { it.acked };
+            let Some((field, offset)) = it.input.field.zip(safe).filter(|_| safe != it.flushed) else { continue };
+            let (connector, partition) = (self.setup.id.connector.clone(), it.input.key.as_str().into());
+            logs.write_offset(&connector, &it.input.key, Some(Json::object([(field, offset.into())])), ctx);
+            ctx.fact(ConnectFact::OffsetFlushed { connector, partition, offset }.into());
+            it.flushed = safe;
+        }
+    }
+
+    pub(super) fn report(&self) -> (TaskHealth, String) {
+        if matches!(self.stage, Stage::Starting(_)) {
+            return (TaskHealth::Waiting, "it reads its offsets".into());
+        }
+        let inputs: Vec<String> = self.inputs.iter().map(|it| it.input.describe(it.polled)).collect();
+        (TaskHealth::Working, format!("{} sent · {}", self.producer.acked(), inputs.join(", ")))
+    }
+}

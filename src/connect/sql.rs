@@ -1,0 +1,276 @@
+//! As much SQL as it takes to fill a table, change it and look at it. Answers and errors read like PostgreSQL's.
+
+use super::converters::java_text;
+use super::systems::{Row, RowKey, Systems, Table};
+use crate::base::Json;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+const FORMS: &str = "this database knows CREATE TABLE t (id, name), INSERT INTO t [(name)] VALUES (…), \
+                     UPDATE t SET name = 'x' [WHERE id = 1], DELETE FROM t [WHERE …] and SELECT * FROM t [WHERE …]";
+
+/// A statement.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sql {
+    table: String,
+    action: Action,
+    /// `WHERE column = value`.
+    filter: Option<(String, Literal)>,
+}
+
+/// A value as JSON's text.
+type Literal = String;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Action {
+    Create(Vec<String>),
+    Insert { columns: Vec<String>, rows: Vec<Vec<Literal>> },
+    Update(Vec<(String, Literal)>),
+    Delete,
+    Select,
+}
+
+fn value(literal: &str) -> Json {
+    Json::parse(literal).unwrap_or(Json::Null)
+}
+
+/// What is left of a statement's text.
+struct Reader<'a>(&'a str);
+
+impl<'a> Reader<'a> {
+    fn peek(&self) -> &'a str {
+        let rest = self.0.trim_start();
+        let is_word = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '.' | '-');
+        match rest.find(|c| !is_word(c)).unwrap_or(rest.len()) {
+            0 => &rest[..rest.chars().next().map_or(0, char::len_utf8)],
+            end => &rest[..end],
+        }
+    }
+
+    fn next(&mut self) -> &'a str {
+        let token = self.peek();
+        self.0 = &self.0.trim_start()[token.len()..];
+        token
+    }
+
+    fn error<T>(&self) -> Result<T, String> {
+        Err(match self.peek() {
+            "" => format!("syntax error at end of input; {FORMS}"),
+            token => format!("syntax error at or near \"{token}\"; {FORMS}"),
+        })
+    }
+
+    fn takes(&mut self, word: &str) -> bool {
+        self.peek().eq_ignore_ascii_case(word) && !self.next().is_empty()
+    }
+
+    fn expect(&mut self, word: &str) -> Result<(), String> {
+        if self.takes(word) { Ok(()) } else { self.error() }
+    }
+
+    fn name(&mut self) -> Result<String, String> {
+        let is_name = self.peek().starts_with(|c: char| c.is_ascii_alphabetic() || c == '_');
+        if is_name { Ok(self.next().to_ascii_lowercase()) } else { self.error() }
+    }
+
+    fn literal(&mut self) -> Result<Literal, String> {
+        if !self.takes("'") {
+            let word = self.peek().to_ascii_lowercase();
+            return if Json::parse(&word).is_ok() && self.takes(&word) { Ok(word) } else { self.error() };
+        }
+        let mut text = String::new();
+        loop {
+            let (part, rest) = self.0.split_once('\'').ok_or("unterminated quoted string")?;
+            text += part;
+            self.0 = rest.strip_prefix('\'').unwrap_or(rest);
+            if self.0.len() == rest.len() {
+                return Ok(Json::from(text).to_string());
+            }
+            text.push('\'');
+        }
+    }
+
+    fn pair(&mut self) -> Result<(String, Literal), String> {
+        let name = self.name()?;
+        self.expect("=")?;
+        Ok((name, self.literal()?))
+    }
+
+    /// A column's name. Its type and constraints are skipped.
+    fn column(&mut self) -> Result<String, String> {
+        let (name, mut depth) = (self.name()?, 0);
+        while !(self.peek().is_empty() || depth == 0 && matches!(self.peek(), "," | ")")) {
+            match self.next() {
+                "(" => depth += 1,
+                ")" => depth -= 1,
+                _ => {}
+            }
+        }
+        Ok(name)
+    }
+
+    fn list<T>(&mut self, item: fn(&mut Self) -> Result<T, String>) -> Result<Vec<T>, String> {
+        let mut all = vec![item(self)?];
+        while self.takes(",") {
+            all.push(item(self)?);
+        }
+        Ok(all)
+    }
+
+    fn bracketed(&mut self, item: fn(&mut Self) -> Result<String, String>) -> Result<Vec<String>, String> {
+        self.expect("(")?;
+        let all = self.list(item)?;
+        self.expect(")").map(|()| all)
+    }
+
+    fn table_after(&mut self, word: &str) -> Result<String, String> {
+        self.expect(word)?;
+        self.name()
+    }
+
+    fn action(&mut self) -> Result<(String, Action), String> {
+        Ok(if self.takes("create") {
+            (self.table_after("table")?, Action::Create(self.bracketed(Self::column)?))
+        } else if self.takes("insert") {
+            let table = self.table_after("into")?;
+            let columns = if self.peek() == "(" { self.bracketed(Self::name)? } else { Vec::new() };
+            self.expect("values")?;
+            (table, Action::Insert { columns, rows: self.list(|reader| reader.bracketed(Self::literal))? })
+        } else if self.takes("delete") {
+            (self.table_after("from")?, Action::Delete)
+        } else if self.takes("select") {
+            self.expect("*")?;
+            (self.table_after("from")?, Action::Select)
+        } else {
+            let table = self.table_after("update")?;
+            self.expect("set")?;
+            (table, Action::Update(self.list(Self::pair)?))
+        })
+    }
+}
+
+impl Sql {
+    /// Reads a statement.
+    ///
+    /// # Errors
+    /// Where it is none that this database knows.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let mut reader = Reader(text);
+        let (table, action) = reader.action()?;
+        let filters = matches!(action, Action::Update(_) | Action::Delete | Action::Select);
+        let filter = if filters && reader.takes("where") { Some(reader.pair()?) } else { None };
+        reader.takes(";");
+        if reader.peek().is_empty() { Ok(Self { table, action, filter }) } else { reader.error() }
+    }
+
+    pub(super) fn insert(table: &str, rows: Vec<Vec<Json>>) -> Self {
+        let rows = rows.iter().map(|row| row.iter().map(ToString::to_string).collect()).collect();
+        Self { table: table.into(), action: Action::Insert { columns: Vec::new(), rows }, filter: None }
+    }
+}
+
+impl Table {
+    /// A row with these values in place of those of `old`, and its key. Without one it gets the next number.
+    pub(super) fn row(&self, old: Option<&Row>, values: &[(String, Json)]) -> Result<(RowKey, Row), String> {
+        values.iter().try_for_each(|(name, _)| self.check_column(name))?;
+        let field = |column: &String| {
+            let given = values.iter().find(|(name, _)| name == column).map(|(_, value)| value);
+            (column.clone(), given.or_else(|| old?.field(column)).cloned().unwrap_or(Json::Null))
+        };
+        let mut fields: Vec<(String, Json)> = self.columns.iter().map(field).collect();
+        if fields[0].1 == Json::Null {
+            fields[0].1 = self.next_key().into();
+        }
+        Ok((RowKey::of(&fields[0].1), Arc::new(Json::Object(fields))))
+    }
+
+    fn check_column(&self, name: &String) -> Result<(), String> {
+        if self.columns.contains(name) { Ok(()) } else { Err(format!("column \"{name}\" does not exist")) }
+    }
+
+    fn text(&self, rows: &[(RowKey, Row)]) -> String {
+        let cell = |row: &Row, name: &String| match row.field(name) {
+            None | Some(Json::Null) => String::new(),
+            Some(value) => java_text(value, false),
+        };
+        let cells = rows.iter().map(|(_, row)| self.columns.iter().map(|name| cell(row, name)).collect());
+        let all: Vec<Vec<String>> = std::iter::once(self.columns.to_vec()).chain(cells).collect();
+        let widest = |n: usize| all.iter().map(|line| line[n].chars().count().min(200)).max().unwrap_or(0);
+        let widths: Vec<usize> = (0..self.columns.len()).map(widest).collect();
+        let line = |cells: &Vec<String>| {
+            let padded: Vec<String> = cells.iter().zip(&widths).map(|(cell, w)| format!(" {cell:w$} ")).collect();
+            padded.join("|").trim_end().to_owned()
+        };
+        let mut lines: Vec<String> = all.iter().map(line).collect();
+        lines.insert(1, widths.iter().map(|width| "-".repeat(width + 2)).collect::<Vec<_>>().join("+"));
+        format!("{}\n({} row{})", lines.join("\n"), rows.len(), if rows.len() == 1 { "" } else { "s" })
+    }
+}
+
+impl Systems {
+    /// Carries out a statement, and gives the database's answer.
+    ///
+    /// # Errors
+    /// Why it refuses. Nothing has changed then.
+    pub fn execute(&mut self, sql: &Sql) -> Result<String, String> {
+        let before = (self.tables.clone(), self.changes.clone());
+        self.try_execute(sql).inspect_err(|_| (self.tables, self.changes) = before)
+    }
+
+    fn try_execute(&mut self, Sql { table: name, action, filter }: &Sql) -> Result<String, String> {
+        match action {
+            Action::Create(_) if self.table(name).is_ok() => Err(format!("relation \"{name}\" already exists")),
+            Action::Create(columns) => {
+                self.tables
+                    .insert(name.as_str().into(), Table { columns: Arc::new(columns.clone()), ..Table::default() });
+                Ok("CREATE TABLE".into())
+            }
+            Action::Insert { columns, rows } => {
+                for row in rows {
+                    let names = if columns.is_empty() { &*self.table(name)?.columns } else { columns };
+                    if row.len() > names.len() {
+                        return Err("INSERT has more expressions than target columns".into());
+                    }
+                    let values: Vec<_> = names.iter().cloned().zip(row.iter().map(|it| value(it))).collect();
+                    self.insert_row(name, &values)?;
+                }
+                Ok(format!("INSERT 0 {}", rows.len()))
+            }
+            Action::Update(pairs) => {
+                let values: Vec<_> = pairs.iter().map(|(name, literal)| (name.clone(), value(literal))).collect();
+                let rows = self.matching(name, filter.as_ref())?;
+                for (key, old) in &rows {
+                    let (new_key, row) = self.table(name)?.row(Some(old), &values)?;
+                    if new_key != *key {
+                        return Err("the first column is the primary key, and cannot be updated here".into());
+                    }
+                    self.put_row(name, new_key, Some(row))?;
+                }
+                Ok(format!("UPDATE {}", rows.len()))
+            }
+            Action::Delete => {
+                let rows = self.matching(name, filter.as_ref())?;
+                rows.iter().try_for_each(|(key, _)| self.put_row(name, key.clone(), None))?;
+                Ok(format!("DELETE {}", rows.len()))
+            }
+            Action::Select => Ok(self.table(name)?.text(&self.matching(name, filter.as_ref())?)),
+        }
+    }
+
+    pub(super) fn insert_row(&mut self, name: &str, values: &[(String, Json)]) -> Result<(), String> {
+        let table = self.table(name)?;
+        let (key, row) = table.row(None, values)?;
+        if table.rows.contains_key(&key) {
+            return Err(format!("duplicate key value violates unique constraint \"{name}_pkey\""));
+        }
+        self.put_row(name, key, Some(row))
+    }
+
+    fn matching(&self, name: &str, filter: Option<&(String, Literal)>) -> Result<Vec<(RowKey, Row)>, String> {
+        let table = self.table(name)?;
+        let wanted = filter.map(|(name, literal)| table.check_column(name).map(|()| (name, value(literal))));
+        let wanted = wanted.transpose()?;
+        let fits = |row: &Row| wanted.as_ref().is_none_or(|(name, value)| row.field(name) == Some(value));
+        Ok(table.rows.iter().filter(|(_, row)| fits(row)).map(|(key, row)| (key.clone(), row.clone())).collect())
+    }
+}

@@ -1,0 +1,158 @@
+//! What the records of the three internal topics mean (`KafkaConfigBackingStore`, `KafkaOffsetBackingStore`,
+//! `KafkaStatusBackingStore`). A worker knows nothing but what it has read there, not even what it wrote itself.
+
+use super::config::Properties;
+use super::protocol::JobId;
+use crate::base::{Json, OrdMap, SortedSet};
+use std::sync::Arc;
+
+/// The most tasks that a connector has here.
+pub(super) const MAX_TASKS: i32 = 64;
+
+/// What somebody wants of a connector.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum TargetState {
+    #[default]
+    Started,
+    Paused,
+    Stopped,
+}
+
+impl TargetState {
+    /// Its record's value. `state` is for old workers, which cannot stop a connector.
+    pub(super) fn json(self) -> Json {
+        let (old, new) = match self {
+            Self::Started => ("STARTED", "STARTED"),
+            Self::Paused => ("PAUSED", "PAUSED"),
+            Self::Stopped => ("PAUSED", "STOPPED"),
+        };
+        Json::object([("state", old.into()), ("state.v2", new.into())])
+    }
+}
+
+/// A connector as the config topic has it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Connector {
+    pub(super) config: Arc<Properties>,
+    /// The offset of that config's record.
+    pub(super) version: i64,
+    pub(super) tasks: Arc<[Properties]>,
+    /// The offset of the record that committed those.
+    pub(super) tasks_version: i64,
+}
+
+/// What a worker has to act on.
+#[derive(Clone, Debug)]
+pub(super) enum Change {
+    /// There is other work to share.
+    Rebalance,
+    Restart {
+        connector: Arc<str>,
+        include_tasks: bool,
+        only_failed: bool,
+    },
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Stores {
+    /// The offset behind the last record of the config topic that was read; -1 before the first.
+    pub(super) offset: i64,
+    pub(super) has_session_key: bool,
+    pub(super) connectors: OrdMap<Arc<str>, Connector>,
+    targets: OrdMap<Arc<str>, TargetState>,
+    /// Task configs count from their commit record on.
+    uncommitted: OrdMap<JobId, Properties>,
+    pub(super) statuses: OrdMap<JobId, Json>,
+    /// Source offsets by connector and source partition, which is JSON.
+    pub(super) offsets: OrdMap<(Arc<str>, String), Json>,
+}
+
+impl Stores {
+    pub(super) fn new() -> Self {
+        Self { offset: -1, ..Self::default() }
+    }
+
+    pub(super) fn target(&self, connector: &str) -> TargetState {
+        self.targets.get(connector).copied().unwrap_or_default()
+    }
+
+    /// Every connector and every task.
+    pub(super) fn configured(&self) -> SortedSet<JobId> {
+        let mut all = SortedSet::new();
+        for (name, connector) in self.connectors.iter() {
+            all.insert(JobId::new(name, None));
+            all.extend((0..connector.tasks.len()).map(|task| JobId::new(name, Some(task as i32))));
+        }
+        all
+    }
+
+    /// The config of a connector or task, and its version.
+    pub(super) fn config(&self, job: &JobId) -> Option<(&Properties, i64)> {
+        let connector = self.connectors.get(&job.connector)?;
+        match job.task {
+            None => Some((&connector.config, connector.version)),
+            Some(task) => Some((connector.tasks.get(usize::try_from(task).ok()?)?, connector.tasks_version)),
+        }
+    }
+
+    /// Takes in a record of the config topic. One that makes no sense is skipped.
+    pub(super) fn read_config(&mut self, offset: i64, key: &str, value: Option<Json>) -> Option<Change> {
+        self.offset = offset + 1;
+        self.has_session_key |= key == "session-key";
+        let properties = || Properties::from_json(value.as_ref()?.field("properties")?);
+        if let Some(name) = key.strip_prefix("connector-") {
+            if value.is_none() {
+                return self.connectors.remove(name).map(|_| Change::Rebalance);
+            }
+            let (config, known) = (Arc::new(properties()?), self.connectors.get(name).cloned());
+            let change = known.is_none().then_some(Change::Rebalance);
+            self.connectors.insert(name.into(), Connector { config, version: offset, ..known.unwrap_or_default() });
+            return change;
+        } else if let Some(task) = key.strip_prefix("task-") {
+            self.uncommitted.insert(JobId::of_task(task)?, properties()?);
+        } else if let Some(name) = key.strip_prefix("commit-") {
+            let count = value?.field("tasks")?.integer()?.clamp(0, MAX_TASKS.into()) as i32;
+            let tasks = (0..count).map(|task| self.uncommitted.remove(&JobId::new(name, Some(task))));
+            let tasks: Vec<Properties> = tasks.collect::<Option<_>>()?;
+            let connector = self.connectors.get_mut(name)?;
+            (connector.tasks, connector.tasks_version) = (tasks.into(), offset);
+            return Some(Change::Rebalance);
+        } else if let Some(name) = key.strip_prefix("target-state-") {
+            let target = match value.as_ref().and_then(|value| value.field("state.v2")?.text()) {
+                Some("PAUSED") => TargetState::Paused,
+                Some("STOPPED") => TargetState::Stopped,
+                _ => TargetState::Started,
+            };
+            self.targets.insert(name.into(), target);
+        } else if let Some(name) = key.strip_prefix("restart-connector-") {
+            let flag = |name| value.as_ref().and_then(|value| value.field(name)) == Some(&Json::Bool(true));
+            let (include_tasks, only_failed) = (flag("include-tasks"), flag("only-failed"));
+            return Some(Change::Restart { connector: name.into(), include_tasks, only_failed });
+        }
+        None
+    }
+
+    pub(super) fn read_offset(&mut self, key: &str, value: Option<Json>) {
+        let Ok(Json::Array(key)) = Json::parse(key) else { return };
+        let [Json::Text(connector), partition] = &key[..] else { return };
+        let key = (connector.as_str().into(), partition.to_string());
+        match value {
+            Some(value) => self.offsets.insert(key, value),
+            None => self.offsets.remove(&key),
+        };
+    }
+
+    pub(super) fn read_status(&mut self, key: &str, value: Option<Json>) {
+        let connector = key.strip_prefix("status-connector-").map(|name| JobId::new(name, None));
+        let Some(job) = connector.or_else(|| JobId::of_task(key.strip_prefix("status-task-")?)) else { return };
+        match value {
+            Some(value) => self.statuses.insert(job, value),
+            None => self.statuses.remove(&job),
+        };
+    }
+
+    /// A field of the last status of a connector or task.
+    pub(super) fn status(&self, job: &JobId, field: &str) -> Option<&str> {
+        self.statuses.get(job)?.field(field)?.text()
+    }
+}

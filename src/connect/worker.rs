@@ -1,0 +1,337 @@
+//! A worker's process (`DistributedHerder`).
+//!
+//! After every input it compares what it runs with what it is assigned and what the config topic says, and stops or starts
+//! what differs. The status of a task is written by the worker that runs it and by nobody else, so a crashed worker's
+//! tasks stay RUNNING in the REST API until another worker starts them.
+
+use super::VERSION;
+use super::config::WorkerConfig;
+use super::job::Job;
+use super::logs::Logs;
+use super::member::Member;
+use super::plugins::Plugin;
+use super::protocol::JobId;
+use super::rest::Pending;
+use super::stores::{Change, TargetState};
+use super::systems::Systems;
+use crate::base::{Endpoint, Json, SimDuration, SimTime, Sort, earlier, uuid_text};
+use crate::client::{ApplicationProcess, HttpCall, ProcessReport, TaskHealth};
+use crate::machine::{ConnectFact, Ctx, Input};
+use crate::wire::http::{HttpRequest, Url, percent_encoded};
+use std::sync::Arc;
+
+/// How long a worker that is told to stop waits for its tasks and its group at most.
+const STOP_TIMEOUT: SimDuration = SimDuration::from_secs(10);
+/// How often connectors look whether their tasks should be different (`table.poll.interval.ms`).
+const RECONFIGURE: SimDuration = SimDuration::from_secs(60);
+/// How long a connector waits before it asks the leader again to write its tasks' configs.
+const RECONFIGURE_BACKOFF: SimDuration = SimDuration::from_millis(250);
+
+/// A Connect worker.
+#[derive(Clone, Debug)]
+pub struct Worker {
+    name: Arc<str>,
+    port: u16,
+    config: Arc<WorkerConfig>,
+    /// The world's files and tables during its turn; empty at all other times.
+    pub(super) systems: Systems,
+    pub(super) logs: Logs,
+    pub(super) member: Member,
+    pub(super) jobs: Vec<Job>,
+    /// Tasks that did not end in time. Their clients go on closing.
+    abandoned: Vec<Job>,
+    pub(super) requests: Vec<Pending>,
+    /// When its connectors next compare their tasks with the config topic, unless that changes before.
+    reconfigure_at: SimTime,
+    /// It asks the leader to write task configs.
+    reconfiguring: Option<HttpCall>,
+    /// The last generation in which it has done a leader's chores.
+    tidied: i32,
+    stops_by: Option<SimTime>,
+    /// When it last had a turn.
+    now: SimTime,
+    has_ended: bool,
+}
+
+impl Worker {
+    /// A worker that has not started yet.
+    pub fn new(name: &str, port: u16, config: WorkerConfig, bootstrap: Vec<Endpoint>) -> Self {
+        let config = Arc::new(config);
+        Self {
+            name: name.into(),
+            port,
+            systems: Systems::default(),
+            logs: Logs::new(name, &config, bootstrap.clone()),
+            member: Member::new(name, format!("http://localhost:{port}/"), config.clone(), bootstrap),
+            config,
+            jobs: Vec::new(),
+            abandoned: Vec::new(),
+            requests: Vec::new(),
+            reconfigure_at: SimTime::ZERO,
+            reconfiguring: None,
+            tidied: -1,
+            stops_by: None,
+            now: SimTime::ZERO,
+            has_ended: false,
+        }
+    }
+
+    /// Trades files and tables with the world: before its turn, and again after it.
+    pub fn swap_systems(&mut self, systems: &mut Systems) {
+        std::mem::swap(&mut self.systems, systems);
+    }
+
+    /// Whether it knows of a connector.
+    pub fn knows(&self, connector: &str) -> bool {
+        self.logs.stores.connectors.contains_key(connector)
+    }
+
+    /// How many tasks of a connector it has in a state, such as `RUNNING`.
+    pub fn tasks_in(&self, connector: &str, state: &str) -> usize {
+        let own = self.jobs.iter().filter(|job| *job.id.connector == *connector && job.id.task.is_some());
+        own.filter(|job| job.written == state && job.stops_by.is_none()).count()
+    }
+
+    /// How the status topic and the REST API call it.
+    pub(super) fn id(&self) -> String {
+        format!("localhost:{}", self.port)
+    }
+
+    /// Whether its group is at rest, and it has read all configs that the leader had.
+    pub(super) fn is_ready(&self, now: SimTime) -> bool {
+        let is_read = self.member.settled(now).is_some_and(|it| it.config_offset <= self.logs.stores.offset);
+        is_read && self.stops_by.is_none()
+    }
+
+    fn drive(&mut self, ctx: &mut Ctx<'_>) -> Result<(), String> {
+        self.now = ctx.now();
+        self.systems.catch_up(ctx.now());
+        self.read_logs(ctx);
+        while self.logs.drive(ctx)? {}
+        for job in self.jobs.iter_mut().chain(&mut self.abandoned) {
+            job.drive(&mut self.logs, &mut self.systems, ctx);
+        }
+        self.abandoned.retain(|job| !job.has_ended());
+        self.serve(ctx);
+        self.stop_jobs(ctx);
+        if self.logs.is_loaded() && self.stops_by.is_none() {
+            self.start_jobs(ctx);
+            self.lead(ctx);
+            self.reconfigure(ctx);
+        }
+        self.write_statuses(ctx);
+        while self.logs.drive(ctx)? {}
+        if let Some(limit) = self.stops_by {
+            let is_done = self.jobs.is_empty() && self.logs.is_flushed() && self.member.leave(ctx);
+            self.has_ended = is_done || limit <= ctx.now();
+        }
+        if self.logs.is_loaded() && !self.has_ended {
+            let may_join = self.stops_by.is_none() && self.jobs.iter().all(|job| job.stops_by.is_none());
+            self.member.drive(&self.logs.stores, may_join, ctx);
+        }
+        // It may have lost its assignment just now.
+        self.stop_jobs(ctx);
+        Ok(())
+    }
+
+    fn read_logs(&mut self, ctx: &mut Ctx<'_>) {
+        let before = self.logs.stores.offset;
+        for change in self.logs.take_changes(ctx) {
+            match change {
+                Change::Rebalance => self.member.rejoin(ctx.now()),
+                Change::Restart { connector, include_tasks, only_failed } => {
+                    for job in self.jobs.iter_mut().filter(|job| job.id.connector == connector) {
+                        job.restarts |=
+                            (include_tasks || job.id.task.is_none()) && (job.trace.is_some() || !only_failed);
+                    }
+                }
+            }
+        }
+        if self.logs.stores.offset != before {
+            self.reconfigure_at = ctx.now();
+        }
+    }
+
+    /// Stops what is revoked, has a new config or is to restart.
+    fn stop_jobs(&mut self, ctx: &mut Ctx<'_>) {
+        for job in &mut self.jobs {
+            let is_outdated = self.logs.stores.config(&job.id).is_some_and(|(_, version)| version != job.version);
+            if job.restarts || is_outdated || self.stops_by.is_some() || !self.member.holds().contains(&job.id) {
+                job.stop(ctx);
+            }
+        }
+        let now = ctx.now();
+        let is_over = |job: &Job| job.stops_by.is_some_and(|limit| limit <= now || job.has_ended());
+        while let Some(job) = self.jobs.iter().position(is_over).map(|n| self.jobs.remove(n)) {
+            // Another worker may run it by now, and has said so.
+            let is_mine = self.logs.stores.status(&job.id, "worker_id").is_none_or(|worker| worker == self.id());
+            if self.logs.stores.config(&job.id).is_none() {
+                self.logs.write_status(&job.id, None, ctx);
+            } else if is_mine && job.trace.is_none() {
+                self.write_status(&job.id, "UNASSIGNED", None, ctx);
+            }
+            self.abandoned.extend(Some(job).filter(|job| !job.has_ended()));
+        }
+    }
+
+    fn start_jobs(&mut self, ctx: &mut Ctx<'_>) {
+        if !self.is_ready(ctx.now()) {
+            return;
+        }
+        let is_new = |id: &&JobId| self.jobs.iter().all(|job| job.id != **id);
+        for id in self.member.holds().iter().filter(is_new).cloned().collect::<Vec<_>>() {
+            let Some(mut job) = Job::start(&id, &self.config, &mut self.logs, ctx) else { continue };
+            job.drive(&mut self.logs, &mut self.systems, ctx);
+            self.jobs.push(job);
+            self.jobs.order_by(|a, b| a.id.cmp(&b.id));
+            self.reconfigure_at = ctx.now();
+        }
+    }
+
+    fn write_statuses(&mut self, ctx: &mut Ctx<'_>) {
+        for n in 0..self.jobs.len() {
+            let job = &mut self.jobs[n];
+            let state = job.state(self.logs.stores.target(&job.id.connector));
+            if job.stops_by.is_none() && std::mem::replace(&mut job.written, state) != state {
+                let (id, trace) = (job.id.clone(), job.trace.clone());
+                self.write_status(&id, state, trace, ctx);
+            }
+        }
+    }
+
+    fn write_status(&mut self, job: &JobId, state: &str, trace: Option<String>, ctx: &mut Ctx<'_>) {
+        let status = Json::object([
+            ("state", state.into()),
+            ("trace", trace.map_or(Json::Null, Json::from)),
+            ("worker_id", self.id().into()),
+            ("generation", self.member.completed_generation().into()),
+            ("version", if state == "UNASSIGNED" { Json::Null } else { VERSION.into() }),
+        ]);
+        self.logs.write_status(job, Some(status), ctx);
+    }
+
+    /// The leader makes the session key, and deletes the status of what a dead worker ran and is gone now.
+    fn lead(&mut self, ctx: &mut Ctx<'_>) {
+        if !self.member.is_leader() || !self.is_ready(ctx.now()) || self.tidied == self.member.completed_generation() {
+            return;
+        }
+        self.tidied = self.member.completed_generation();
+        if !self.logs.stores.has_session_key && !self.logs.is_writing_configs() {
+            let key = format!("{}{}", uuid_text(ctx.rng().uuid()), uuid_text(ctx.rng().uuid()));
+            let created = ctx.wall_clock_ms().into();
+            let value = [("key", key.into()), ("algorithm", "HmacSHA256".into()), ("creation-timestamp", created)];
+            self.logs.write_config("session-key".into(), Some(Json::object(value)), ctx);
+        }
+        let stores = &self.logs.stores;
+        for job in stores.statuses.keys().filter(|job| stores.config(job).is_none()).cloned().collect::<Vec<_>>() {
+            self.logs.write_status(&job, None, ctx);
+        }
+    }
+
+    /// Lets one of its connectors have the configs of its tasks written, if they should be different. Only the leader writes.
+    fn reconfigure(&mut self, ctx: &mut Ctx<'_>) {
+        let is_busy = self.reconfiguring.is_some() || self.logs.is_writing_configs();
+        if is_busy || self.reconfigure_at > ctx.now() || !self.is_ready(ctx.now()) {
+            return;
+        }
+        self.reconfigure_at = ctx.after(RECONFIGURE);
+        let stores = &self.logs.stores;
+        let different =
+            self.jobs.iter().filter(|job| job.id.task.is_none() && job.stops_by.is_none()).find_map(|job| {
+                let (name, connector) = (&job.id.connector, stores.connectors.get(&job.id.connector)?);
+                let tasks = Plugin::of(&connector.config)?.tasks(&connector.config, &self.systems);
+                (stores.target(name) == TargetState::Started && *tasks != *connector.tasks)
+                    .then(|| (name.clone(), tasks))
+            });
+        let Some((name, tasks)) = different else { return };
+        if self.member.is_leader() {
+            return self.logs.write_tasks(&name, &tasks, ctx);
+        }
+        let request = HttpRequest::new("POST", &format!("/connectors/{}/tasks", percent_encoded(&name)));
+        let request = request.with_json(&Json::array(tasks.iter().map(super::config::Properties::json)));
+        self.reconfiguring = self.leader(ctx.now()).map(|leader| HttpCall::start(&leader, request, RECONFIGURE, ctx));
+    }
+
+    /// Where the leader serves HTTP.
+    pub(super) fn leader(&self, now: SimTime) -> Option<Endpoint> {
+        Url::parse(&self.member.settled(now)?.leader_url).ok().map(|url| url.endpoint)
+    }
+
+    fn take_turn(&mut self, ctx: &mut Ctx<'_>) {
+        if let Err(why) = self.drive(ctx) {
+            ctx.fact(ConnectFact::Trouble { message: format!("cannot create its topics and ends: {why}") }.into());
+            self.has_ended = true;
+        }
+        ctx.stay();
+        if self.has_ended {
+            ctx.exit();
+        }
+    }
+}
+
+impl ApplicationProcess for Worker {
+    fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
+        if matches!(input, Input::Started) {
+            let fresh = Self::new(&self.name, self.port, (*self.config).clone(), self.logs.bootstrap.clone());
+            *self = Self { systems: std::mem::take(&mut self.systems), ..fresh };
+        }
+        self.logs.handle(&input, ctx);
+        self.member.handle(&input, ctx);
+        self.jobs.iter_mut().chain(&mut self.abandoned).for_each(|job| job.handle(&input, ctx));
+        self.hear_http(&input, ctx);
+        if self.reconfiguring.as_mut().and_then(|call| call.handle(&input, ctx)).is_some() {
+            (self.reconfiguring, self.reconfigure_at) = (None, ctx.after(RECONFIGURE_BACKOFF));
+        }
+        self.take_turn(ctx);
+    }
+
+    fn next_deadline(&self) -> Option<SimTime> {
+        let own = [
+            self.logs.next_deadline(),
+            self.member.next_deadline(),
+            self.reconfiguring.as_ref().map(HttpCall::deadline),
+            Some(self.reconfigure_at).filter(|at| *at > self.now),
+            self.stops_by,
+        ];
+        let jobs = self.jobs.iter().chain(&self.abandoned).map(Job::next_deadline);
+        let limits = self.jobs.iter().map(|job| job.stops_by).chain(self.requests.iter().map(Pending::next_deadline));
+        own.into_iter().chain(jobs).chain(limits).fold(None, earlier)
+    }
+
+    fn stop(&mut self, ctx: &mut Ctx<'_>) {
+        self.stops_by.get_or_insert(ctx.after(STOP_TIMEOUT));
+        self.take_turn(ctx);
+    }
+
+    fn report(&self) -> ProcessReport {
+        let stores = &self.logs.stores;
+        let (state, health) = match self.member.is_leader() {
+            _ if self.stops_by.is_some() => ("stopping", TaskHealth::Waiting),
+            _ if self.member.completed_generation() < 0 => ("starting", TaskHealth::Waiting),
+            _ if self.member.is_rebalancing() => ("rebalancing", TaskHealth::Waiting),
+            true => ("leader", TaskHealth::Working),
+            false => ("follower", TaskHealth::Working),
+        };
+        let mut details = vec![("REST".into(), format!("http://{}", self.id()))];
+        details.extend(self.member.delayed_until().map(|at| ("Lost tasks wait until".into(), at.to_string())));
+        let flows =
+            stores.connectors.iter().filter_map(|(name, it)| Some(Plugin::of(&it.config)?.flow(name, &it.config)));
+        ProcessReport {
+            application: self.config.name("group.id").into(),
+            topology: flows.collect(),
+            state: state.into(),
+            health,
+            details,
+            tasks: self.jobs.iter().map(|job| job.report(stores.target(&job.id.connector))).collect(),
+            hidden_topics: self.config.topics().map(Into::into).into(),
+        }
+    }
+
+    fn http_port(&self) -> Option<u16> {
+        Some(self.port)
+    }
+
+    fn copy(&self) -> Box<dyn ApplicationProcess> {
+        Box::new(self.clone())
+    }
+}

@@ -1,0 +1,100 @@
+//! Connect in a world: its workers, and the files and tables that they share.
+
+use super::host::Node;
+use super::world::World;
+use super::{Applied, CommandError};
+use crate::base::Files;
+use crate::client::ApplicationKind;
+use crate::connect::{Feed, Sql, Systems, Worker, WorkerConfig};
+use serde::{Deserialize, Serialize};
+use std::any::Any;
+
+/// The port of the first worker's REST API.
+const FIRST_PORT: u16 = 8083;
+
+/// A command about Connect, or about what its connectors read and write.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ConnectCommand {
+    /// Starts a worker.
+    Worker {
+        /// Its name and `client.id`.
+        name: String,
+        /// The port of its REST API; none is the first that is free.
+        port: Option<u16>,
+        /// Its configs.
+        config: WorkerConfig,
+    },
+    /// Runs a statement in the database.
+    Sql(Sql),
+    /// Keeps writing to a file or a table.
+    Feed(Feed),
+}
+
+impl Node {
+    /// A worker has the world's files and tables during its turn: this is called before and after it.
+    pub(super) fn swap_systems(&mut self, systems: &mut Systems) {
+        if let Self::Application(process) = self
+            && let Some(worker) = (&mut **process as &mut dyn Any).downcast_mut::<Worker>()
+        {
+            worker.swap_systems(systems);
+        }
+    }
+}
+
+impl World {
+    pub(super) fn carry_out_connect(&mut self, line: &str, command: &ConnectCommand) -> Result<Applied, CommandError> {
+        let mut systems = self.systems();
+        match command {
+            ConnectCommand::Worker { name, port, config } => return self.start_worker(line, name, *port, config),
+            ConnectCommand::Sql(sql) => systems.execute(sql).map(drop),
+            ConnectCommand::Feed(feed) => systems.feed(feed, self.now()),
+        }
+        .map_err(CommandError)?;
+        self.systems = systems;
+        self.commanded(line);
+        Ok(Applied::Done)
+    }
+
+    fn start_worker(
+        &mut self,
+        line: &str,
+        name: &str,
+        port: Option<u16>,
+        config: &WorkerConfig,
+    ) -> Result<Applied, CommandError> {
+        self.check_new_process(ApplicationKind::Connect, name)?;
+        let free = || (FIRST_PORT..u16::MAX).find(|port| self.check_free_port(*port).is_ok());
+        let port = port.or_else(free).unwrap_or(FIRST_PORT);
+        self.check_free_port(port)?;
+        let bootstrap = self.bootstrap();
+        let worker = Worker::new(name, port, config.clone().fitted(bootstrap.len()), bootstrap);
+        let cause = self.commanded(line);
+        self.start_process(ApplicationKind::Connect, name, Box::new(worker), cause);
+        Ok(Applied::Done)
+    }
+
+    /// A copy of its files and tables as they are now.
+    pub fn systems(&self) -> Systems {
+        let mut systems = self.systems.clone();
+        systems.catch_up(self.now());
+        systems
+    }
+
+    /// Its files, for the shell of a script. Only Connect's workers notice what is written there.
+    pub fn files(&mut self) -> &mut Files {
+        let now = self.now();
+        self.systems.catch_up(now);
+        &mut self.systems.files
+    }
+
+    /// How many tasks of a connector are in a state on workers that run, whatever the REST API says.
+    pub fn connector_tasks(&self, connector: &str, state: &str) -> usize {
+        let running = self.processes::<Worker>().filter(|(host, _)| self.is_running(*host));
+        running.map(|(_, worker)| worker.tasks_in(connector, state)).sum()
+    }
+
+    /// How many records a connector has copied, and how many of them it had copied before.
+    pub fn copied(&self, connector: &str) -> (u64, u64) {
+        self.law_state().copied(connector)
+    }
+}
