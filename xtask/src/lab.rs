@@ -2,8 +2,9 @@
 
 use crate::pack::{Site, add_folder};
 use crate::project::Project;
-use crate::setup;
-use crate::steps::{is_there, run_keeping_errors, step};
+use crate::report::Outcome;
+use crate::steps::{is_there, run, run_keeping_errors, step};
+use crate::{setup, test};
 use anyhow::{Context, Result};
 use std::fs;
 
@@ -28,4 +29,14 @@ pub fn add(project: &Project, site: &mut Site) -> Result<()> {
     let html = site.get_mut("index.html").context("the page has no index.html")?;
     *html = String::from_utf8_lossy(html).replacen("</head>", "  <meta name=\"lab\">\n  </head>", 1).into_bytes();
     Ok(())
+}
+
+/// The part of the tests: types, lints and format of the lab's sources.
+pub fn part(project: &Project) -> Result<Outcome> {
+    if let Some(skipped) = test::node_is_missing(project) {
+        return Ok(skipped);
+    }
+    setup::npm_packages_in(project, "lab")?;
+    run(project.npm(&["run", "check"]).current_dir(project.root.join("lab")))?;
+    Ok(test::passed())
 }

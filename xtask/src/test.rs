@@ -3,6 +3,7 @@
 use crate::browser;
 use crate::clients;
 use crate::install;
+use crate::lab;
 use crate::pack::{self, Cargo};
 use crate::project::{Project, WEB_FEATURES};
 use crate::report::{self, Outcome, Row};
@@ -20,11 +21,12 @@ use std::time::Instant;
 type Part = (&'static str, fn(&Project) -> Result<Outcome>);
 
 /// In the order they begin.
-const PARTS: [Part; 13] = [
+const PARTS: [Part; 14] = [
     ("format", format),
     ("clippy", clippy),
     ("clippy-wasm", clippy_wasm),
     ("core", core),
+    ("lab", lab::part),
     ("rust", rust),
     ("swarm", swarm::part),
     ("docs", docs),
