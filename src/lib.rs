@@ -21,6 +21,7 @@
 //! | [`server`] | a node's process: broker, controller or both |
 //! | [`client`] | producer, consumer, admin |
 //! | [`mirror`] | MirrorMaker 2: copies topics from one cluster to another, and translates offsets |
+//! | [`streams`] | Kafka Streams: topologies, tasks, stores, instances |
 //! | [`tools`] | Kafka's command-line tools: programs over the admin client, and applications around a client of records |
 //! | [`sim`] | the world: scheduler, network, commands, trace, snapshots |
 //! | [`script`] | the command language: scenario files, tests, the page's terminal |
@@ -62,6 +63,7 @@ pub mod server;
 pub mod session;
 pub mod sim;
 pub mod storage;
+pub mod streams;
 pub mod tools;
 pub mod view;
 #[cfg(feature = "web")]

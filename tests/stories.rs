@@ -13,6 +13,8 @@ mod copy;
 mod gateway;
 #[path = "stories/sequence.rs"]
 mod sequence;
+#[path = "stories/streams.rs"]
+mod streams;
 #[path = "stories/transactions.rs"]
 mod transactions;
 #[path = "stories/wire.rs"]

@@ -22,6 +22,7 @@
 //! | `fenced-silent` | a producer whose epoch is over writes nothing to a partition that knows so |
 //! | `copied-once` | each record that a copier has read is once in what its transactions have committed |
 //! | `newest-kept` | compaction leaves the newest committed record of each key |
+//! | `counted-once` | a Streams application with `exactly_once_v2` counts each record once |
 //! | `connect-at-least-once` | no offset that a connector stores is ahead of the records that have arrived |
 //! | `mirror-skips-nothing` | no record that a group has yet to read lies before its translated offset |
 //!
@@ -38,6 +39,7 @@
 mod compaction;
 mod connectors;
 mod copies;
+mod counts;
 mod evidence;
 mod fencing;
 mod groups;
@@ -58,13 +60,14 @@ pub use connectors::CONNECT_LAW;
 pub use evidence::Evidence;
 pub use loss::Allowance;
 pub use mirrors::Failover;
-pub use verdicts::{Breach, LAWS, MIRROR_LAW};
+pub use verdicts::{Breach, LAWS, MIRROR_LAW, STREAMS_LAW};
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, MirrorFact};
 use crate::wire::records;
 use compaction::Cleanings;
 use copies::Copies;
+use counts::Counts;
 use fencing::Fencing;
 use groups::Groups;
 use mirrors::Mirrors;
@@ -97,6 +100,7 @@ pub struct Laws {
     fencing: Fencing,
     copies: Copies,
     cleanings: Cleanings,
+    counts: Counts,
     connectors: connectors::Connectors,
     mirrors: Mirrors,
 }
@@ -241,6 +245,8 @@ impl Laws {
         if !self.is_of_former_topic(fact) {
             self.groups.observe(host, fact, evidence, &mut self.verdicts);
         }
+        let has_lost = |topic: &str| self.partitions.range(all_of(&topic.into())).any(|(_, law)| law.may_have_lost());
+        self.counts.observe(host, fact, &has_lost, &mut self.verdicts);
         // Exactly once rests on what the coordinators have written down.
         if let Some(copy) = self.copies.observe(host, fact)
             && !["__consumer_offsets", "__transaction_state"].into_iter().any(|topic| self.may_have_lost(topic))

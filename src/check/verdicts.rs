@@ -26,13 +26,17 @@ pub(super) enum Law {
     NewestKept,
     ConnectAtLeastOnce,
     MirrorSkipsNothing,
+    CountedOnce,
 }
 
 /// How many laws there are.
-pub(super) const COUNT: usize = 18;
+pub(super) const COUNT: usize = 19;
 
 /// The law that only a world with two clusters has.
 pub const MIRROR_LAW: &str = "mirror-skips-nothing";
+
+/// The law that only a world with a Streams application shows.
+pub const STREAMS_LAW: &str = "counted-once";
 
 /// Every law by name, with its promise in a few words; in the order of `Law`.
 pub const LAWS: [(&str, &str); COUNT] = [
@@ -54,6 +58,7 @@ pub const LAWS: [(&str, &str); COUNT] = [
     ("newest-kept", "Compaction keeps the newest"),
     (super::CONNECT_LAW, "Connectors skip no record"),
     (MIRROR_LAW, "A mirrored group skips nothing"),
+    (STREAMS_LAW, "Streams counts each record once"),
 ];
 
 /// How a law was first broken.

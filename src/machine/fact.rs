@@ -775,4 +775,6 @@ pub enum Fact {
     Mirror(super::MirrorFact),
     /// Something in a worker of Kafka Connect.
     Connect(super::ConnectFact),
+    /// Something in an instance of a Kafka Streams application.
+    Streams(super::StreamsFact),
 }

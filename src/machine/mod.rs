@@ -18,6 +18,7 @@ mod fact;
 mod mirror_fact;
 mod mutant;
 mod registry_fact;
+mod streams_fact;
 
 pub use cluster_names::{qualified, qualified_partition, split_topic};
 pub use connect_fact::ConnectFact;
@@ -25,6 +26,7 @@ pub use fact::{Assigned, Fact, LogStartMove, PositionFrom, SegmentDeletion, Tran
 pub use mirror_fact::MirrorFact;
 pub use mutant::Mutant;
 pub use registry_fact::RegistryFact;
+pub use streams_fact::{StreamsFact, TaskProgress};
 
 use crate::base::{ConnId, Endpoint, Rng, SimDuration, SimTime};
 use crate::wire::Message;

@@ -47,4 +47,6 @@ pub enum Mutant {
     SourceFlushesBeforeAck,
     /// A sink task that fails commits the records that it failed on.
     SinkCommitsWhatFailed,
+    /// A Streams task begins to work before it has read its changelog.
+    TaskRunsBeforeItIsRestored,
 }

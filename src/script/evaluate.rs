@@ -135,7 +135,7 @@ fn no_law(world: &World, name: &str) -> String {
 }
 
 /// `no producer p9: producers are p1, p2`.
-fn no_such(kind: &str, name: &str, known: &[String]) -> String {
+pub(super) fn no_such(kind: &str, name: &str, known: &[String]) -> String {
     match known.is_empty() {
         true => format!("no {kind} {name}: there are no {kind}s"),
         false => format!("no {kind} {name}: {kind}s are {}", known.join(", ")),
@@ -284,6 +284,7 @@ impl<'a> Looker<'a> {
                 }
                 None => self.miss(at, no_consumer(self.world, name)),
             },
+            Query::Streams(query) => query.value(self.world).unwrap_or_else(|missing| self.miss(at, missing)),
             Query::Duplicates(group) => count(self.world.duplicates(group)),
             Query::Unprocessed(group) => count(self.world.unprocessed(group)),
             Query::ConnectorTasks(name, state) => count(self.world.connector_tasks(name, state) as u64),
@@ -360,7 +361,11 @@ impl<'a> Looker<'a> {
 
     fn state(&mut self, node: &Node, at: Position) -> Value {
         match self.host(node, at) {
-            Some(host) => Value::Name(self.world.host_state(host).into()),
+            Some(host) => {
+                let works = self.world.is_running(host) && !self.world.is_paused(host);
+                let own = self.world.instance(host).filter(|_| works).map(|instance| instance.state().name());
+                Value::Name(own.map_or_else(|| self.world.host_state(host).into(), str::to_lowercase))
+            }
             None => Value::None,
         }
     }

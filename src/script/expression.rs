@@ -193,6 +193,8 @@ pub enum Query {
     MirrorDuplicates(String),
     /// `mirror-skipped(group)`: records that it is past in the copy, and worked on in neither cluster.
     MirrorSkipped(String),
+    /// A function of a Kafka Streams application.
+    Streams(super::streams::StreamsQuery),
 }
 
 /// What an expression comes to.
@@ -292,6 +294,7 @@ impl Query {
             | Self::Sequence(_) => Kind::Set,
             Self::NodeState(_) | Self::GroupState(_) | Self::LastError(_) | Self::Record(..) => Kind::Name,
             Self::Time | Self::SlowestAck(_) | Self::Unread(_) => Kind::Duration,
+            Self::Streams(query) => query.kind(),
             _ => Kind::Number,
         }
     }

@@ -15,7 +15,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
 }
 
 /// Every function. `tp` is a partition such as `orders-0`.
-pub const FUNCTIONS: [Function; 51] = [
+pub const FUNCTIONS: [Function; 57] = [
     function("leader", "tp", "the broker that leads it"),
     function("isr", "tp", "the brokers whose copies are in sync"),
     function("elr", "tp", "the brokers that may lead although they are out of sync"),
@@ -63,6 +63,12 @@ pub const FUNCTIONS: [Function; 51] = [
     function("copied-again", "connector", "how many of them it had copied before"),
     function("rows", "table", "how many rows it has"),
     function("lines", "file", "how many lines it has"),
+    function("count", "application, key", "the key's count or sum in a Streams application"),
+    function("counted", "application", "the sum of all its counts"),
+    function("overcount", "application", "by how much its counts are too high"),
+    function("tasks", "instance", "the Streams tasks that it runs"),
+    function("standbys", "instance", "the tasks of which it keeps a copy"),
+    function("restored", "instance", "how many changelog records its tasks had to read"),
     function("controller", "[cluster]", "the active controller"),
     function("state", "NODE or group", "what it is doing"),
     function("time", "", "the time since the start"),

@@ -38,6 +38,7 @@ mod programs;
 mod runner;
 mod shell;
 mod source;
+mod streams;
 mod tools;
 
 pub use crate::tools::ToolOutput;

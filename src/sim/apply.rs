@@ -85,6 +85,7 @@ impl World {
             Command::Fault(fault) => self.carry_out_fault(line, fault),
             Command::Registry { name, config } => self.start_registry(line, name, config),
             Command::Clusters(command) => self.carry_out_on_clusters(line, command),
+            Command::Streams(command) => self.streams(line, command),
             Command::Broker(broker) => self.join(line, broker),
             Command::Controller(controller) => self.join_controller(line, controller),
             Command::Program(deployment) => self.deploy(line, deployment),

@@ -121,6 +121,8 @@ pub enum Command {
     Clusters(super::ClusterCommand),
     /// Starts a worker of Kafka Connect, or changes what connectors read.
     Connect(super::ConnectCommand),
+    /// Starts or changes a Kafka Streams application.
+    Streams(super::StreamsCommand),
 }
 
 /// A client that is to be started again.

@@ -148,6 +148,7 @@ impl World {
                 self.delay(message, RETRANSMISSION_TIMEOUT.max(round_trip), cause);
             }
             Fault::SlowDisk(host, factor) => self.host_mut(host).slow_disk = factor,
+            Fault::Disk(host, ..) if self.instance(host).is_some() => self.replace_instance_disk(host),
             Fault::Disk(host, ref path, fault) => self.impair_disk(host, path.as_deref(), fault, cause),
             Fault::SlowCpu(host, factor) => self.host_mut(host).slow_cpu = factor,
             Fault::Skew(host, micros) => self.host_mut(host).skew_us = micros,
@@ -159,6 +160,9 @@ impl World {
         let refuse = |message: String| Err(CommandError(message));
         let name = |host: HostId| self.host_name(host);
         match *fault {
+            Fault::Disk(host, ref path, fault) if self.instance(host).is_some() => {
+                self.check_instance_disk(host, path.as_deref(), fault)
+            }
             Fault::PowerLoss(host) | Fault::SlowDisk(host, _) | Fault::Disk(host, ..)
                 if matches!(self.host(host).node, Node::Application(_)) =>
             {

@@ -6,12 +6,13 @@ use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::{GroupShard, coordinator_partition};
-use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, MIRROR_LAW};
+use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, MIRROR_LAW, STREAMS_LAW};
 use crate::client::{Consumer, Producer};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::machine::qualified;
 use crate::server::Server;
 use crate::storage::Log;
+use crate::streams::Instance;
 use crate::tools::ToolOutput;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -423,6 +424,7 @@ impl World {
         let mut laws = self.law_state().report();
         laws.retain(|law| self.law_state().has_connect() || law.name != CONNECT_LAW);
         laws.retain(|law| self.spec().second.is_some() || law.name != MIRROR_LAW);
+        laws.retain(|law| law.name != STREAMS_LAW || self.processes::<Instance>().next().is_some());
         if let Some(loss) = self.first_loss().filter(|_| self.allows_losses()) {
             laws.iter_mut().filter(|law| law.breach.as_ref() == Some(loss)).for_each(|law| law.breach = None);
         }

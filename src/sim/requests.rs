@@ -41,7 +41,8 @@ impl World {
 
     /// The host of the client with this name, running or closed.
     fn client_named(&self, name: &str) -> Option<HostId> {
-        let is_it = |(id, _): &(HostId, _)| client_of(self.host_name(*id)).is_some_and(|(_, client)| client == name);
+        let own = |host| client_of(host).map(|(_, own)| own).or(super::process_of(host).map(|(_, own)| own));
+        let is_it = |(id, _): &(HostId, _)| own(self.host_name(*id)) == Some(name);
         self.hosts().find(is_it).map(|(id, _)| id)
     }
 }

@@ -30,7 +30,7 @@ pub struct Completions {
 type Known = (&'static str, &'static str, &'static [(&'static str, &'static str)]);
 
 /// The language's own commands that somebody types at a prompt, with what they do and the flags they take.
-const COMMANDS: [Known; 47] = [
+const COMMANDS: [Known; 48] = [
     ("status", "what there is, and how it is", &[]),
     ("help", "what can be typed here", &[]),
     ("clear", "empties the terminal", &[]),
@@ -119,6 +119,28 @@ const COMMANDS: [Known; 47] = [
             ("--rate", "how often, such as 5/s"),
             ("--line", "a file's line, with {n} for its number"),
             ("--stop", "ends it"),
+        ],
+    ),
+    (
+        "streams",
+        "a Kafka Streams application: its operators in order",
+        &[
+            ("--from", "the topic that it reads"),
+            ("--filter", "keeps what meets a condition: 'value.amount > 5'"),
+            ("--map", "sets a part: key=value.customer"),
+            ("--split-words", "one record for each word"),
+            ("--repartition", "sends records through a topic with this name"),
+            ("--join", "joins with the table that a topic is"),
+            ("--group-by", "key, value, or a field such as value.city"),
+            ("--window", "counts in windows of this length"),
+            ("--grace", "how late a record may come"),
+            ("--count", "counts the records of each group"),
+            ("--sum", "adds up a part: value.amount"),
+            ("--store", "the name of its store"),
+            ("--to", "the topic that it writes to"),
+            ("--instances", "how many processes share the work"),
+            ("--exactly-once", "works in transactions"),
+            ("--property", "a config: name=value"),
         ],
     ),
     ("send", "a producer sends a record", &[]),
@@ -451,9 +473,11 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
     }
     let flags = COMMANDS.iter().find(|(name, ..)| *name == verb).map_or(&[][..], |(_, _, flags)| flags);
     match last {
-        "--topic" | "--from" | "--to" => return topics(scene),
+        "--topic" | "--from" | "--to" | "--join" => return topics(scene),
         "--group" => return groups(scene),
         "--compression-type" => return ["none", "gzip", "snappy", "lz4", "zstd"].map(|codec| item(codec, "")).into(),
+        "--group-by" => return vec![item("key", "the key that it has"), item("value", "its value as the new key")],
+        "--split-words" | "--count" | "--exactly-once" => {}
         _ if last.starts_with("--") && !matches!(last, "--one-way" | "--manual") => return Vec::new(),
         "broker" if words.len() > 1 => return brokers(scene),
         "controller" => return scene.controllers.keys().map(|id| item(id.to_string(), "controller")).collect(),

@@ -1,5 +1,7 @@
 //! The world in plain sentences: present tense, actor first, Kafka's own terms.
 
+pub(super) mod streams;
+
 use super::chronicle::changed_partition;
 use super::groups::group_text;
 use super::members::member_text;
@@ -238,6 +240,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         | Fact::TransactionCallFailed { .. }
         | Fact::Copied { .. }
         | Fact::ProducerFenced { .. } => return transaction_text(fact, who),
+        Fact::Streams(fact) => return streams::streams_text(fact, who),
         Fact::ClientError { message } => (Alarm, format!("{who} cannot go on: {}.", message.trim_end_matches('.'))),
     })
 }

@@ -28,14 +28,15 @@ macro_rules! scenarios {
 }
 
 /// All scenarios, in the order in which they are offered.
-pub const SCENARIOS: [Scenario; 29] = scenarios! {
+pub const SCENARIOS: [Scenario; 30] = scenarios! {
     None => "one-broker" "three-brokers" "empty" "first";
     Some("When a broker fails") => "leader-crash" "controlled-shutdown" "leader-pause" "leader-cut-off" "follower-cut-off"
         "slow-followers" "unclean-election" "rack-loss" "cluster-failover";
     Some("Consumer groups") => "group-eager" "group-cooperative" "static-member" "poll-too-slow" "coordinator-crash";
     Some("Lost and written twice") => "retry-duplicates" "retry-reorders" "crash-before-commit" "power-loss";
     Some("Controllers") => "controller-crash" "no-quorum";
-    Some("Producers and consumers") => "first-record" "nearest-replica" "delivery-timeout" "poison-pill" "connect-dead-letters";
+    Some("Producers and consumers") => "first-record" "nearest-replica" "delivery-timeout" "poison-pill" "connect-dead-letters"
+        "word-count";
 };
 
 /// The seed on which stories are told: the run is the one in the picture.

@@ -17,7 +17,7 @@ enum May {
 }
 
 /// The modules under src/ in their order, and last the three programs.
-const LAYERS: [(&str, May); 30] = [
+const LAYERS: [(&str, May); 31] = [
     ("base", May::Above),
     ("wire", May::Above),
     // The contract of the machines (input, context, effect, fact), which knows none of them.
@@ -37,6 +37,8 @@ const LAYERS: [(&str, May); 30] = [
     ("mirror", May::Only(&["base", "client", "machine", "wire"])),
     // A worker is a client process.
     ("connect", May::Only(&["base", "client", "machine", "network", "wire"])),
+    // An instance of a Streams application is made of clients.
+    ("streams", May::Only(&["base", "client", "machine", "wire"])),
     // A tool is a program over a client. Like Kafka's own it has the server's tables of configs and features built in.
     ("tools", May::Only(&["base", "client", "cluster", "machine", "wire"])),
     ("sim", May::Above),

@@ -8,6 +8,7 @@ use crate::script::cursor::{Cursor, Token};
 use crate::script::error::{Error, Position, nearest};
 use crate::script::expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 use crate::script::functions;
+use crate::script::streams::StreamsQuery;
 use crate::sim::REGISTRY;
 use crate::wire::{ApiKey, all_apis, api_name};
 
@@ -346,6 +347,23 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "mirror-duplicates" => Query::MirrorDuplicates(group(cursor)?),
         "mirror-skipped" => Query::MirrorSkipped(group(cursor)?),
         "coordinator" => Query::Coordinator(group(cursor)?),
+        other => Query::Streams(streams_query(cursor, other, at)?),
+    })
+}
+
+fn streams_query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<StreamsQuery, Error> {
+    let (application, instance) = ("an application's name", "an instance's name, such as `wc-1`,");
+    Ok(match name {
+        "count" => {
+            let application = argument(cursor, application)?.0;
+            cursor.expect_sign(",", "and a key follow the application")?;
+            StreamsQuery::Count(application, argument(cursor, "a key")?.0)
+        }
+        "counted" => StreamsQuery::Counted(argument(cursor, application)?.0),
+        "overcount" => StreamsQuery::Overcount(argument(cursor, application)?.0),
+        "tasks" => StreamsQuery::Tasks(argument(cursor, instance)?.0),
+        "standbys" => StreamsQuery::Standbys(argument(cursor, instance)?.0),
+        "restored" => StreamsQuery::Restored(argument(cursor, instance)?.0),
         unknown => return Err(unknown_function(unknown, at)),
     })
 }

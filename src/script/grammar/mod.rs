@@ -14,6 +14,7 @@ mod looking;
 mod programs;
 mod registry;
 mod setup;
+mod streams;
 mod workload;
 
 use super::ast::{Line, Script, Statement};
@@ -26,12 +27,13 @@ use crate::sim::Command;
 use crate::tools::ToolInput;
 
 /// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 50] = [
+const VERBS: [&str; 51] = [
     "cluster",
     "broker",
     "producer",
     "consumer",
     "copier",
+    "streams",
     "registry",
     "program",
     "mirror",
@@ -209,6 +211,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "worker" => connect::worker(verb, cursor),
         "sql" => connect::sql(cursor),
         "feed" => connect::feed(cursor),
+        "streams" => streams::streams(verb, cursor),
         "send" => clients::send(cursor),
         "begin" => clients::begin(cursor),
         "abort" => clients::abort(cursor),

@@ -142,6 +142,7 @@ pub(in crate::view) fn command_words(command: &Command) -> Option<String> {
             format!("started {name}")
         }
         Command::Program(deployment) => format!("deployed {}", deployment.name),
+        Command::Streams(command) => crate::view::narrate::streams::command_words(command),
         Command::Close { client } => format!("closed {client}"),
         Command::Restart(restart) => format!("restarted {}", restart.client()),
         Command::Send { producer, .. } => format!("sent a record with {producer}"),

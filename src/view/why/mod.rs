@@ -23,6 +23,7 @@ mod schemas;
 mod sending;
 mod settings;
 mod silence;
+mod streams;
 #[cfg(test)]
 mod tests;
 mod transactions;
@@ -153,6 +154,8 @@ pub enum About {
     Written(TopicPartition, i64),
     /// What a producer last wrote, by its name: how it came to its partition, and in whose company.
     Sent(Arc<str>),
+    /// The last task that an instance of a Streams application has restored.
+    Restored(Arc<str>),
 }
 
 impl About {
@@ -181,6 +184,7 @@ impl fmt::Display for About {
             Self::Client(name) => write!(f, "client({name})"),
             Self::Received(name) => write!(f, "received({name})"),
             Self::Written(tp, offset) => write!(f, "written({tp}, {offset})"),
+            Self::Restored(name) => write!(f, "restored({name})"),
             Self::Sent(name) => write!(f, "sent({name})"),
         }
     }
@@ -223,6 +227,7 @@ impl FromStr for About {
             "never-read" => name().map(Self::NeverRead),
             "client" => name().map(Self::Client),
             "received" => name().map(Self::Received),
+            "restored" => name().map(Self::Restored),
             "sent" => name().map(Self::Sent),
             _ => None,
         };
@@ -323,6 +328,7 @@ impl Past<'_> {
                 Fact::Registry(RegistryFact::NotDeserialized { partition, offset, reason }) => {
                     self.not_deserialized(note, partition, *offset, reason)
                 }
+                Fact::Streams(fact @ crate::machine::StreamsFact::Restored { .. }) => self.restored(note, fact),
                 Fact::Processed { .. } => self.read_again(note, fact),
                 Fact::OffsetReset { .. } => self.passed_over(note, fact),
                 Fact::SegmentsDeleted { .. } | Fact::LogStartMoved { .. } => self.dropped(note, fact),

@@ -334,6 +334,7 @@ impl<'a> Past<'a> {
             }
             About::Received(name) => self.last_begun(name),
             About::Written(tp, offset) => self.last_written(tp, *offset),
+            About::Restored(instance) => self.last_restored(instance),
             About::Sent(producer) => self.last_sent(producer),
             About::ReadTwice(group) => self.last_read_again(group),
             About::NeverRead(group) => self.last_passed_over(group),

@@ -1,0 +1,190 @@
+//! Kafka Streams applications in a world: starting and changing them, and what their stores hold.
+
+use super::host::Node;
+use super::world::World;
+use super::{Applied, CommandError};
+use crate::base::{EventId, HostId, Sort, SortedMap, TopicPartition};
+use crate::client::ApplicationKind;
+use crate::storage::{DiskFault, Log};
+use crate::streams::{self, Instance, InstanceState, Store, StreamsConfig, TaskState};
+use crate::wire::control;
+use crate::wire::records::{self, Record};
+use serde::{Deserialize, Serialize};
+use std::any::Any;
+use std::sync::Arc;
+
+/// What `streams` asks for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StreamsCommand {
+    /// A new application with so many instances.
+    Start(Box<StreamsConfig>, u32),
+    /// A change of one that is there.
+    Change {
+        /// Its name.
+        application: String,
+        /// How many of its instances are to run.
+        instances: Option<u32>,
+        /// Properties with which its instances start again.
+        properties: Vec<(String, String)>,
+    },
+}
+
+/// An application's last count or sum, as its running tasks have it now.
+#[derive(Debug)]
+pub struct Counts<'a> {
+    /// The store of each task that runs.
+    pub stores: Vec<&'a Store>,
+    /// Whether every task runs somewhere.
+    pub is_complete: bool,
+}
+
+impl World {
+    /// The instances of an application, running or not. The first is `NAME-1`.
+    pub fn instances<'a>(&'a self, application: &'a str) -> impl Iterator<Item = (HostId, &'a Instance)> {
+        self.processes::<Instance>().filter(move |(_, instance)| *instance.next_config().application == *application)
+    }
+
+    pub(super) fn streams(&mut self, line: &str, command: &StreamsCommand) -> Result<Applied, CommandError> {
+        let (config, instances, restarts) = match command {
+            StreamsCommand::Start(config, _) if self.instances(&config.application).next().is_some() => {
+                let name = &config.application;
+                return Err(CommandError(format!(
+                    "there is an application {name} already; `streams {name} --instances 3` or `--property` changes it"
+                )));
+            }
+            StreamsCommand::Start(config, instances) => (Arc::new((**config).clone()), Some(*instances), false),
+            StreamsCommand::Change { application, instances, properties } => {
+                let missing = format!("there is no application {application}; a new one needs `--from` and a topic");
+                let (_, first) = self.instances(application).next().ok_or(CommandError(missing))?;
+                let config = first.next_config().with(properties).map_err(|error| CommandError(error.0))?;
+                (Arc::new(config), *instances, !properties.is_empty())
+            }
+        };
+        let hosts: Vec<HostId> = self.instances(&config.application).map(|(host, _)| host).collect();
+        if let Some(paused) = hosts.iter().find(|host| self.is_paused(**host)) {
+            return Err(CommandError(format!("{} is paused", self.host_name(*paused))));
+        }
+        let numbers = hosts.len() as u32 + 1..=instances.unwrap_or(0);
+        let names: Vec<String> = numbers.map(|number| format!("{}-{number}", config.application)).collect();
+        for name in &names {
+            self.check_new_process(ApplicationKind::Streams, name)?;
+        }
+        let cause = self.commanded(line);
+        for (at, host) in hosts.into_iter().enumerate() {
+            self.with_process::<Instance>(host, cause, |instance, _| instance.configure(config.clone()));
+            let runs = instances.map_or(self.is_running(host), |count| at < count as usize);
+            self.deploy_instance(host, runs, restarts, cause);
+        }
+        for name in names {
+            let instance = Instance::new(&name, config.clone(), self.bootstrap());
+            self.start_process(ApplicationKind::Streams, &name, Box::new(instance), cause);
+        }
+        Ok(Applied::Done)
+    }
+
+    /// Starts, stops or restarts an instance, as far as it is not as wanted.
+    fn deploy_instance(&mut self, host: HostId, runs: bool, restarts: bool, cause: EventId) {
+        let state = self.instance(host).map(Instance::state);
+        let is_over = matches!(state, Some(InstanceState::Error | InstanceState::PendingShutdown));
+        match (self.is_running(host), runs) {
+            (false, true) => self.start(host, cause),
+            (true, _) if !runs || restarts || is_over => {
+                self.host_mut(host).restarts = runs;
+                self.stop(host, cause);
+            }
+            _ => {}
+        }
+    }
+
+    /// The instance on a host, if that is one.
+    pub fn instance(&self, host: HostId) -> Option<&Instance> {
+        self.processes::<Instance>().find(|(id, _)| *id == host).map(|(_, instance)| instance)
+    }
+
+    /// Of the faults of disks, an instance knows only the loss of its state directory.
+    pub(super) fn check_instance_disk(
+        &self,
+        host: HostId,
+        path: Option<&str>,
+        fault: DiskFault,
+    ) -> Result<(), CommandError> {
+        let name = self.host_name(host);
+        Err(CommandError(match (path, fault) {
+            (None, DiskFault::Replace) if !self.is_running(host) => return Ok(()),
+            (None, DiskFault::Replace) => format!("{name} is running: stop or crash it before you replace its disk"),
+            _ => format!("{name} has only a state directory; `replace disk {name}` empties it"),
+        }))
+    }
+
+    pub(super) fn replace_instance_disk(&mut self, host: HostId) {
+        if let Node::Application(process) = &mut self.host_mut(host).node
+            && let Some(instance) = (&mut **process as &mut dyn Any).downcast_mut::<Instance>()
+        {
+            instance.lose_disk();
+        }
+    }
+
+    /// The stores of an application's last count or sum; none if it has no such store.
+    pub fn counts<'a>(&'a self, application: &'a str) -> Option<Counts<'a>> {
+        let name = self.instances(application).next()?.1.next_config().topology.result_store()?;
+        let mut running: Vec<_> = self.instances(application).filter(|(host, _)| self.is_running(*host)).collect();
+        // A paused instance may still hold a task that another has taken over. The later generation counts.
+        running.order_by_key(|(_, it)| it.generation());
+        let tasks = running.iter().flat_map(|(_, it)| it.tasks()).filter(|task| task.state == TaskState::Running);
+        let stores = tasks.flat_map(|task| &task.stores).filter(|store| store.name == *name);
+        let mut by_partition = SortedMap::new();
+        for store in stores {
+            by_partition.insert(store.changelog.partition, store);
+        }
+        let stores: Vec<&Store> = by_partition.into_values().collect();
+        let is_complete = stores.first().is_some_and(|it| self.logs_of(&it.changelog.topic).len() == stores.len());
+        Some(Counts { stores, is_complete })
+    }
+
+    /// By how much an application's counts are higher than all committed records of its sources would make them. A record
+    /// that is not counted yet hides one that was counted twice, so this is exact only when the application has caught up.
+    /// None while a task runs nowhere, and when the sources no longer have all their records.
+    pub fn overcount(&self, application: &str) -> Option<i64> {
+        let counts = self.counts(application).filter(|counts| counts.is_complete)?;
+        let topology = &self.instances(application).next()?.1.next_config().topology;
+        let is_whole = |log: Option<&Log>| log.is_some_and(|log| log.log_start_offset() == 0);
+        if !topology.sources().flat_map(|topic| self.logs_of(topic)).all(is_whole) {
+            return None;
+        }
+        let right = streams::replay(topology, &|topic| {
+            let mut all: Vec<Record> = self.logs_of(topic).into_iter().flatten().flat_map(committed_records).collect();
+            all.order_by_key(|record| record.timestamp_ms);
+            all
+        })?;
+        let too_high = |store: &&Store| {
+            let over = |key: &[u8]| store.number(key).unwrap_or(0).saturating_sub(right.number(key).unwrap_or(0));
+            store.entries().map(|(key, _)| over(key).max(0)).fold(0, i64::saturating_add)
+        };
+        Some(counts.stores.iter().map(too_high).fold(0, i64::saturating_add))
+    }
+
+    /// The leader's log of each partition of a topic, if it has a leader.
+    fn logs_of(&self, topic: &str) -> Vec<Option<&Log>> {
+        let partitions = (0..).map(|index| TopicPartition::new(topic, index));
+        let known = partitions.map_while(|tp| Some((self.partition(&tp)?.leader, tp)));
+        known.map(|(leader, tp)| self.replica(leader?, &tp)).collect()
+    }
+}
+
+/// The records of a log that no open or aborted transaction has written.
+fn committed_records(log: &Log) -> Vec<Record> {
+    let (mut all, mut open): (Vec<Record>, SortedMap<i64, Vec<Record>>) = Default::default();
+    for batch in log.batches_from(log.log_start_offset()) {
+        let Ok(header) = records::header(&batch.bytes) else { continue };
+        if header.is_control() {
+            let written = open.remove(&header.producer_id).unwrap_or_default();
+            if control::end_of_transaction(&batch.bytes) == Some(true) {
+                all.extend(written);
+            }
+            continue;
+        }
+        let into = if header.is_transactional() { open.entry(header.producer_id).or_default() } else { &mut all };
+        into.extend(records::decode(&batch.bytes).unwrap_or_default().into_iter().map(|(_, record)| record));
+    }
+    all
+}

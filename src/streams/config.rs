@@ -1,0 +1,212 @@
+//! An application's configs under Kafka's names (`StreamsConfig`), and those of its clients.
+
+use super::Topology;
+use crate::base::{SimDuration, nearest};
+use crate::client::{ConfigError, ConsumerConfig, GroupProtocol, OffsetReset, ProducerConfig};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// The configs that are Streams' own and are built.
+const OWN: [&str; 11] = [
+    "processing.guarantee",
+    "commit.interval.ms",
+    "statestore.cache.max.bytes",
+    "num.standby.replicas",
+    "acceptable.recovery.lag",
+    "max.warmup.replicas",
+    "probing.rebalance.interval.ms",
+    "replication.factor",
+    "repartition.purge.interval.ms",
+    "state.cleanup.delay.ms",
+    "num.stream.threads",
+];
+
+/// Configs of its clients that Streams sets itself.
+const FIXED: [&str; 7] = [
+    "application.id",
+    "client.id",
+    "group.id",
+    "enable.auto.commit",
+    "allow.auto.create.topics",
+    "partition.assignment.strategy",
+    "transactional.id",
+];
+
+/// What every instance of an application is started with.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StreamsConfig {
+    /// `application.id`: also the id of its group.
+    pub application: Arc<str>,
+    /// What it does.
+    pub topology: Topology,
+    /// The properties that were given, in order.
+    pub properties: Vec<(String, String)>,
+    /// `processing.guarantee` is `exactly_once_v2`.
+    pub exactly_once: bool,
+    /// `commit.interval.ms`.
+    pub commit_interval: SimDuration,
+    pub(super) cache_max_bytes: usize,
+    pub(super) num_standby_replicas: usize,
+    pub(super) acceptable_recovery_lag: i64,
+    pub(super) max_warmup_replicas: usize,
+    pub(super) probing_rebalance_interval: SimDuration,
+    /// None is the broker's default.
+    pub(super) replication_factor: Option<i16>,
+    pub(super) purge_interval: SimDuration,
+    pub(super) cleanup_delay: SimDuration,
+    /// What `topic.` properties add to the configs of internal topics.
+    pub(super) topic: Vec<(String, String)>,
+    pub(super) consumer: ConsumerConfig,
+    pub(super) producer: ProducerConfig,
+}
+
+impl StreamsConfig {
+    /// Kafka's defaults but for these properties. Of two with one name the later counts.
+    ///
+    /// # Errors
+    /// What Kafka refuses, and what is not built.
+    pub fn new(application: &str, topology: Topology, properties: Vec<(String, String)>) -> Result<Self, ConfigError> {
+        let guarantee = properties.iter().rfind(|(name, _)| name == "processing.guarantee");
+        let exactly_once = guarantee.is_some_and(|(_, value)| value == "exactly_once_v2");
+        let mut config = Self {
+            application: application.into(),
+            topology,
+            properties: Vec::new(),
+            exactly_once,
+            commit_interval: SimDuration::from_millis(if exactly_once { 100 } else { 30_000 }),
+            cache_max_bytes: 10 << 20,
+            num_standby_replicas: 0,
+            acceptable_recovery_lag: 10_000,
+            max_warmup_replicas: 2,
+            probing_rebalance_interval: SimDuration::from_secs(600),
+            replication_factor: None,
+            purge_interval: SimDuration::from_secs(30),
+            cleanup_delay: SimDuration::from_secs(600),
+            topic: Vec::new(),
+            consumer: consumer(application)?,
+            producer: producer(exactly_once)?,
+        };
+        for (name, value) in &properties {
+            config.set(name, value)?;
+        }
+        config.properties = properties;
+        config.consumer.read_committed |= exactly_once;
+        config.validate().map(|()| config)
+    }
+
+    /// The same with more properties.
+    ///
+    /// # Errors
+    /// As [`StreamsConfig::new`].
+    pub fn with(&self, properties: &[(String, String)]) -> Result<Self, ConfigError> {
+        Self::new(&self.application, self.topology.clone(), [&self.properties[..], properties].concat())
+    }
+
+    fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+        let invalid = |why: &str| ConfigError(format!("Invalid value {value} for configuration {name}: {why}"));
+        let number = |least: i64, most: i64| match value.parse::<i64>() {
+            Err(_) => Err(invalid("Not a number of type LONG")),
+            Ok(number) if number < least => Err(invalid(&format!("Value must be at least {least}"))),
+            Ok(number) => Ok(number.min(most)),
+        };
+        // More than a century is as good as never, and can still be added to a moment.
+        let millis = |least: i64| number(least, 1 << 42).map(|ms| SimDuration::from_millis(ms as u64));
+        let count = |least: i64| number(least, i32::MAX.into()).map(|count| count as usize);
+        match name {
+            "processing.guarantee" if ["at_least_once", "exactly_once_v2"].contains(&value) => {}
+            "processing.guarantee" => return Err(invalid("String must be one of: at_least_once, exactly_once_v2")),
+            "commit.interval.ms" => self.commit_interval = millis(0)?,
+            "statestore.cache.max.bytes" | "cache.max.bytes.buffering" => self.cache_max_bytes = count(0)?,
+            "num.standby.replicas" => self.num_standby_replicas = count(0)?,
+            "acceptable.recovery.lag" => self.acceptable_recovery_lag = number(0, i64::MAX)?,
+            "max.warmup.replicas" => self.max_warmup_replicas = count(1)?,
+            "probing.rebalance.interval.ms" => self.probing_rebalance_interval = millis(60_000)?,
+            "replication.factor" => {
+                self.replication_factor = Some(number(-1, i16::MAX.into())? as i16).filter(|factor| *factor >= 0);
+            }
+            "repartition.purge.interval.ms" => self.purge_interval = millis(0)?,
+            "state.cleanup.delay.ms" => self.cleanup_delay = millis(0)?,
+            "num.stream.threads" if value == "1" => {}
+            "num.stream.threads" => {
+                return Err(ConfigError(format!("{name}={value} is not built: an instance has one thread")));
+            }
+            _ => return self.set_of_clients(name, value),
+        }
+        Ok(())
+    }
+
+    /// A property with a prefix is for that client. One without is for each client that has it.
+    fn set_of_clients(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
+        let of_consumer = name.strip_prefix("consumer.").or(name.strip_prefix("main.consumer."));
+        let of_producer = name.strip_prefix("producer.");
+        if FIXED.contains(&of_consumer.or(of_producer).unwrap_or(name)) {
+            return Err(ConfigError(format!("{name} cannot be set: the application sets it by its name")));
+        }
+        match (of_consumer, of_producer, name.strip_prefix("topic.")) {
+            (Some(name), ..) => self.consumer.set(name, value),
+            (_, Some(name), _) => self.producer.set(name, value),
+            (.., Some(name)) => {
+                self.topic.push((name.into(), value.into()));
+                Ok(())
+            }
+            _ => match (self.consumer.set(name, value), self.producer.set(name, value)) {
+                (Err(one), Err(other)) => {
+                    let of_client = [one, other].into_iter().find(|error| !error.0.starts_with("Kafka has no config"));
+                    Err(of_client.unwrap_or_else(|| unknown(name)))
+                }
+                _ => Ok(()),
+            },
+        }
+    }
+
+    fn validate(&self) -> Result<(), ConfigError> {
+        if self.consumer.group_protocol != GroupProtocol::Classic {
+            return Err(ConfigError("a Streams application uses group.protocol=classic; no other is built".into()));
+        }
+        let (timeout, interval) = (self.producer.transaction_timeout_ms, self.commit_interval.as_millis());
+        if self.exactly_once && i64::from(timeout) < interval as i64 {
+            return Err(ConfigError(format!(
+                "transaction.timeout.ms={timeout} is less than commit.interval.ms={interval}: every transaction would \
+                 time out before its commit"
+            )));
+        }
+        self.consumer.validate()?;
+        let transactional_id = self.exactly_once.then(|| self.application.to_string());
+        ProducerConfig { transactional_id, ..self.producer.clone() }.validate()
+    }
+}
+
+fn unknown(name: &str) -> ConfigError {
+    let hint = match nearest(name, &OWN) {
+        Some(near) => format!("did you mean {near}?"),
+        None => format!("built are {}, and the configs of consumers and producers", OWN.join(", ")),
+    };
+    ConfigError(format!("a Streams application has no config {name} here; {hint}"))
+}
+
+/// What Streams changes in a consumer's defaults.
+fn consumer(application: &str) -> Result<ConsumerConfig, ConfigError> {
+    let mut config = ConsumerConfig {
+        group_id: Some(application.into()),
+        enable_auto_commit: Some(false),
+        auto_offset_reset: OffsetReset::Earliest,
+        allow_auto_create_topics: false,
+        max_poll_records: 1_000,
+        ..ConsumerConfig::default()
+    };
+    // It rebalances as this assignor does, under a name of its own.
+    config.set("partition.assignment.strategy", "org.apache.kafka.clients.consumer.CooperativeStickyAssignor")?;
+    config.application.by_hand = true;
+    Ok(config)
+}
+
+/// What it changes in a producer's.
+fn producer(exactly_once: bool) -> Result<ProducerConfig, ConfigError> {
+    let mut config = ProducerConfig::default();
+    config.set("linger.ms", "100")?;
+    if exactly_once {
+        config.set("delivery.timeout.ms", "2147483647")?;
+        config.set("transaction.timeout.ms", "10000")?;
+    }
+    Ok(config)
+}

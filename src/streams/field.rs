@@ -1,0 +1,142 @@
+//! The parts of a record that operators look at, and conditions on them. They stand for the lambdas of a real application.
+
+use crate::base::Json;
+use crate::wire::records::Record;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::cmp::Ordering;
+use std::fmt;
+
+/// A part of a record: `key`, `value`, `value.customer.city`, `lower(value)`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Field {
+    of_key: bool,
+    /// Names of fields in JSON, from the outside in.
+    path: Vec<String>,
+    /// One of [`FUNCTIONS`].
+    function: Option<String>,
+}
+
+const FUNCTIONS: [&str; 3] = ["lower", "upper", "length"];
+
+impl Field {
+    /// Reads one.
+    ///
+    /// # Errors
+    /// What would be right.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let call = text.strip_suffix(')').and_then(|call| call.split_once('('));
+        let (function, inner) = call.map_or((None, text), |(function, inner)| (Some(function), inner));
+        let mut names = inner.split('.');
+        let first = names.next().unwrap_or_default();
+        let path: Vec<String> = names.map(str::to_owned).collect();
+        let is_name = |name: &String| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "_-".contains(c));
+        if !["key", "value"].contains(&first)
+            || !path.iter().all(is_name)
+            || function.is_some_and(|function| !FUNCTIONS.contains(&function))
+        {
+            return Err(format!(
+                "`{text}` is no part of a record; that is `key`, `value`, a JSON field such as `value.amount`, or \
+                 `lower(…)`, `upper(…)` or `length(…)` of one"
+            ));
+        }
+        Ok(Self { of_key: first == "key", path, function: function.map(str::to_owned) })
+    }
+
+    /// Whether it is just the key.
+    pub(super) fn is_key(&self) -> bool {
+        self.of_key && self.path.is_empty() && self.function.is_none()
+    }
+
+    /// What a record has there; none for null, and for a field that it lacks.
+    pub(super) fn of(&self, record: &Record) -> Option<Bytes> {
+        let mut bytes = if self.of_key { record.key.clone()? } else { record.value.clone()? };
+        if !self.path.is_empty() {
+            let json = Json::parse(std::str::from_utf8(&bytes).ok()?).ok()?;
+            bytes = match self.path.iter().try_fold(&json, |json, name| json.field(name))? {
+                Json::Null => return None,
+                Json::Text(text) => text.clone().into(),
+                other => other.to_string().into(),
+            };
+        }
+        let text = || String::from_utf8_lossy(&bytes);
+        Some(match self.function.as_deref() {
+            None => return Some(bytes),
+            Some("lower") => text().to_lowercase().into(),
+            Some("upper") => text().to_uppercase().into(),
+            Some(_) => text().chars().count().to_string().into(),
+        })
+    }
+}
+
+impl fmt::Display for Field {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut text = String::from(if self.of_key { "key" } else { "value" });
+        self.path.iter().for_each(|name| text += &format!(".{name}"));
+        match &self.function {
+            Some(function) => write!(f, "{function}({text})"),
+            None => f.write_str(&text),
+        }
+    }
+}
+
+/// What a filter asks of a record: `value.amount >= 100`, `value contains kafka`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Condition {
+    field: Field,
+    /// One of [`COMPARISONS`].
+    comparison: String,
+    operand: String,
+}
+
+/// Those that begin like another stand before it.
+const COMPARISONS: [&str; 7] = ["!=", "<=", ">=", "=", "<", ">", " contains "];
+
+impl Condition {
+    /// Reads one.
+    ///
+    /// # Errors
+    /// What would be right.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let found = COMPARISONS.iter().filter_map(|sign| Some((text.find(sign)?, *sign))).min_by_key(|(at, _)| *at);
+        let parts = found.map(|(at, sign)| (text[..at].trim(), sign, text[at + sign.len()..].trim()));
+        let Some((field, sign, operand)) = parts.filter(|(.., rest)| !rest.is_empty() && !rest.starts_with('=')) else {
+            return Err(format!(
+                "`{text}` is no condition; that is one such as 'value.amount >= 100', in quotes, with =, !=, <, <=, >, \
+                 >= or contains"
+            ));
+        };
+        Ok(Self { field: Field::parse(field)?, comparison: sign.trim().into(), operand: operand.into() })
+    }
+
+    /// Whether a record meets it. Numbers compare as numbers. A record without the field meets none.
+    pub(super) fn holds(&self, record: &Record) -> bool {
+        let Some(bytes) = self.field.of(record) else { return false };
+        let text = String::from_utf8_lossy(&bytes);
+        let order = match (text.parse::<f64>(), self.operand.parse::<f64>()) {
+            (Ok(left), Ok(right)) => left.partial_cmp(&right),
+            (Err(_), Ok(_)) => None,
+            (_, Err(_)) => Some((*text).cmp(&self.operand)),
+        };
+        match self.comparison.as_str() {
+            "=" => order == Some(Ordering::Equal),
+            "!=" => order != Some(Ordering::Equal),
+            "<" => order.is_some_and(Ordering::is_lt),
+            "<=" => order.is_some_and(Ordering::is_le),
+            ">" => order.is_some_and(Ordering::is_gt),
+            ">=" => order.is_some_and(Ordering::is_ge),
+            _ => text.contains(&self.operand),
+        }
+    }
+}
+
+impl fmt::Display for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {} {}", self.field, self.comparison, self.operand)
+    }
+}
+
+/// The whole number that bytes spell.
+pub(super) fn number(bytes: &[u8]) -> Option<i64> {
+    std::str::from_utf8(bytes).ok()?.trim().parse().ok()
+}

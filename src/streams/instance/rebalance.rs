@@ -1,0 +1,154 @@
+//! The stream thread's part in a rebalance: what it says when it joins, and how it opens and closes tasks.
+
+use super::{Checkpoint, Doing, Instance};
+use crate::base::{SimDuration, SimTime, SortedMap};
+use crate::client::RebalanceStep;
+use crate::machine::{Ctx, Fact, StreamsFact};
+use crate::streams::protocol::{AssignmentInfo, MISSING_SOURCE_TOPIC, NEVER, RUNNING, SubscriptionInfo};
+use crate::streams::{Store, Task, TaskId, TaskState};
+use bytes::Bytes;
+use std::sync::Arc;
+
+impl Instance {
+    pub(super) fn take_step(&mut self, step: RebalanceStep, ctx: &mut Ctx<'_>) {
+        match step {
+            RebalanceStep::Subscribe => {
+                self.clean_up(ctx.now());
+                self.joins = self.joins.wrapping_add(1);
+                let info = SubscriptionInfo {
+                    process: self.process_id(),
+                    offset_sums: self.offset_sums(),
+                    unique: self.joins,
+                };
+                self.consumer.subscribe_with(info.encode());
+            }
+            RebalanceStep::Assign(members, partitions) => {
+                self.doing = Doing::Assigning;
+                self.lead(members, &partitions, ctx);
+            }
+            RebalanceStep::Assigned(user_data) => self.assigned(user_data.as_ref(), ctx),
+            RebalanceStep::Lost => self.drop_active_tasks("it is no longer a member of its group".into(), ctx),
+        }
+    }
+
+    /// How much it has of each task with state, in memory or on its disk.
+    fn offset_sums(&self) -> SortedMap<TaskId, i64> {
+        let sum = |stores: &[Store]| stores.iter().map(|store| (store.offset - 1).max(0)).sum::<i64>();
+        let on_disk = self.directory.checkpoints.iter().map(|(id, checkpoint)| (*id, sum(&checkpoint.stores)));
+        let mut sums: SortedMap<TaskId, i64> = on_disk.collect();
+        for task in self.tasks().filter(|task| !task.stores.is_empty()) {
+            sums.insert(task.id, if task.state == TaskState::Running { RUNNING } else { sum(&task.stores) });
+        }
+        sums
+    }
+
+    /// Deletes the files of tasks that have been elsewhere for `state.cleanup.delay.ms`.
+    fn clean_up(&mut self, now: SimTime) {
+        let delay = self.config.cleanup_delay;
+        self.directory.checkpoints.retain(|_, files| files.unused_since.is_none_or(|since| now < since + delay));
+    }
+
+    fn assigned(&mut self, user_data: Option<&Bytes>, ctx: &mut Ctx<'_>) {
+        let subtopologies = self.config.topology.subtopologies.len();
+        let fits = |info: &AssignmentInfo| {
+            info.active.iter().chain(info.standby.keys()).all(|task| task.subtopology < subtopologies)
+        };
+        let Some(info) = user_data.and_then(|bytes| AssignmentInfo::decode(bytes)).filter(fits) else {
+            return self.fail("Failed to decode AssignmentInfo".into(), ctx);
+        };
+        if info.error != 0 {
+            let what = match info.error {
+                MISSING_SOURCE_TOPIC => "One or more source topics were missing during rebalance",
+                _ => "Hit an unexpected exception during task assignment phase of rebalance",
+            };
+            // Only the leader knows more.
+            let why = self.jobs.refusal.take().map(|why| format!(": {why}")).unwrap_or_default();
+            return self.fail(format!("{what}{why}"), ctx);
+        }
+        self.member = self.consumer.group_metadata();
+        let wait = SimDuration::from_millis(
+            info.next_rebalance_ms.saturating_sub(ctx.wall_clock_ms()).clamp(0, 1 << 42) as u64,
+        );
+        self.next_rebalance = (info.next_rebalance_ms != NEVER).then(|| (ctx.now() + wait, info.next_rebalance_ms));
+        let must_commit = self.tasks().any(|task| task.needs_commit() && !info.active.contains(&task.id));
+        if must_commit {
+            self.assignment = Some(info);
+            return self.commit(ctx);
+        }
+        self.take_tasks(&info, ctx);
+        if !info.active.is_empty() {
+            self.begin_transaction(ctx);
+        }
+    }
+
+    /// Closes the tasks that it no longer has, and opens the new ones.
+    pub(super) fn take_tasks(&mut self, info: &AssignmentInfo, ctx: &mut Ctx<'_>) {
+        let before = self.task_names();
+        let goes = |task: &Task| match task.state {
+            TaskState::Standby => !info.standby.contains_key(&task.id),
+            _ => !info.active.contains(&task.id),
+        };
+        self.close_tasks(&goes, ctx);
+        let active = info.active.iter().map(|id| (*id, TaskState::Restoring));
+        for (id, state) in active.chain(info.standby.keys().map(|id| (*id, TaskState::Standby))) {
+            if !self.tasks.contains_key(&id) {
+                self.open_task(id, state, ctx);
+            }
+        }
+        for (_, files) in self.directory.checkpoints.iter_mut().filter(|(id, _)| !self.tasks.contains_key(*id)) {
+            files.unused_since.get_or_insert(ctx.now());
+        }
+        let (active, standby) = self.task_names();
+        if (&active, &standby) != (&before.0, &before.1) {
+            ctx.fact(Fact::Streams(StreamsFact::Tasks { active, standby }));
+        }
+    }
+
+    /// Its active tasks and its standby tasks.
+    fn task_names(&self) -> (Vec<Arc<str>>, Vec<Arc<str>>) {
+        let names = |standby: bool| {
+            let tasks = self.tasks().filter(|task| (task.state == TaskState::Standby) == standby);
+            tasks.map(|task| task.id.to_string().into()).collect()
+        };
+        (names(false), names(true))
+    }
+
+    /// A task begins with what the disk has of it.
+    fn open_task(&mut self, id: TaskId, state: TaskState, ctx: &mut Ctx<'_>) {
+        let mut task = Task::new(id, &self.config.topology.subtopologies[id.subtopology], state);
+        if let Some(files) = self.directory.checkpoints.get_mut(&id) {
+            (task.stores, files.unused_since) = (files.stores.clone(), None);
+        }
+        self.tasks.insert(id, task);
+        if state == TaskState::Standby {
+            self.read_changelogs(id, ctx);
+        }
+    }
+
+    /// Closes some tasks. A task whose work is all committed leaves a checkpoint. Exactly once, any other is wiped.
+    pub(super) fn close_tasks(&mut self, closes: &dyn Fn(&Task) -> bool, ctx: &Ctx<'_>) {
+        let ids: Vec<TaskId> = self.tasks().filter(|task| closes(task)).map(|task| task.id).collect();
+        for id in ids {
+            let task = self.tasks.remove(&id).expect("it was found");
+            task.stores.iter().for_each(|store| self.restore_consumer.unassign(&store.changelog));
+            if task.needs_commit() && self.config.exactly_once {
+                self.directory.checkpoints.remove(&id);
+            } else if !task.needs_commit() && !task.stores.is_empty() {
+                let files = Checkpoint { stores: task.stores, unused_since: Some(ctx.now()) };
+                self.directory.checkpoints.insert(id, files);
+            }
+        }
+    }
+
+    /// When it joins again because its leader said so.
+    pub(super) fn rebalance_due_at(&self) -> Option<SimTime> {
+        self.next_rebalance.filter(|_| self.consumer.is_stable()).map(|(at, _)| at)
+    }
+
+    pub(super) fn rebalance_if_due(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let is_due = self.rebalance_due_at().is_some_and(|at| at <= ctx.now());
+        let Some((_, planned_ms)) = self.next_rebalance.take_if(|_| is_due) else { return false };
+        self.consumer.enforce_rebalance(&format!("triggered followup rebalance scheduled for {planned_ms}"), ctx);
+        true
+    }
+}

@@ -1,0 +1,106 @@
+//! Stores that read their changelogs (`StoreChangelogReader`): a standby for as long as it is one, a new active task up to
+//! where its changelogs ended when it came.
+
+use super::{Checkpoint, Instance};
+use crate::client::SeekTo;
+use crate::machine::{Ctx, Fact, Mutant, StreamsFact};
+use crate::streams::leader::Ends;
+use crate::streams::{Store, Task, TaskId, TaskState};
+
+/// A task writes a checkpoint when its changelogs have grown by so much (`OFFSET_DELTA_THRESHOLD_FOR_CHECKPOINT`).
+const CHECKPOINT_DELTA: i64 = 10_000;
+
+impl Instance {
+    /// Has the restore consumer read on from where a task's stores are.
+    pub(super) fn read_changelogs(&mut self, id: TaskId, ctx: &mut Ctx<'_>) {
+        for store in &self.tasks[&id].stores {
+            let from = if store.offset > 0 { SeekTo::Offset(store.offset) } else { SeekTo::Beginning };
+            self.restore_consumer.assign_also(&store.changelog, from, ctx);
+        }
+    }
+
+    /// Whether a task cannot restore before it knows where its changelogs end.
+    pub(super) fn lacks_ends(task: &Task) -> bool {
+        task.state == TaskState::Restoring && task.restoring.is_none() && !task.stores.is_empty()
+    }
+
+    /// These tasks now know how far they have to read.
+    pub(super) fn begin_restoring(&mut self, ids: &[TaskId], ends: &Ends, ctx: &mut Ctx<'_>) {
+        for id in ids {
+            let Some(task) = self.tasks.get_mut(id).filter(|task| Self::lacks_ends(task)) else { continue };
+            let end = |store: &Store| ends.get(&store.changelog).copied().unwrap_or(0);
+            // The changelog has lost records, or is a new topic: what the disk has is of another history.
+            if task.stores.iter().any(|store| store.offset > end(store)) {
+                *task = Task::new(*id, &self.config.topology.subtopologies[id.subtopology], TaskState::Restoring);
+            }
+            task.restoring = Some(task.stores.iter().map(|store| (store.offset, end(store))).collect());
+            if task.stores.iter().any(|store| store.offset < end(store)) {
+                self.read_changelogs(*id, ctx);
+            }
+        }
+    }
+
+    /// Puts what the restore consumer has read into the stores.
+    pub(super) fn follow_changelogs(&mut self) {
+        let records = self.restore_consumer.take_records();
+        for task in self.tasks.values_mut().filter(|task| task.state != TaskState::Running) {
+            for store in &mut task.stores {
+                for read in records.iter().filter(|read| read.partition.partition == task.id.partition) {
+                    if read.partition == store.changelog {
+                        store.restore(read.offset, &read.record);
+                        task.restored += 1;
+                    }
+                }
+                store.offset = self.restore_consumer.position(&store.changelog).unwrap_or(store.offset);
+                if !records.is_empty() {
+                    store.expire();
+                }
+            }
+        }
+        if !records.is_empty() {
+            self.checkpoint_if_far(TaskState::Standby);
+        }
+    }
+
+    /// Writes the checkpoints of tasks in a state that have come far since their last.
+    pub(super) fn checkpoint_if_far(&mut self, state: TaskState) {
+        let sum = |stores: &[Store]| stores.iter().map(|store| store.offset).sum::<i64>();
+        for task in self.tasks.values().filter(|task| task.state == state) {
+            let before = self.directory.checkpoints.get(&task.id).map_or(0, |files| sum(&files.stores));
+            if sum(&task.stores) - before > CHECKPOINT_DELTA {
+                let files = Checkpoint { stores: task.stores.clone(), unused_since: None };
+                self.directory.checkpoints.insert(task.id, files);
+            }
+        }
+    }
+
+    /// Starts the tasks that have their state and know their committed offsets; whether there were any.
+    pub(super) fn start_restored_tasks(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let mut started = false;
+        for task in self.tasks.values_mut().filter(|task| task.state == TaskState::Restoring) {
+            let spans = task.restoring.as_deref().unwrap_or_default();
+            let is_restored = task.stores.iter().zip(spans).all(|(store, (_, end))| store.offset >= *end)
+                || ctx.is_mutant(Mutant::TaskRunsBeforeItIsRestored);
+            let has_positions = task.inputs.iter().all(|input| self.consumer.position(&input.partition).is_some());
+            if Self::lacks_ends(task) || !is_restored || !has_positions {
+                continue;
+            }
+            if !task.stores.is_empty() {
+                let span = |(store, (from, _)): (&Store, &(i64, i64))| (store.changelog.clone(), *from, store.offset);
+                let changelogs = task.stores.iter().zip(spans).map(span).collect();
+                let (name, records) = (task.id.to_string().into(), task.restored);
+                ctx.fact(Fact::Streams(StreamsFact::Restored { task: name, changelogs, records }));
+                task.stores.iter().for_each(|store| self.restore_consumer.unassign(&store.changelog));
+                let files = Checkpoint { stores: task.stores.clone(), unused_since: None };
+                self.directory.checkpoints.insert(task.id, files);
+            }
+            for input in &mut task.inputs {
+                input.position = self.consumer.position(&input.partition).unwrap_or(0);
+            }
+            task.mark_committed(&self.config.topology.subtopologies[task.id.subtopology]);
+            (task.state, started) = (TaskState::Running, true);
+            self.restored += task.restored;
+        }
+        started
+    }
+}

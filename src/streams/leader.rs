@@ -1,0 +1,216 @@
+//! What the group's leader does between JoinGroup and SyncGroup (`StreamsPartitionAssignor`): it creates the internal topics,
+//! asks where the changelogs end, and assigns the tasks.
+
+use super::assignor::{self, Client, Limits};
+use super::protocol::{ASSIGNMENT_ERROR, AssignmentInfo, MISSING_SOURCE_TOPIC, NEVER, RUNNING, SubscriptionInfo};
+use super::topology::{StoreSpec, Topology};
+use super::{StreamsConfig, TaskId};
+use crate::base::{Sort, SortedMap, SortedSet, TopicPartition};
+use crate::client::admin::{Admin, NewTopic, Step, Stop, Throwable, caught};
+use crate::client::assignor::Member;
+use crate::wire::ErrorCode;
+use crate::wire::consumer_protocol::Assignment;
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// `windowstore.changelog.additional.retention.ms`: a day.
+const WINDOW_RETENTION_MS: u64 = 86_400_000;
+
+/// `max.request.partition.size.limit`.
+const PARTITION_LIMIT: i32 = 2_000;
+
+/// The timestamp that asks ListOffsets for a log's end.
+const LATEST: i64 = -1;
+
+/// Where changelogs end.
+pub(super) type Ends = SortedMap<TopicPartition, i64>;
+
+/// Why there is no assignment: the code that all members get, and the reason.
+pub(super) type Failure = (i32, String);
+
+/// How many tasks each sub-topology has, by the partitions of the topics that exist.
+pub(super) fn task_counts(topology: &Topology, partitions: &SortedMap<Arc<str>, i32>) -> Result<Vec<i32>, Failure> {
+    let of = |topic: &Arc<str>| partitions.get(topic).copied().unwrap_or(0);
+    if let Some(topic) = topology.sources().find(|topic| of(topic) == 0) {
+        return Err((MISSING_SOURCE_TOPIC, format!("Missing source topics: [{topic}]")));
+    }
+    let mut counts: Vec<i32> = Vec::new();
+    for sub in &topology.subtopologies {
+        // A repartition topic is made to fit the tables that it is joined with.
+        let given: Vec<&Arc<str>> = sub.inputs().filter(|topic| counts.is_empty() || **topic != sub.source).collect();
+        if given.iter().any(|topic| of(topic) != of(given[0])) {
+            let told: Vec<String> = given.iter().map(|topic| format!("{topic}={}", of(topic))).collect();
+            return Err((ASSIGNMENT_ERROR, format!("Topics not co-partitioned: [{{{}}}]", told.join(", "))));
+        }
+        counts.push(given.first().map(|topic| of(topic)).or(counts.last().copied()).unwrap_or(0));
+    }
+    Ok(counts)
+}
+
+/// Creates the internal topics that are missing, and gives the ends of the changelogs that were there.
+pub(super) fn prepare(admin: &mut Admin<'_, '_>, config: &StreamsConfig, counts: &[i32]) -> Step<Ends> {
+    let wanted = internal_topics(config, counts);
+    let names: SortedSet<String> = wanted.iter().map(|topic| topic.name.clone()).collect();
+    let described = admin.describe_topics(&names, PARTITION_LIMIT)?;
+    let mut changelogs = Vec::new();
+    for topic in &wanted {
+        let expected = topic.partitions.unwrap_or(0);
+        match described.iter().find(|(name, _)| *name == topic.name).map(|(_, found)| found) {
+            Some(Ok(found)) if found.partitions.len() != expected as usize => {
+                let (name, actual) = (&topic.name, found.partitions.len());
+                let what = format!(
+                    "Existing internal topic {name} has invalid partitions: expected: {expected}; actual: {actual}"
+                );
+                return Err(Throwable::new("org.apache.kafka.streams.errors.StreamsException", what).into());
+            }
+            Some(Ok(_)) if topic.name.ends_with("-changelog") => {
+                changelogs.extend((0..expected).map(|partition| TopicPartition::new(&*topic.name, partition)));
+            }
+            Some(Ok(_)) => {}
+            Some(Err(why)) if !why.is(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => return Err(why.clone().into()),
+            _ => match caught(admin.create_topic(topic))? {
+                Err(why) if !why.is(ErrorCode::TOPIC_ALREADY_EXISTS) => return Err(why.into()),
+                _ => {}
+            },
+        }
+    }
+    // A changelog without a leader must not keep the other tasks from running: it counts as empty.
+    Ok(caught(ends(admin, &changelogs))?.unwrap_or_default())
+}
+
+/// Where changelogs end, open transactions included: whoever restores must wait until those are decided.
+pub(super) fn ends(admin: &mut Admin<'_, '_>, changelogs: &[TopicPartition]) -> Step<Ends> {
+    if changelogs.is_empty() {
+        return Ok(Ends::new());
+    }
+    let listed = admin.list_offsets(&changelogs.iter().map(|tp| (tp.clone(), LATEST)).collect(), None)?;
+    listed.into_iter().map(|(tp, end)| Ok((tp, end.map_err(Stop::from)?.offset))).collect()
+}
+
+/// The repartition topics, then the changelogs.
+fn internal_topics(config: &StreamsConfig, counts: &[i32]) -> Vec<NewTopic> {
+    let topic = |name: &str, partitions: i32, own: &[(&str, &str)]| {
+        let own = [("message.timestamp.type", "CreateTime")].iter().chain(own);
+        let mut configs: SortedMap<String, String> =
+            own.map(|(name, value)| ((*name).into(), (*value).into())).collect();
+        config.topic.iter().for_each(|(name, value)| drop(configs.insert(name.clone(), value.clone())));
+        NewTopic {
+            name: name.into(),
+            partitions: Some(partitions),
+            replication_factor: config.replication_factor,
+            assignments: Vec::new(),
+            configs: configs.into_iter().collect(),
+        }
+    };
+    let changelog = |store: &StoreSpec, partitions: i32| match store.window {
+        None => topic(&store.changelog, partitions, &[("cleanup.policy", "compact")]),
+        Some(window) => {
+            let retention = (window.size.as_millis() + window.grace.as_millis() + WINDOW_RETENTION_MS).to_string();
+            topic(&store.changelog, partitions, &[("cleanup.policy", "compact,delete"), ("retention.ms", &retention)])
+        }
+    };
+    let subs = || config.topology.subtopologies.iter().zip(counts.iter().copied());
+    let purged = [("cleanup.policy", "delete"), ("segment.bytes", "52428800"), ("retention.ms", "-1")];
+    let mut topics: Vec<NewTopic> = subs().skip(1).map(|(sub, count)| topic(&sub.source, count, &purged)).collect();
+    for (sub, count) in subs() {
+        topics.extend(sub.stores.iter().map(|store| changelog(store, count)));
+    }
+    topics
+}
+
+/// The same for every member: no tasks, and why.
+pub(super) fn refuse(members: &[Member], error: i32) -> Vec<(Arc<str>, Assignment)> {
+    let assignment = Assignment { partitions: Vec::new(), user_data: Some(AssignmentInfo::failed(error).encode()) };
+    members.iter().map(|member| (member.id.clone(), assignment.clone())).collect()
+}
+
+/// A group and its topics, as its leader knows them.
+pub(super) struct Group<'a> {
+    pub(super) config: &'a StreamsConfig,
+    pub(super) members: &'a [Member],
+    pub(super) counts: &'a [i32],
+    pub(super) ends: &'a Ends,
+}
+
+impl Group<'_> {
+    /// Each member's assignment. If a probing rebalance is needed, the leader's own process is to begin it.
+    pub(super) fn assign(&self, leader: Uuid, now_ms: i64) -> Result<Vec<(Arc<str>, Assignment)>, Failure> {
+        let read = |member| Some((member, info_of(member)?));
+        let members: Option<Vec<(&Member, SubscriptionInfo)>> = self.members.iter().map(read).collect();
+        let mut members = members.ok_or((ASSIGNMENT_ERROR, "a member's subscription cannot be read".to_owned()))?;
+        // Java compares the halves of a UUID as signed numbers.
+        members.order_by_key(|(_, info)| (info.process.as_u64_pair().0 as i64, info.process.as_u64_pair().1 as i64));
+        let tasks = self
+            .counts
+            .iter()
+            .enumerate()
+            .flat_map(|(subtopology, count)| (0..*count).map(move |partition| TaskId { subtopology, partition }));
+        let (stateless, stateful): (Vec<_>, Vec<_>) = tasks.partition(|task| self.stores(*task).is_empty());
+        let client = |(_, info): &(&Member, SubscriptionInfo)| Client {
+            lags: stateful.iter().map(|task| (*task, self.lag(*task, info))).collect(),
+            ..Client::default()
+        };
+        let mut clients: Vec<Client> = members.iter().map(client).collect();
+        let limits = Limits {
+            standbys: self.config.num_standby_replicas,
+            acceptable_lag: self.config.acceptable_recovery_lag,
+            warmups: self.config.max_warmup_replicas,
+        };
+        let probes = assignor::assign(&mut clients, &stateful, &stateless, limits);
+        let probe_ms = now_ms + self.config.probing_rebalance_interval.as_millis() as i64;
+        let assignment = |((member, info), client): (&(&Member, SubscriptionInfo), Client)| {
+            let next_rebalance_ms = if probes && info.process == leader { probe_ms } else { NEVER };
+            (member.id.clone(), self.assignment(member, info, client, next_rebalance_ms))
+        };
+        Ok(members.iter().zip(clients).map(assignment).collect())
+    }
+
+    fn stores(&self, task: TaskId) -> &[StoreSpec] {
+        &self.config.topology.subtopologies[task.subtopology].stores
+    }
+
+    fn partitions(&self, task: TaskId) -> Vec<TopicPartition> {
+        let topics = self.config.topology.subtopologies[task.subtopology].inputs();
+        topics.map(|topic| TopicPartition::new(topic.clone(), task.partition)).collect()
+    }
+
+    fn lag(&self, task: TaskId, info: &SubscriptionInfo) -> i64 {
+        let end = |store: &StoreSpec| self.ends.get(&TopicPartition::new(store.changelog.clone(), task.partition));
+        let end: i64 = self.stores(task).iter().filter_map(end).sum();
+        match info.offset_sums.get(&task).copied().unwrap_or(0) {
+            RUNNING => RUNNING,
+            // State that is ahead of its changelog is of no use.
+            sum if !(0..=end).contains(&sum) => end,
+            sum => end - sum,
+        }
+    }
+
+    /// A task that another member still has is left out. Its new owner joins again at once, and gets it then.
+    fn assignment(&self, member: &Member, info: &SubscriptionInfo, mut client: Client, next_ms: i64) -> Assignment {
+        let is_taken = |tp: &TopicPartition| {
+            let owns = |member: &Member| member.subscription.owned_partitions.contains(tp);
+            self.members.iter().any(|other| other.id != member.id && owns(other))
+        };
+        let (mut active, mut next_rebalance_ms) = (Vec::new(), next_ms);
+        for task in client.active.iter().copied() {
+            let partitions = self.partitions(task);
+            if !partitions.iter().any(is_taken) {
+                active.extend(partitions.into_iter().map(|tp| (tp, task)));
+                continue;
+            }
+            next_rebalance_ms = 0;
+            if info.offset_sums.contains_key(&task) {
+                client.standby.insert(task);
+            }
+        }
+        active.order();
+        let (partitions, active) = active.into_iter().unzip();
+        let standby = client.standby.iter().map(|task| (*task, self.partitions(*task))).collect();
+        let info = AssignmentInfo { active, standby, error: 0, next_rebalance_ms };
+        Assignment { partitions, user_data: Some(info.encode()) }
+    }
+}
+
+fn info_of(member: &Member) -> Option<SubscriptionInfo> {
+    SubscriptionInfo::decode(member.subscription.user_data.as_ref()?)
+}

@@ -1,0 +1,168 @@
+//! What instances and their leader tell each other: the user data of subscriptions and assignments in version 11
+//! (`SubscriptionInfo`, `AssignmentInfo`).
+//!
+//! Endpoints for interactive queries, client tags and named topologies are written as empty, and passed over when read.
+
+use super::TaskId;
+use crate::base::{SortedMap, TopicPartition};
+use bytes::{Buf, BufMut, Bytes, BytesMut};
+use uuid::Uuid;
+
+/// The assignor's name in JoinGroup.
+pub const ASSIGNOR: &str = "stream";
+
+const VERSION: i32 = 11;
+
+/// The offset sum of a task that a member runs (`Task.LATEST_OFFSET`).
+pub const RUNNING: i64 = -2;
+
+/// `AssignorError.INCOMPLETE_SOURCE_TOPIC_METADATA`.
+pub const MISSING_SOURCE_TOPIC: i32 = 1;
+
+/// `AssignorError.ASSIGNMENT_ERROR`.
+pub const ASSIGNMENT_ERROR: i32 = 3;
+
+/// The time of a next rebalance that is not planned.
+pub const NEVER: i64 = i64::MAX;
+
+/// What a member says when it joins.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SubscriptionInfo {
+    /// The id in its state directory.
+    pub process: Uuid,
+    /// For each task of which it has state: the sum of its last changelog offsets, or [`RUNNING`].
+    pub offset_sums: SortedMap<TaskId, i64>,
+    /// It changes with every JoinGroup, so that the coordinator always rebalances.
+    pub unique: u8,
+}
+
+/// What the leader tells a member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AssignmentInfo {
+    /// The task of each partition of the assignment, in their order.
+    pub active: Vec<TaskId>,
+    /// Its standby tasks, with the partitions that their active tasks read.
+    pub standby: SortedMap<TaskId, Vec<TopicPartition>>,
+    /// 0, or why there is no assignment.
+    pub error: i32,
+    /// When it is to join again, in ms since the Unix epoch: 0 is at once.
+    pub next_rebalance_ms: i64,
+}
+
+impl SubscriptionInfo {
+    /// Its bytes.
+    pub fn encode(&self) -> Bytes {
+        let mut out = begin();
+        out.put_slice(self.process.as_bytes());
+        out.put_i32(0); // No endpoint.
+        out.put_i32(self.offset_sums.len() as i32);
+        for (task, sum) in self.offset_sums.iter() {
+            put_task(&mut out, *task);
+            out.put_i64(*sum);
+            out.put_i16(-1); // No named topology.
+        }
+        out.put_u8(self.unique);
+        out.put_i32(0); // No error.
+        out.put_i32(0); // No tags.
+        out.freeze()
+    }
+
+    /// Reads one; none if the bytes are something else.
+    pub fn decode(mut bytes: &[u8]) -> Option<Self> {
+        let rest = &mut bytes;
+        read_versions(rest)?;
+        let process = Uuid::from_u128(rest.try_get_u128().ok()?);
+        let endpoint = count(rest)?;
+        rest.split_off(..endpoint)?;
+        let mut offset_sums = SortedMap::new();
+        for _ in 0..count(rest)? {
+            offset_sums.insert(read_task(rest)?, rest.try_get_i64().ok()?);
+            let name = rest.try_get_i16().ok()?;
+            rest.split_off(..name.max(0) as usize)?;
+        }
+        Some(Self { process, offset_sums, unique: rest.try_get_u8().ok()? })
+    }
+}
+
+impl AssignmentInfo {
+    /// No tasks, for a reason.
+    pub fn failed(error: i32) -> Self {
+        Self { active: Vec::new(), standby: SortedMap::new(), error, next_rebalance_ms: NEVER }
+    }
+
+    /// Its bytes.
+    pub fn encode(&self) -> Bytes {
+        let mut out = begin();
+        out.put_i32(self.active.len() as i32);
+        for task in &self.active {
+            put_task(&mut out, *task);
+            out.put_i32(0); // No named topology.
+        }
+        out.put_i32(self.standby.len() as i32);
+        for (task, partitions) in self.standby.iter() {
+            put_task(&mut out, *task);
+            out.put_i32(0);
+            out.put_i32(partitions.len() as i32);
+            for tp in partitions {
+                out.put_u16(tp.topic.len() as u16);
+                out.put_slice(tp.topic.as_bytes());
+                out.put_i32(tp.partition);
+            }
+        }
+        // No endpoints: no names of topics for them, no active partitions and no standby partitions.
+        out.put_slice(&[0; 12]);
+        out.put_i32(self.error);
+        out.put_i64(self.next_rebalance_ms);
+        out.freeze()
+    }
+
+    /// Reads one; none if the bytes are something else.
+    pub fn decode(mut bytes: &[u8]) -> Option<Self> {
+        let rest = &mut bytes;
+        read_versions(rest)?;
+        let named_task = |rest: &mut &[u8]| {
+            let (task, name) = (read_task(rest)?, count(rest)?);
+            rest.split_off(..name.checked_mul(2)?).map(|_| task)
+        };
+        let partition = |rest: &mut &[u8]| {
+            let length = rest.try_get_u16().ok()?;
+            let topic = std::str::from_utf8(rest.split_off(..usize::from(length))?).ok()?;
+            Some(TopicPartition::new(topic, rest.try_get_i32().ok()?))
+        };
+        let active = (0..count(rest)?).map(|_| named_task(rest)).collect::<Option<_>>()?;
+        let mut standby = SortedMap::new();
+        for _ in 0..count(rest)? {
+            let task = named_task(rest)?;
+            standby.insert(task, (0..count(rest)?).map(|_| partition(rest)).collect::<Option<_>>()?);
+        }
+        // The endpoints lie between these and the last two fields.
+        let mut last = rest.get(rest.len().checked_sub(12)?..)?;
+        Some(Self { active, standby, error: last.try_get_i32().ok()?, next_rebalance_ms: last.try_get_i64().ok()? })
+    }
+}
+
+/// The version that is used, and the newest that is known.
+fn begin() -> BytesMut {
+    let mut out = BytesMut::new();
+    out.put_i32(VERSION);
+    out.put_i32(VERSION);
+    out
+}
+
+fn read_versions(rest: &mut &[u8]) -> Option<()> {
+    let (used, _) = (rest.try_get_i32().ok()?, rest.try_get_i32().ok()?);
+    (used == VERSION).then_some(())
+}
+
+fn count(rest: &mut &[u8]) -> Option<usize> {
+    usize::try_from(rest.try_get_i32().ok()?).ok()
+}
+
+fn put_task(out: &mut BytesMut, task: TaskId) {
+    out.put_i32(task.subtopology as i32);
+    out.put_i32(task.partition);
+}
+
+fn read_task(rest: &mut &[u8]) -> Option<TaskId> {
+    Some(TaskId { subtopology: count(rest)?, partition: count(rest)? as i32 })
+}

@@ -1,0 +1,276 @@
+//! A task: one sub-topology on one partition of its topics, with its stores. It takes records and gives records; its
+//! instance does the reading and the writing.
+
+use super::field::{Field, number};
+use super::store::Store;
+use super::topology::{Step, Subtopology, Topology};
+use crate::base::{Json, SimDuration, TopicPartition};
+use crate::client::ProducerRecord;
+use crate::machine::TaskProgress;
+use crate::wire::records::Record;
+use bytes::Bytes;
+use std::collections::VecDeque;
+use std::fmt;
+use std::sync::Arc;
+
+/// A task's name: `1_2` is sub-topology 1 on partition 2.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TaskId {
+    /// The number of its sub-topology.
+    pub subtopology: usize,
+    /// Its partition of each of its topics.
+    pub partition: i32,
+}
+
+impl fmt::Display for TaskId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}_{}", self.subtopology, self.partition)
+    }
+}
+
+/// What a task is doing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TaskState {
+    /// It is active, but its stores are not up to date or its committed offsets are not known yet.
+    Restoring,
+    /// It works on records.
+    Running,
+    /// It only follows its changelogs.
+    Standby,
+}
+
+/// A partition that a task reads.
+#[derive(Clone, Debug)]
+pub(super) struct Input {
+    pub(super) partition: TopicPartition,
+    /// Records that were polled and wait for their turn, with their offsets.
+    pub(super) queue: VecDeque<(i64, Arc<Record>)>,
+    /// The offset behind all that was polled.
+    pub(super) position: i64,
+    /// Where the task began, or what it last committed.
+    pub(super) committed: i64,
+}
+
+impl Input {
+    /// The offset of the next record to process: what a commit says.
+    pub(super) fn next(&self) -> i64 {
+        self.queue.front().map_or(self.position, |(offset, _)| *offset)
+    }
+}
+
+/// A task of an instance.
+#[derive(Clone, Debug)]
+pub struct Task {
+    /// Its name.
+    pub id: TaskId,
+    /// What it is doing.
+    pub state: TaskState,
+    /// Its stores.
+    pub stores: Vec<Store>,
+    /// How many records it has worked on since it came to this instance.
+    pub processed: u64,
+    /// How many records it has left out: without a key, without a number to add, or too late for their window.
+    pub dropped: u64,
+    /// Its tables, then its source.
+    pub(super) inputs: Vec<Input>,
+    /// For each store, where restoring began and where it ends; none until the changelogs' ends are known.
+    pub(super) restoring: Option<Vec<(i64, i64)>>,
+    /// How many changelog records it has taken in.
+    pub(super) restored: u64,
+    /// The sum of its counts when it began or last committed.
+    pub(super) committed_total: Option<i64>,
+}
+
+/// What a task works with, and the records that come of it.
+pub(super) struct Work<'a> {
+    pub(super) sub: &'a Subtopology,
+    /// How much a store may keep in its cache.
+    pub(super) cache_bytes: usize,
+    pub(super) out: &'a mut Vec<ProducerRecord>,
+}
+
+impl Work<'_> {
+    fn send(&mut self, topic: &Arc<str>, partition: Option<i32>, record: Record) {
+        let timestamp_ms = Some(record.timestamp_ms.max(0));
+        self.out.push(ProducerRecord { topic: Some(topic.clone()), partition, timestamp_ms, record });
+    }
+}
+
+impl Task {
+    /// A task with empty stores.
+    pub(super) fn new(id: TaskId, sub: &Subtopology, state: TaskState) -> Self {
+        let input = |topic: &Arc<str>| Input {
+            partition: TopicPartition::new(topic.clone(), id.partition),
+            queue: VecDeque::new(),
+            position: 0,
+            committed: 0,
+        };
+        Self {
+            id,
+            state,
+            stores: sub.stores.iter().map(|spec| Store::new(spec, id.partition)).collect(),
+            processed: 0,
+            dropped: 0,
+            inputs: sub.inputs().map(input).collect(),
+            restoring: None,
+            restored: 0,
+            committed_total: None,
+        }
+    }
+
+    /// Works on the records that wait, oldest first. It stops while an input without records has some on the broker, which
+    /// may be older (`max.task.idle.ms=0`).
+    pub(super) fn process(&mut self, is_at_end: &dyn Fn(&TopicPartition) -> bool, work: &mut Work<'_>) {
+        while self.inputs.iter().all(|input| !input.queue.is_empty() || is_at_end(&input.partition)) {
+            let age = |input: &Input| input.queue.front().map(|(_, record)| record.timestamp_ms);
+            let oldest = self.inputs.iter_mut().filter(|input| age(input).is_some()).min_by_key(|input| age(input));
+            let Some(input) = oldest else { return };
+            let Some((_, record)) = input.queue.pop_front() else { return };
+            let table = work.sub.stores.iter().position(|store| store.table.as_ref() == Some(&input.partition.topic));
+            self.processed += 1;
+            match (table, &record.key) {
+                (Some(store), Some(key)) => self.put(store, key.clone(), &record, work),
+                (Some(_), None) => self.dropped += 1,
+                (None, _) => self.run(0, (*record).clone(), work),
+            }
+        }
+    }
+
+    /// Takes a record through the steps from one on.
+    fn run(&mut self, from: usize, mut record: Record, work: &mut Work<'_>) {
+        let sub = work.sub;
+        for (at, step) in sub.steps.iter().enumerate().skip(from) {
+            match step {
+                Step::Filter(condition) if !condition.holds(&record) => return,
+                Step::DropWithoutKey if record.key.is_none() => return self.dropped += 1,
+                Step::Filter(_) | Step::DropWithoutKey => {}
+                Step::MapKey(field) => record.key = field.of(&record),
+                Step::MapValue(field) => record.value = field.of(&record),
+                Step::SplitWords => {
+                    let text = String::from_utf8_lossy(record.value.as_deref().unwrap_or_default()).to_lowercase();
+                    for word in text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty()) {
+                        self.run(at + 1, Record { value: Some(word.to_owned().into()), ..record.clone() }, work);
+                    }
+                    return;
+                }
+                Step::Join(store) => {
+                    let (Some(key), Some(value)) = (&record.key, &record.value) else { return self.dropped += 1 };
+                    let Some(row) = self.stores[*store].get(key) else { return };
+                    record.value = Some(joined(value, row));
+                }
+                Step::Aggregate(store, sum) => {
+                    let Some((key, value)) = aggregated(&self.stores[*store], sum.as_ref(), &record) else {
+                        return self.dropped += 1;
+                    };
+                    record.value = Some(value.to_string().into());
+                    return self.put(*store, key, &record, work);
+                }
+            }
+        }
+        if let Some(sink) = &sub.sink {
+            work.send(sink, None, record);
+        }
+    }
+
+    fn put(&mut self, store: usize, key: Bytes, record: &Record, work: &mut Work<'_>) {
+        self.stores[store].put(key, record.value.clone(), record.timestamp_ms);
+        if self.stores[store].cached_bytes() > work.cache_bytes {
+            self.flush_store(store, work);
+        }
+    }
+
+    /// What leaves a store's cache goes to its changelog, and on to the steps behind its aggregation.
+    fn flush_store(&mut self, store: usize, work: &mut Work<'_>) {
+        let step = work.sub.steps.iter().position(|step| matches!(step, Step::Aggregate(of, _) if *of == store));
+        for record in self.stores[store].flush() {
+            work.send(&self.stores[store].changelog.topic, Some(self.id.partition), record.clone());
+            if let Some(step) = step {
+                self.run(step + 1, record, work);
+            }
+        }
+    }
+
+    /// Empties all caches, as a commit does first.
+    pub(super) fn flush(&mut self, work: &mut Work<'_>) {
+        (0..self.stores.len()).for_each(|store| self.flush_store(store, work));
+    }
+
+    /// Whether it has come further since it last committed.
+    pub(super) fn needs_commit(&self) -> bool {
+        self.state == TaskState::Running && self.inputs.iter().any(|input| input.next() != input.committed)
+    }
+
+    /// The sum of its counts and sums; none without such a store. Windows are left out, because they expire.
+    pub(super) fn total(&self, sub: &Subtopology) -> Option<i64> {
+        let counting = self.stores.iter().zip(&sub.stores).filter(|(_, it)| it.table.is_none() && it.window.is_none());
+        counting.map(|(store, _)| store.total()).reduce(i64::wrapping_add)
+    }
+
+    /// What a commit would say now.
+    pub(super) fn progress(&self, sub: &Subtopology) -> TaskProgress {
+        TaskProgress {
+            task: self.id.to_string().into(),
+            read: self.inputs.iter().map(|input| (input.partition.clone(), input.committed, input.next())).collect(),
+            changelogs: self.stores.iter().map(|store| store.changelog.topic.clone()).collect(),
+            total: self.committed_total.zip(self.total(sub)),
+        }
+    }
+
+    /// All that it has done is committed.
+    pub(super) fn mark_committed(&mut self, sub: &Subtopology) {
+        self.inputs.iter_mut().for_each(|input| input.committed = input.next());
+        self.stores.iter_mut().for_each(Store::expire);
+        self.committed_total = self.total(sub);
+    }
+}
+
+/// The key that a record changes in a store, and its new value; none if the record cannot be counted.
+fn aggregated(store: &Store, sum: Option<&Field>, record: &Record) -> Option<(Bytes, i64)> {
+    let (key, _) = record.key.clone().zip(record.value.as_ref())?;
+    let amount = match sum {
+        Some(field) => number(&field.of(record)?)?,
+        None => 1,
+    };
+    let key = match store.window {
+        Some(window) => store.window_key(window, &key, record.timestamp_ms)?,
+        None => key,
+    };
+    let value = store.number(&key).unwrap_or(0).wrapping_add(amount);
+    Some((key, value))
+}
+
+/// Two JSON objects become one, in which the stream's fields win. Anything else is joined by a comma.
+fn joined(value: &Bytes, row: &Bytes) -> Bytes {
+    let fields = |bytes: &Bytes| match Json::parse(std::str::from_utf8(bytes).ok()?) {
+        Ok(Json::Object(fields)) => Some(fields),
+        _ => None,
+    };
+    let Some((mut both, mut more)) = fields(value).zip(fields(row)) else {
+        return [value, &b","[..], row].concat().into();
+    };
+    more.retain(|(name, _)| both.iter().all(|(known, _)| known != name));
+    both.append(&mut more);
+    Json::Object(both).to_string().into()
+}
+
+/// The store of a topology's last count or sum if each record of its sources is worked on once, by one task for all
+/// partitions. `read` gives a topic's records, oldest first. No record is too late for its window here.
+pub fn replay(topology: &Topology, read: &dyn Fn(&str) -> Vec<Record>) -> Option<Store> {
+    let (mut stream, mut result) = (read(&topology.subtopologies[0].source), None);
+    for (subtopology, sub) in topology.subtopologies.iter().enumerate() {
+        let mut task = Task::new(TaskId { subtopology, partition: 0 }, sub, TaskState::Running);
+        for window in task.stores.iter_mut().filter_map(|store| store.window.as_mut()) {
+            window.grace = SimDuration(u64::MAX);
+        }
+        for input in &mut task.inputs {
+            let topic = &input.partition.topic;
+            let records = if *topic == sub.source { std::mem::take(&mut stream) } else { read(topic) };
+            input.queue = records.into_iter().map(|record| (0, Arc::new(record))).collect();
+        }
+        let mut out = Vec::new();
+        task.process(&|_| true, &mut Work { sub, cache_bytes: 0, out: &mut out });
+        stream = out.into_iter().filter(|sent| sent.topic == sub.sink).map(|sent| sent.record).collect();
+        result = task.stores.into_iter().find(|store| Some(&store.name) == topology.result_store()).or(result);
+    }
+    result
+}

@@ -1,0 +1,44 @@
+//! Kafka Streams applications in a world: what they compute, and what is left of it after faults.
+
+mod assignor;
+mod faults;
+mod operators;
+mod reading;
+
+use kafka_terrarium::base::SimTime;
+use kafka_terrarium::machine::Mutant;
+use kafka_terrarium::script::{Output, Runner, Said, Script, Turn};
+use kafka_terrarium::sim::World;
+
+/// One broker that is ready for groups and transactions at once.
+const CLUSTER: &str = "cluster --brokers 1 --controllers combined --network latency=5ms \
+                       --set offsets.topic.num.partitions=1 --set transaction.state.log.num.partitions=1 \
+                       --set group.initial.rebalance.delay.ms=0\n";
+
+/// A dead instance is missed after six seconds.
+const QUICK: &str = "--property session.timeout.ms=6000 --property heartbeat.interval.ms=1000";
+
+/// Runs a script to its end.
+fn run(script: &str, seed: u64, mutant: Option<Mutant>) -> Runner {
+    let parsed = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
+    let world = World::new(parsed.spec.clone(), seed);
+    let mut runner = Runner::in_world(parsed, mutant.into_iter().fold(world, World::with_mutant));
+    while !runner.is_done() && runner.stopped().is_none() {
+        assert_ne!(runner.turn(SimTime(u64::MAX)), Turn::Rests);
+    }
+    runner
+}
+
+/// Runs a script in which every expectation and every law must hold.
+fn holds(script: &str, seed: u64) -> Runner {
+    let runner = run(script, seed, None);
+    let broken: Vec<_> = runner.world().laws().into_iter().filter(|law| law.breach.is_some()).collect();
+    let failed = |output: &Output| match &output.said {
+        Said::Failed(why) | Said::Refused(why) => Some(format!("{}: {why}", output.text)),
+        _ => None,
+    };
+    let stopped = runner.stopped().map(ToString::to_string);
+    let failures: Vec<String> = runner.outputs().iter().filter_map(failed).chain(stopped).collect();
+    assert!(failures.is_empty() && broken.is_empty(), "seed {seed}: {failures:#?}\n{broken:?}\n{script}");
+    runner
+}

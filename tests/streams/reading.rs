@@ -1,0 +1,62 @@
+//! Reading what people type and what members send: errors are values.
+
+use kafka_terrarium::base::{Rng, TopicPartition};
+use kafka_terrarium::script::Script;
+use kafka_terrarium::streams::TaskId;
+use kafka_terrarium::streams::protocol::{AssignmentInfo, RUNNING, SubscriptionInfo};
+
+#[test]
+fn a_wrong_line_is_told_what_would_be_right() {
+    for (flags, told) in [
+        ("--group-by key --count", "`--from` and a topic's name are missing"),
+        ("--from in --count", "`--count` belongs behind `--group-by`"),
+        ("--from in --group-by key --to out", "needs `--count` or `--sum`"),
+        ("--from in --group-by customer --count", "a JSON field such as `value.amount`"),
+        ("--from in --filter value", "is no condition"),
+        ("--from in --group-by key --window 0s --count", "a millisecond long"),
+        ("--from in --to in", "read it again without end"),
+        ("--from in --join in", "already been registered"),
+        ("--from in --property commit.intervall.ms=1", "did you mean commit.interval.ms?"),
+        ("--from in --property processing.guarantee=exactly_once", "at_least_once, exactly_once_v2"),
+        ("--from in --exactly-once --property commit.interval.ms=30000", "transaction.timeout.ms=10000 is less"),
+        ("--from in --property num.stream.threads=2", "is not built"),
+    ] {
+        let error = Script::parse(&format!("streams app {flags}\n")).expect_err(flags).to_string();
+        assert!(error.contains(told), "{flags}: {error}");
+    }
+}
+
+#[test]
+fn no_words_make_the_grammar_panic() {
+    let words = "--filter --map --split-words --repartition --join --group-by --window --grace --count --sum --store \
+                 --to --instances --exactly-once --property key value.a value. lower(key) upper( é= key=value '=é' \
+                 'value>é' 1s 0 99999999999h commit.interval.ms=9223372036854775807 replication.factor=-9";
+    let (words, mut rng): (Vec<&str>, _) = (words.split_whitespace().collect(), Rng::stream(1, "words"));
+    let mut understood = 0;
+    for _ in 0..5_000 {
+        let line: Vec<&str> = (0..1 + rng.below(5)).map(|_| words[rng.below(words.len() as u64) as usize]).collect();
+        understood += usize::from(Script::parse(&format!("streams app --from in {}\n", line.join(" "))).is_ok());
+    }
+    assert!(understood > 50, "{understood}");
+}
+
+#[test]
+fn user_data_is_read_as_written_and_damage_is_no_panic() {
+    let (mut rng, task) = (Rng::stream(1, "user data"), TaskId { subtopology: 1, partition: 2 });
+    let subscription = SubscriptionInfo { process: rng.uuid(), offset_sums: [(task, RUNNING)].into(), unique: 7 };
+    let standby = [(task, vec![TopicPartition::new("words", 2)])].into();
+    let assignment = AssignmentInfo { active: vec![task, task], standby, error: 0, next_rebalance_ms: 5 };
+    let both = [subscription.encode(), assignment.encode()];
+    assert_eq!(
+        (SubscriptionInfo::decode(&both[0]), AssignmentInfo::decode(&both[1])),
+        (Some(subscription), Some(assignment))
+    );
+    for _ in 0..5_000 {
+        let mut bytes = both[rng.below(2) as usize].to_vec();
+        let at = rng.below(bytes.len() as u64) as usize;
+        bytes[at] = rng.below(256) as u8;
+        bytes.truncate(at + rng.below(100) as usize);
+        let read = (SubscriptionInfo::decode(&bytes).is_some(), AssignmentInfo::decode(&bytes).is_some());
+        assert!(bytes.len() >= 28 || read == (false, false));
+    }
+}
