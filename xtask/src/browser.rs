@@ -41,7 +41,7 @@ pub fn part(project: &Project) -> Result<Outcome> {
     fs::write(built.join(one_file::NAME), &page)?;
     pack::write(&scorm::files(project, &page)?, &built.join("scorm"))?;
     let address = server::start(server::listen(0)?, Live::new(site, false))?;
-    run(&mut project.cargo(&["build", "--bin=terrarium"]))?;
+    run(&mut project.build_terrarium())?;
     let mut node = project.command("node");
     node.arg("--test").args(tests(project)?).env("TERRARIUM_URL", address).env("TERRARIUM_BUILT", built);
     node.env("TERRARIUM_BIN", project.terrarium("debug")).env("CHROME_PATH", browser);

@@ -63,6 +63,12 @@ impl Project {
         command
     }
 
+    /// Builds the command line as the Rust tests do. `cargo build` gives its dependencies other features, and so would compile
+    /// the library once more, which takes minutes.
+    pub fn build_terrarium(&self) -> Command {
+        self.cargo(&["test", "--workspace", "--test=cli", "--no-run"])
+    }
+
     /// npm, with its cache among the build's files.
     pub fn npm(&self, arguments: &[&str]) -> Command {
         let mut command = self.command(if cfg!(windows) { "npm.cmd" } else { "npm" });

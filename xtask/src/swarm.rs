@@ -78,7 +78,7 @@ fn explore_all(project: &Project, terrarium: &Path, options: &Options) -> Result
 /// The part of the tests. It takes the program that the other parts have built: a faster one would take longer to build
 /// than all these seeds take, and this one checks more assertions.
 pub fn part(project: &Project) -> Result<Outcome> {
-    run(&mut project.cargo(&["build", "--bin=terrarium"]))?;
+    run(&mut project.build_terrarium())?;
     if !explore_all(project, &project.terrarium("debug"), &Options::new(SEEDS_IN_TESTS))? {
         bail!("a seed of {SEEDS_IN_TESTS} failed; its script is above");
     }

@@ -250,7 +250,7 @@ fn determinism(project: &Project) -> Result<Outcome> {
     }
     setup::wasm_target(project)?;
     let module = pack::for_node(project, &pack::compile(project, pack::Kind::default(), Cargo::Inherit)?)?;
-    run(&mut project.cargo(&["build", "--bin=terrarium"]))?;
+    run(&mut project.build_terrarium())?;
     let terrarium = project.terrarium("debug");
     run(project.command("node").arg("tests/node/determinism.mjs").arg(module).arg(terrarium))
         .context("native and wasm differ, or cannot be compared: see the part's output")?;

@@ -76,7 +76,7 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
         return stories::run_all(project).map(|()| true);
     }
     if let Some(only) = &options.suites {
-        run(&mut project.cargo(&["build", "--bin=terrarium"]))?;
+        run(&mut project.build_terrarium())?;
         return suites::run_all(project, only.as_deref());
     }
     let chosen = |name: &str, only: &Option<String>| only.as_deref().is_none_or(|only| only == name);
@@ -129,7 +129,7 @@ struct Report {
 }
 
 fn play(project: &Project, clients: &[&Client], scenarios: &[&Scenario]) -> Result<Report> {
-    run(&mut project.cargo(&["build", "--bin=terrarium"]))?;
+    run(&mut project.build_terrarium())?;
     let mut report = Report::default();
     for client in clients {
         let installed = step(&format!("{}: install", client.name), || Ok((client.install)(project)))?;

@@ -77,7 +77,7 @@ kafka-topics.sh --create --topic t --partitions 3
 
 /// Plays them all, records and compares.
 pub fn run_all(project: &Project) -> Result<()> {
-    run(&mut project.cargo(&["build", "--bin=terrarium"]))?;
+    run(&mut project.build_terrarium())?;
     let folder = installed_in(project).join("runs").join("stories");
     for (name, script) in STORIES {
         step(name, || play(project, &folder.join(name), name, script))?;
