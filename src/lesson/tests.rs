@@ -22,7 +22,9 @@ fn keeps_its_rules(lesson: &Lesson) {
 
 #[test]
 fn a_lesson_that_repairs_a_cluster_asks_why_it_is_sick() {
-    let sick = |lesson: &&Lesson| lesson.heading.module() == Some(12) || lesson.heading.id == "11.1";
+    let sick = |lesson: &&Lesson| {
+        lesson.heading.module() == Some(12) || ["11.1", "11.2"].contains(&lesson.heading.id.as_str())
+    };
     let others: Vec<&str> =
         lessons().iter().filter(|it| sick(it) != it.asks_why()).map(|it| it.heading.id.as_str()).collect();
     assert!(others.is_empty(), "{others:?}");
