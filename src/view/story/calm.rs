@@ -101,7 +101,13 @@ fn copies_left(scene: &Scene, down: &[i32]) -> String {
 pub(super) fn calm(now: &Now<'_>) -> Story {
     let scene = now.scene;
     let told = |headline: String, detail: String| Story::new(StoryWeight::Calm, headline, detail);
-    let topics: Vec<&Arc<str>> = scene.topics.keys().filter(|topic| !crate::view::is_system_topic(topic)).collect();
+    let mut topics: Vec<&Arc<str>> = scene.topics.keys().filter(|topic| !crate::view::is_system_topic(topic)).collect();
+    // Other topics may be written by applications, such as a mirror.
+    let writers = writers(now);
+    let is_written = |topic: &&Arc<str>| writers.iter().any(|name| scene.producers[*name].topic == **topic);
+    if topics.iter().any(is_written) {
+        topics.retain(is_written);
+    }
     let brokers = capital(&number(scene.brokers.len(), "broker"));
     let are = if scene.brokers.len() == 1 { "is" } else { "are" };
     let Some(topic) = topics.first() else {
@@ -111,7 +117,7 @@ pub(super) fn calm(now: &Now<'_>) -> Story {
         };
     };
     let what = if topics.len() == 1 { name(topic) } else { number(topics.len(), "topic") };
-    let write = match &writers(now)[..] {
+    let write = match &writers[..] {
         [] => format!("Nobody writes to {what}."),
         [one] => format!("{} writes to {what}.", name(one)),
         [one, other] => format!("{} and {} write to {what}.", name(one), name(other)),

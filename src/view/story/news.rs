@@ -332,6 +332,11 @@ fn assigned(now: &Now<'_>, mark: &Mark) -> Option<Story> {
     let shared = format!("Group {} has *shared its partitions out*.", name(id));
     let (headline, detail) = match &members[..] {
         [] => return None,
+        // The cards of a Streams application name its tasks; its members' names and partitions would fill three lines.
+        [one, ..] if one.client.contains("-StreamThread-") => {
+            let instances = count(members.len() as i64, "instance");
+            (format!("{} has *shared its tasks out*.", name(id)), format!("It runs on {instances}."))
+        }
         [one] if had_others(now, id, mark, &one.client) => {
             (format!("{} *takes over*.", name(&one.client)), format!("It reads {} now.", partitions(&one.assigned)))
         }

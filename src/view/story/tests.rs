@@ -309,7 +309,9 @@ fn a_newcomer_sees_what_there_is() {
     assert_eq!(told(fixture::scene(&[], &[], &[])), "One broker is ready. There is no topic yet.");
     let one = told(fixture::scene(&[("orders", 3)], &["checkout"], &[]));
     assert_eq!(one, "checkout writes to orders. One broker keeps the records.");
-    let five = fixture::cluster(5, 1, &[], &[("orders", 3, 3), ("bills", 1, 3)], [&["a", "b", "c"], &[]]);
+    let mut five = fixture::cluster(5, 1, &[], &[("orders", 3, 3), ("bills", 1, 3)], [&["a", "b", "c"], &[]]);
+    assert_eq!(told(five.clone()), "Three producers write to orders. Three brokers keep a copy of each partition.");
+    five.producers.values_mut().next().expect("there are three").topic = "bills".into();
     assert_eq!(told(five), "Three producers write to two topics. Three brokers keep a copy of each partition.");
 }
 
