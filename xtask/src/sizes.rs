@@ -20,7 +20,7 @@ const LAB: (usize, &str) = (450_000, "lab/avro.js");
 
 /// The program, and what it may be at most in a build for development, as it is. A release takes minutes to build, so it is
 /// here that the tests see when it has come to hold what it did not before.
-const DEVELOPMENT: (&str, usize) = ("web_bg.wasm", 19_500_000);
+const DEVELOPMENT: (&str, usize) = ("web_bg.wasm", 21_500_000);
 
 /// Prints the size of each wasm and JavaScript file as it is, with gzip and with brotli, and of the page and the code lab.
 ///

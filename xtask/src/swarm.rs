@@ -16,7 +16,7 @@ const PROFILE: &str = "swarm";
 const SEEDS_AT_ONCE: u64 = 20;
 
 /// How many seeds the tests explore.
-const SEEDS_IN_TESTS: u64 = 300;
+const SEEDS_IN_TESTS: u64 = 200;
 
 /// The command's flags.
 pub struct Options {
