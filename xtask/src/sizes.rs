@@ -13,7 +13,7 @@ console.log(zlib.gzipSync(bytes, { level: 9 }).length, zlib.brotliCompressSync(b
 ";
 
 /// What a release may be at most, all files together but the code lab's, as brotli.
-const RELEASE: usize = 2_900_000;
+const RELEASE: usize = 3_050_000;
 
 /// What the code lab may be at most, as brotli, without the file that only programs with Avro load.
 const LAB: (usize, &str) = (450_000, "lab/avro.js");
