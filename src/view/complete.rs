@@ -427,7 +427,7 @@ fn topics(scene: &Scene) -> Vec<Completion> {
         n => format!("{n} partitions"),
     };
     let mut all: Vec<Completion> = scene.topics.keys().map(|name| item(&**name, about(name))).collect();
-    all.order_by_key(|item| item.text.starts_with('_'));
+    all.order_by_key(|item| crate::view::is_system_topic(&item.text));
     all
 }
 
@@ -556,7 +556,8 @@ fn goes_on(word: &str) -> bool {
 
 /// Values that can be asked for, each of the first partition, group or client there is.
 fn questions(scene: &Scene) -> Vec<Completion> {
-    let partition = scene.partitions.keys().find(|tp| !tp.topic.starts_with('_')).map(ToString::to_string);
+    let partition =
+        scene.partitions.keys().find(|tp| !crate::view::is_system_topic(&tp.topic)).map(ToString::to_string);
     let (producer, consumer) = (scene.producers.keys().next(), scene.consumers.keys().next());
     let argument = |takes: &str| match takes {
         "tp" => partition.clone(),

@@ -134,7 +134,7 @@ pub fn node_words(scene: &Scene, host: u32) -> Option<String> {
 }
 
 fn topic_offers(out: &mut Vec<Offer>, scene: &Scene, topic: &str) {
-    let Some(view) = scene.topics.get(topic).filter(|_| !topic.starts_with("__")) else { return };
+    let Some(view) = scene.topics.get(topic).filter(|_| !crate::view::is_system_topic(topic)) else { return };
     let more = format!("kafka-topics.sh --alter --topic {topic} --partitions {}", view.partitions + 1);
     add(out, None, "plus", &format!("Add a partition to {topic}"), more, false);
     let elect = "kafka-leader-election.sh --election-type preferred --all-topic-partitions".to_owned();

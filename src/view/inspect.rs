@@ -352,7 +352,7 @@ fn held(scene: &Scene, id: i32) -> Option<Table> {
         Standing::Leads => 1,
         _ => 2,
     };
-    rows.order_by_key(|(tp, s)| (tp.topic.starts_with('_'), rank(s), tp.clone()));
+    rows.order_by_key(|(tp, s)| (crate::view::is_system_topic(&tp.topic), rank(s), tp.clone()));
     let row = |(tp, standing): (TopicPartition, Standing)| {
         let (state, tone) = match standing {
             Standing::Leads => ("leads", Tone::Plain),

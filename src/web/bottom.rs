@@ -168,7 +168,9 @@ pub(super) fn segments(app: &App, ctx: &Context<App>) -> Html {
     }
     let selected = app.partition();
     let around = |scene: &crate::view::Scene| {
-        let own = |tp: &&crate::base::TopicPartition| !tp.topic.starts_with('_') || selected.as_ref() == Some(*tp);
+        let own = |tp: &&crate::base::TopicPartition| {
+            !crate::view::is_system_topic(&tp.topic) || selected.as_ref() == Some(*tp)
+        };
         let all: Vec<_> = scene.partitions.keys().filter(own).collect();
         let at = selected.as_ref().and_then(|tp| all.iter().position(|of| *of == tp)).unwrap_or(0);
         all.into_iter().skip(at.saturating_sub(12)).take(25).cloned().collect::<Vec<_>>()

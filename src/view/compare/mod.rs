@@ -163,7 +163,8 @@ impl Pair {
             // A loss is seen best where a log is cut back.
             let loses = self.tracks.iter().any(|track| track.watch.session().world().lost() > 0);
             let gravest = shown.max_by_key(|row| (loses && row.kind == MarkKind::Cut, row.kind));
-            let first = self.tracks[0].watch.scene().partitions.keys().find(|tp| !tp.topic.starts_with('_'));
+            let first =
+                self.tracks[0].watch.scene().partitions.keys().find(|tp| !crate::view::is_system_topic(&tp.topic));
             it.start = gravest.map_or(it.end, |row| row.at);
             it.subject =
                 gravest.and_then(|row| subject(row.about.as_ref()?)).or(first.cloned().map(Subject::Partition));

@@ -51,7 +51,9 @@ impl Measure {
             }
             Committed => {
                 let mut highest: SortedMap<_, i64> = SortedMap::new();
-                for ((tp, _), replica) in scene.replicas.iter().filter(|((tp, _), _)| !tp.topic.starts_with('_')) {
+                for ((tp, _), replica) in
+                    scene.replicas.iter().filter(|((tp, _), _)| !crate::view::is_system_topic(&tp.topic))
+                {
                     let high = highest.entry(tp).or_default();
                     *high = scene.leader_replica(tp).map_or(replica.hw.max(*high), |(_, leader)| leader.hw);
                 }
@@ -106,8 +108,11 @@ pub(super) fn outside_differs(tracks: &[Track; 2]) -> bool {
 /// Fills in the sentence, the detail and each side's result. `openings` name the sides.
 pub(super) fn tell(tracks: &[Track; 2], openings: &[String; 2], it: &mut Comparison) {
     let topics = tracks.iter().flat_map(|track| track.watch.scene().topics.keys());
-    let noun =
-        if topics.filter(|name| !name.starts_with('_')).all(|name| &**name == "orders") { "order" } else { "record" };
+    let noun = if topics.filter(|name| !crate::view::is_system_topic(name)).all(|name| &**name == "orders") {
+        "order"
+    } else {
+        "record"
+    };
     let all = ALL.map(|measure| (measure, tracks.each_ref().map(|track| measure.of(track, it.fork))));
     let lost = all[0].1;
     // A loss breaks laws and shortens a log: that is the same news again.

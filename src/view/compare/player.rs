@@ -175,9 +175,9 @@ impl PairPlayer {
     pub fn subjects(&self) -> Vec<(String, Subject)> {
         let mut all = Vec::new();
         for scene in &self.last {
-            let partitions = scene.partitions.keys().filter(|tp| !tp.topic.starts_with('_'));
+            let partitions = scene.partitions.keys().filter(|tp| !crate::view::is_system_topic(&tp.topic));
             let partitions = partitions.map(|tp| (format!("Partition {tp}"), Subject::Partition(tp.clone())));
-            let topics = scene.topics.keys().filter(|name| !name.starts_with('_'));
+            let topics = scene.topics.keys().filter(|name| !crate::view::is_system_topic(name));
             let topics = topics.map(|name| (format!("Topic {name}"), Subject::Topic(name.clone())));
             let groups = scene.groups.keys().map(|id| (format!("Group {id}"), Subject::Group(id.clone())));
             let more: Vec<_> = topics.chain(groups).chain(partitions).filter(|it| !all.contains(it)).collect();

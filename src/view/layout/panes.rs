@@ -46,7 +46,7 @@ const AROUND_SHELVES: f64 = 280.0;
 const SIDE_BY_SIDE: f64 = 860.0;
 
 fn is_mirror(host: &HostView) -> bool {
-    host.role.word() == ApplicationKind::MirrorMaker.process_word() || host.name.starts_with("mirror ")
+    host.role == Role::Application(ApplicationKind::MirrorMaker)
 }
 
 pub(super) fn layout(scene: &Scene, names: &[Arc<str>; 2], room: Room, selected: Option<&TopicPartition>) -> Layout {

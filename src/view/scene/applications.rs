@@ -41,7 +41,12 @@ impl Scene {
 
     /// Whether a group is that of Connect's workers, who share tasks and not partitions.
     pub(in crate::view) fn is_connect(&self, group: &str) -> bool {
-        self.applications().iter().any(|it| **it.name == *group && it.kind == ApplicationKind::Connect)
+        self.application_kind(group) == Some(ApplicationKind::Connect)
+    }
+
+    /// What the application is built on whose processes make up a group; none of a plain group.
+    pub(in crate::view) fn application_kind(&self, group: &str) -> Option<ApplicationKind> {
+        self.applications().iter().find(|it| **it.name == *self.own_name(group)).map(|it| it.kind)
     }
 
     /// Whether an application keeps a topic for itself.

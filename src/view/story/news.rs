@@ -4,6 +4,7 @@ use super::calm::{COPIES_FIRST, moves};
 use super::words::{brokers as some_brokers, brokers_are, name, partitions, seconds, seen_at};
 use super::{Now, Story, StoryWeight};
 use crate::base::{Sort, TopicPartition};
+use crate::client::ApplicationKind;
 use crate::view::chronicle::{Mark, MarkKind};
 use crate::view::narrate::{capital, count};
 use crate::view::scene::{BrokerPhase, MemberInfo, Process};
@@ -333,7 +334,7 @@ fn assigned(now: &Now<'_>, mark: &Mark) -> Option<Story> {
     let (headline, detail) = match &members[..] {
         [] => return None,
         // The cards of a Streams application name its tasks; its members' names and partitions would fill three lines.
-        [one, ..] if one.client.contains("-StreamThread-") => {
+        _ if now.scene.application_kind(id) == Some(ApplicationKind::Streams) => {
             let instances = count(members.len() as i64, "instance");
             (format!("{} has *shared its tasks out*.", name(id)), format!("It runs on {instances}."))
         }

@@ -25,7 +25,9 @@ impl Past<'_> {
         });
         let of_topics = || {
             let changed = since.iter().find(|(_, fact)| match fact {
-                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => !partition.topic.starts_with('_'),
+                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => {
+                    !crate::view::is_system_topic(&partition.topic)
+                }
                 Fact::TopicDeleted { .. } => true,
                 _ => false,
             });

@@ -141,7 +141,9 @@ impl Past<'_> {
         let event = |text: String| Cause::new(note.id, note.at, CauseKind::Event, text);
         if reason.contains("cached metadata has changed") {
             let changed = self.facts_before(note.id).find(|(_, fact)| match fact {
-                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => !partition.topic.starts_with("__"),
+                Fact::PartitionChanged { partition, partition_epoch: 0, .. } => {
+                    !crate::view::is_system_topic(&partition.topic)
+                }
                 Fact::TopicDeleted { .. } => true,
                 _ => false,
             });

@@ -15,7 +15,7 @@ pub(crate) fn title(b: &Brush, scene: &Scene, layout: &Layout) {
     }
     let p = b.palette;
     let room = layout.quorum.as_ref().map_or(320.0, |q| q.card.x - 22.0);
-    let own: Vec<&Arc<str>> = scene.topics.keys().filter(|t| !t.starts_with('_')).collect();
+    let own: Vec<&Arc<str>> = scene.topics.keys().filter(|t| !crate::view::is_system_topic(t)).collect();
     let first = layout.columns.first().map(|c| &c.tp.topic).or(own.first().copied());
     let Some(topic) = first else {
         b.left("No topic yet", 14.0, 31.0, TITLE, &p.ink);
@@ -49,7 +49,7 @@ pub(crate) fn title(b: &Brush, scene: &Scene, layout: &Layout) {
 
 /// Above runs of narrow columns: of which topic they are, where there are several.
 pub(crate) fn topics(b: &Brush, scene: &Scene, layout: &Layout) {
-    let own = scene.topics.keys().filter(|t| !t.starts_with('_')).count();
+    let own = scene.topics.keys().filter(|t| !crate::view::is_system_topic(t)).count();
     let narrow: Vec<&Column> = layout.columns.iter().filter(|c| c.level == Level::Bars && c.panel.is_none()).collect();
     if own < 2 {
         return;
