@@ -12,6 +12,7 @@
 //! | [`wire`] | Kafka's protocol: requests, responses, record batches, error codes |
 //! | [`machine`] | the contract between the world and the machines in it |
 //! | [`network`] | requests to other nodes: connections, versions, timeouts |
+//! | [`zookeeper`] | ZooKeeper: an ensemble of servers with a tree of znodes, and its client |
 //! | [`storage`] | the simulated disk: logs, page cache and disk apart, crashes and recovery |
 //! | [`check`] | the laws: Kafka's promises, checked all the time |
 //! | [`quorum`] | Raft for the cluster's metadata log |
@@ -69,3 +70,4 @@ pub mod view;
 #[cfg(feature = "web")]
 pub mod web;
 pub mod wire;
+pub mod zookeeper;

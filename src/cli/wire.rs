@@ -72,6 +72,12 @@ impl WireLog {
                 line.insert("text".into(), String::from_utf8_lossy(&message.frame()).into());
                 return;
             }
+            Message::ZooKeeper(zookeeper) => {
+                line.insert("kind".into(), "zookeeper".into());
+                line.insert("size".into(), message.size().into());
+                line.insert("text".into(), zookeeper.summary().into());
+                return;
+            }
             Message::Frame(frame) => {
                 // From outside: a request if it is one.
                 let Some((request, fields)) = request(frame) else {

@@ -777,4 +777,6 @@ pub enum Fact {
     Connect(super::ConnectFact),
     /// Something in an instance of a Kafka Streams application.
     Streams(super::StreamsFact),
+    /// Something in a ZooKeeper server.
+    ZooKeeper(super::ZooKeeperFact),
 }

@@ -199,6 +199,10 @@ impl SocketServer {
                     self.hang_up(conn, "HTTP where Kafka's protocol belongs".into(), ctx);
                     return Err(HungUp);
                 }
+                Message::ZooKeeper(_) => {
+                    self.hang_up(conn, "ZooKeeper's protocol where Kafka's belongs".into(), ctx);
+                    return Err(HungUp);
+                }
                 Message::Response(_) => {
                     self.hang_up(conn, "a response where requests belong".into(), ctx);
                     return Err(HungUp);

@@ -114,8 +114,9 @@ impl World {
             Fault::Start(host) | Fault::Restart(host) => self.start(host, cause),
             Fault::StartAll => {
                 let down: Vec<HostId> = self
-                    .servers()
+                    .zookeeper_servers()
                     .map(|(host, _)| host)
+                    .chain(self.server_ids())
                     .chain(self.registry)
                     .filter(|host| !self.is_running(*host))
                     .collect();
@@ -178,6 +179,9 @@ impl World {
             {
                 refuse(format!("{} has no disk", name(host)))
             }
+            Fault::SlowDisk(host, _) | Fault::Disk(host, ..) if self.zookeeper_server(host).is_some() => {
+                refuse(format!("the disk of {} cannot fail or be slow here; it can lose its power", name(host)))
+            }
             Fault::PowerLoss(host)
             | Fault::Stop(host)
             | Fault::Start(host)
@@ -186,7 +190,7 @@ impl World {
             | Fault::Disk(host, ..)
                 if !matches!(
                     self.host(host).node,
-                    Node::Server(_) | Node::Registry(_) | Node::Application(_) | Node::Program(_)
+                    Node::Server(_) | Node::Registry(_) | Node::Application(_) | Node::Program(_) | Node::ZooKeeper(_)
                 ) =>
             {
                 refuse(format!("{} is no node of the cluster: it has no disk and is closed, not stopped", name(host)))
@@ -245,8 +249,10 @@ impl World {
         host.held.clear();
         host.busy_until = SimTime::ZERO;
         let Host { node, disk, rng, .. } = host;
-        if let Node::Program(program) = node {
-            program.killed(now, "SIGKILL");
+        match node {
+            Node::Program(program) => program.killed(now, "SIGKILL"),
+            Node::ZooKeeper(server) => server.end(),
+            _ => {}
         }
         let mut cut = None;
         if let Node::Server(server) = node {
@@ -296,11 +302,12 @@ impl World {
             match &mut host.node {
                 Node::Program(program) => program.terminate(ctx.now()),
                 Node::Application(process) => process.stop(ctx),
+                Node::ZooKeeper(server) => server.end(),
                 _ => {}
             }
             let has_ended = match &mut host.node {
                 Node::Server(server) => server.stop(ctx, &mut host.disk),
-                node => matches!(node, Node::Registry(_)),
+                node => matches!(node, Node::Registry(_) | Node::ZooKeeper(_)),
             };
             if has_ended {
                 ctx.exit();

@@ -10,6 +10,7 @@ use crate::machine::{Ctx, Input};
 use crate::server::Server;
 use crate::storage::Disk;
 use crate::tools::Tool;
+use crate::zookeeper::ZooKeeperServer;
 use std::collections::VecDeque;
 
 /// What one input costs a processor that is not slow; counted only on one that is.
@@ -85,6 +86,7 @@ pub(super) enum Node {
     Application(Box<dyn ApplicationProcess>),
     Registry(Box<Registry>),
     Program(Box<Program>),
+    ZooKeeper(Box<ZooKeeperServer>),
 }
 
 /// What a client's host is called before its name.
@@ -123,7 +125,12 @@ impl Node {
             Self::Consumer(consumer) => Some(consumer.name()),
             Self::Copier(copier) => Some(copier.name()),
             Self::Program(program) => Some(program.name()),
-            Self::Server(_) | Self::Tool(_) | Self::Registry(_) | Self::Application(_) | Self::Outside(_) => None,
+            Self::Server(_)
+            | Self::Tool(_)
+            | Self::Registry(_)
+            | Self::Application(_)
+            | Self::Outside(_)
+            | Self::ZooKeeper(_) => None,
         }
     }
 }
@@ -168,6 +175,7 @@ impl Host {
             Node::Copier(copier) => copier.handle(input, ctx),
             Node::Tool(tool) => tool.handle(input, ctx),
             Node::Registry(registry) => registry.handle(input, ctx),
+            Node::ZooKeeper(server) => server.handle(input, ctx),
             Node::Outside(outside) => outside.handle(input),
             Node::Application(process) => process.handle(input, ctx),
             Node::Program(program) => {
@@ -198,6 +206,7 @@ impl Host {
             Node::Copier(copier) => copier.next_deadline(),
             Node::Tool(tool) => tool.next_deadline(),
             Node::Registry(registry) => registry.next_deadline(),
+            Node::ZooKeeper(server) => server.next_deadline(),
             Node::Outside(_) => None,
             Node::Application(process) => process.next_deadline(),
             Node::Program(program) => program.next_deadline(),

@@ -33,6 +33,7 @@ impl Node {
     pub(super) fn listens(&self, at: &Endpoint) -> bool {
         match self {
             Self::Server(server) => server.listens(at),
+            Self::ZooKeeper(_) => true,
             _ => self.serves_http(at),
         }
     }

@@ -14,6 +14,7 @@ mod command;
 mod connect;
 mod disk_faults;
 mod docker;
+mod ensemble;
 mod faults;
 mod groups;
 mod history;

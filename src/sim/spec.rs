@@ -63,6 +63,8 @@ pub enum Controllers {
     Combined,
     /// So many nodes of their own, with ids from 101 on.
     Separate(u16),
+    /// One of the brokers is the controller, and the metadata is in an ensemble of so many ZooKeeper servers: Kafka 3.9.
+    ZooKeeper(u16),
 }
 
 /// Id of the first controller that is a node of its own.
@@ -72,6 +74,8 @@ pub const FIRST_CONTROLLER_ID: i32 = 101;
 const CONTROLLER_PORT_OFFSET: u16 = 10_000;
 /// The first broker's port if nobody says otherwise.
 const FIRST_PORT: u16 = 9092;
+/// The first ZooKeeper server's port.
+const FIRST_ZOOKEEPER_PORT: u16 = 2181;
 
 /// How messages travel between hosts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -152,6 +156,18 @@ impl ClusterSpec {
         Endpoint { host: "localhost".into(), port: FIRST_PORT }
     }
 
+    /// Where ZooKeeper's servers listen, in the order of their ids: `zookeeper.connect`. Empty in KRaft.
+    pub fn zookeeper_servers(&self) -> Vec<Endpoint> {
+        let Controllers::ZooKeeper(count) = self.controllers else { return Vec::new() };
+        let free = (FIRST_ZOOKEEPER_PORT..).filter(|port| !self.uses_port(*port));
+        free.take(count.into()).map(|port| Endpoint { host: "localhost".into(), port }).collect()
+    }
+
+    /// Whether its metadata is in ZooKeeper.
+    pub fn has_zookeeper(&self) -> bool {
+        matches!(self.controllers, Controllers::ZooKeeper(_))
+    }
+
     /// The controllers: `controller.quorum.voters`. Their listeners are on the first broker's host or on that of their
     /// own broker, on ports that no broker has. Where brokers are still to come, they are where the first one would be.
     pub fn voters(&self) -> Vec<(i32, Endpoint)> {
@@ -165,6 +181,7 @@ impl ClusterSpec {
                 };
                 self.brokers.iter().take(count).map(|broker| (broker.id, &broker.listener)).collect()
             }
+            Controllers::ZooKeeper(_) => Vec::new(),
             Controllers::Separate(count) => {
                 let first = self.brokers.first().map_or(&to_come, |broker| &broker.listener);
                 (0..count).map(|n| (self.first_controller_id + i32::from(n), first)).collect()

@@ -1,6 +1,7 @@
 //! The world itself: clock, scheduler, hosts, connections.
 
 use super::clusters::Cluster;
+use super::ensemble::Ensemble;
 use super::faults::Link;
 use super::host::{Alarm, Host, Node};
 use super::net::{Cargo, Connection, Connections, InFlight, Side};
@@ -20,6 +21,7 @@ use crate::check::{Allowance, Laws};
 use crate::machine::{Ctx, Effect, Fact, Input, Mutant, qualified_partition};
 use crate::server::Server;
 use crate::wire::http::HTTP_API;
+use crate::wire::zookeeper::ZOOKEEPER_API;
 use crate::wire::{Message, request_head};
 use std::sync::Arc;
 
@@ -52,6 +54,7 @@ pub struct World {
     pub(super) outside: Option<HostId>,
     /// The host of the schema registry, once there is one.
     pub(super) registry: Option<HostId>,
+    pub(super) ensemble: Ensemble,
     events: u64,
     messages: u64,
     hasher: TraceHasher,
@@ -100,6 +103,7 @@ impl World {
             next_conn: 0,
             outside: None,
             registry: None,
+            ensemble: Ensemble::default(),
             events: 0,
             messages: 0,
             hasher: TraceHasher::new(),
@@ -114,11 +118,13 @@ impl World {
             systems: Default::default(),
             effects: Vec::new(),
         };
+        world.start_ensemble();
+        let first_host = world.hosts.len() as u32;
         let mut setups = node_setups(&world.spec, seed);
         let of_first = setups.len();
         setups.extend(world.spec.second.iter().flat_map(|second| node_setups(second, seed)));
-        (of_first..setups.len()).for_each(|host| world.place(HostId(host as u32), Cluster::Second));
-        world.nodes = Arc::new(setups.iter().zip(0..).map(|(setup, host)| (setup.id, HostId(host))).collect());
+        (of_first..setups.len()).for_each(|host| world.place(HostId(first_host + host as u32), Cluster::Second));
+        world.nodes = Arc::new(setups.iter().zip(first_host..).map(|(setup, host)| (setup.id, HostId(host))).collect());
         for setup in setups {
             let name = match setup.broker {
                 Some(_) => format!("broker {}", setup.id),
@@ -150,10 +156,11 @@ impl World {
         true
     }
 
-    /// Whether every broker is in service.
+    /// Whether every broker is in service, and every ZooKeeper server.
     pub fn is_up(&self) -> bool {
         self.brokers()
             .all(|(_, server)| server.broker().is_some_and(|broker| broker.process() == BrokerProcess::Running))
+            && self.zookeeper_servers().all(|(_, server)| server.is_serving())
     }
 
     /// What it was made of.
@@ -374,6 +381,11 @@ impl World {
     fn tell(&mut self, host: HostId, mut fact: Fact, cause: Option<EventId>) {
         let cluster = self.cluster_of(host);
         if self.told[cluster as usize].is_repeated(host, &fact) {
+            return;
+        }
+        if let Fact::ZooKeeper(fact) = &mut fact
+            && !self.complete_zookeeper_fact(fact)
+        {
             return;
         }
         if let Some(prefix) = self.prefix(cluster).filter(|_| !self.is_mirror(host)) {
@@ -639,6 +651,7 @@ fn describe(message: &Message, conn: ConnId, from: HostId, to: HostId, arrives: 
         },
         Message::HttpRequest(_) => (HTTP_API, HTTP_API, 0, false),
         Message::HttpResponse(_) => (HTTP_API, HTTP_API, 0, true),
+        Message::ZooKeeper(it) => (it.kind(), ZOOKEEPER_API, it.xid(), it.is_response()),
     };
     Packet { conn, from, to, api, version, correlation_id, response, arrives }
 }

@@ -81,6 +81,7 @@ impl Dissection {
                 let parts = inspect::request(bytes);
                 (whole.into(), parts)
             }
+            Message::ZooKeeper(message) => return Self::of_zookeeper(&message.frame(), message.summary()),
             Message::HttpRequest(request) => return Self::of_http(&request.bytes(), request.body.len()),
             Message::HttpResponse(response) => return Self::of_http(&response.bytes(), response.body.len()),
         };
@@ -117,6 +118,15 @@ impl Dissection {
             }
         }
         self
+    }
+
+    /// A message of ZooKeeper's, as a whole.
+    fn of_zookeeper(frame: &[u8], summary: String) -> Self {
+        let mut rows = Rows { rows: Vec::new(), frame };
+        rows.add(0, "Size", (frame.len() - PREFIX).to_string(), 0..PREFIX);
+        rows.add(0, "Message", summary, PREFIX..frame.len());
+        let bytes = frame[..frame.len().min(SHOWN)].to_vec();
+        Self { rows: rows.rows, size: frame.len() as u32, bytes, ..Self::default() }
     }
 
     /// An HTTP message, whose last bytes are its body.

@@ -1,6 +1,7 @@
 //! The world in plain sentences: present tense, actor first, Kafka's own terms.
 
 pub(super) mod streams;
+mod zookeeper;
 
 use super::chronicle::changed_partition;
 use super::groups::group_text;
@@ -191,6 +192,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         | Fact::CommitFailed { .. } => return member_text(fact, who),
         Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
         Fact::Registry(fact) => super::scene::registry::registry_text(fact, who),
+        Fact::ZooKeeper(fact) => zookeeper::zookeeper_text(fact, who),
         Fact::Mirror(fact) => super::mirroring::fact_text(fact, who),
         Fact::Connect(fact) => return super::scene::connect::sentence(who, fact),
         Fact::Unreachable { address, reason } => (Alarm, format!("{who} cannot reach {address}: {reason}.")),

@@ -5,6 +5,7 @@ use super::bodies::{RequestKind, ResponseKind};
 use super::codec::{Reader, Writer};
 use super::http::{HttpRequest, HttpResponse};
 use super::schema::{Direction, REQUEST_HEADER, RESPONSE_HEADER};
+use super::zookeeper::ZkMessage;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use kafka_protocol::messages::{ApiKey, RequestHeader, ResponseHeader};
 use kafka_protocol::protocol::StrBytes;
@@ -24,6 +25,8 @@ pub enum Message {
     HttpRequest(Arc<HttpRequest>),
     /// Its answer.
     HttpResponse(Arc<HttpResponse>),
+    /// ZooKeeper's protocol, between a client and a server or between two servers.
+    ZooKeeper(Arc<ZkMessage>),
 }
 
 /// A request at a version.
@@ -180,6 +183,7 @@ impl Message {
             Self::Frame(bytes) => [&(bytes.len() as u32).to_be_bytes()[..], bytes].concat().into(),
             Self::HttpRequest(request) => request.bytes(),
             Self::HttpResponse(response) => response.bytes(),
+            Self::ZooKeeper(message) => message.frame(),
         }
     }
 
@@ -189,7 +193,7 @@ impl Message {
             Self::Request(request) => request.size(),
             Self::Response(response) => response.size(),
             Self::Frame(bytes) => bytes.len() + 4,
-            Self::HttpRequest(_) | Self::HttpResponse(_) => self.frame().len(),
+            Self::HttpRequest(_) | Self::HttpResponse(_) | Self::ZooKeeper(_) => self.frame().len(),
         }
     }
 

@@ -41,6 +41,7 @@ mod schema;
 mod transaction_log;
 #[rustfmt::skip]
 pub mod transaction_records;
+pub mod zookeeper;
 
 pub use api::{
     ApiRange, BROKER_APIS, CONTROLLER_APIS, all_apis, api_name, api_range, api_versions, api_versions_refusal,

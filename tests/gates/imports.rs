@@ -17,12 +17,14 @@ enum May {
 }
 
 /// The modules under src/ in their order, and last the three programs.
-const LAYERS: [(&str, May); 31] = [
+const LAYERS: [(&str, May); 32] = [
     ("base", May::Above),
     ("wire", May::Above),
     // The contract of the machines (input, context, effect, fact), which knows none of them.
     ("machine", May::Only(&["base", "wire"])),
     ("network", May::Above),
+    // ZooKeeper knows nothing of Kafka.
+    ("zookeeper", May::Only(&["base", "machine", "wire"])),
     ("storage", May::AboveBut(&["network"])),
     ("check", May::Above),
     // Raft knows of a cluster only its voters and its log.
@@ -40,7 +42,7 @@ const LAYERS: [(&str, May); 31] = [
     // An instance of a Streams application is made of clients.
     ("streams", May::Only(&["base", "client", "machine", "wire"])),
     // A tool is a program over a client. Like Kafka's own it has the server's tables of configs and features built in.
-    ("tools", May::Only(&["base", "client", "cluster", "machine", "wire"])),
+    ("tools", May::Only(&["base", "client", "cluster", "machine", "wire", "zookeeper"])),
     ("sim", May::Above),
     ("script", May::Above),
     ("import", May::Above),

@@ -14,11 +14,21 @@ use crate::sim::{
 };
 use std::sync::Arc;
 
-const CLUSTER_FLAGS: [&str; 9] =
-    ["--brokers", "--controllers", "--racks", "--network", "--date", "--set", "--first-id", "--quorum", "--name"];
+const CLUSTER_FLAGS: [&str; 10] = [
+    "--brokers",
+    "--controllers",
+    "--racks",
+    "--network",
+    "--date",
+    "--set",
+    "--first-id",
+    "--quorum",
+    "--name",
+    "--zookeeper",
+];
 /// A second cluster shares the first's network and date.
-const SECOND_FLAGS: [&str; 8] =
-    ["--name", "--brokers", "--controllers", "--racks", "--link", "--set", "--first-id", "--quorum"];
+const SECOND_FLAGS: [&str; 9] =
+    ["--name", "--brokers", "--controllers", "--racks", "--link", "--set", "--first-id", "--quorum", "--zookeeper"];
 const BROKER_FLAGS: [&str; 4] = ["--rack", "--host", "--port", "--set"];
 
 /// How many brokers a cluster has that does not say, and how many controllers: enough to replicate and to elect.
@@ -42,6 +52,8 @@ struct Given {
     /// How many, and the word that says it.
     brokers: Option<(Word, u16)>,
     controllers: Option<Controllers>,
+    /// How many ZooKeeper servers, and the flag that says it.
+    zookeeper: Option<(Word, u16)>,
     racks: Option<(Word, Vec<Arc<str>>)>,
     network: Option<NetworkProfile>,
     start_ms: Option<i64>,
@@ -96,6 +108,9 @@ impl SetUp {
         let mut given = Given::default();
         while let Some(flag) = flags::next(cursor, "cluster", &SECOND_FLAGS)? {
             given.take(flag, cursor)?;
+        }
+        if first.has_zookeeper() || given.zookeeper.is_some() {
+            return Err(verb.error("a second `cluster` with `--zookeeper`; two clusters both run in KRaft mode here"));
         }
         if given.name.as_deref().is_none_or(|name| *name == *first.name) {
             return Err(verb.error("a second `cluster` needs a name of its own, as in `cluster --name B`"));
@@ -241,6 +256,10 @@ impl Given {
             "--controllers" => {
                 flags::once(&mut self.controllers, controllers(&flag.value(cursor, "`combined`")?)?, &name)
             }
+            "--zookeeper" => {
+                let count = ensemble(&flag.value(cursor, "how many ZooKeeper servers")?)?;
+                flags::once(&mut self.zookeeper, (name.clone(), count), &name)
+            }
             "--racks" => {
                 let racks = flag.value(cursor, "racks such as a,b,c")?;
                 let names = racks.text.split(',').map(Arc::from).collect();
@@ -281,6 +300,14 @@ impl Given {
     fn spec(self) -> Result<ClusterSpec, Error> {
         let mut spec = ClusterSpec::new(self.brokers.as_ref().map_or(DEFAULT_BROKERS, |(_, count)| *count));
         spec.controllers = self.controllers.unwrap_or(spec.controllers);
+        if let Some((flag, count)) = &self.zookeeper {
+            if self.controllers.is_some() || self.has_dynamic_quorum.is_some() {
+                let other = if self.controllers.is_some() { "--controllers" } else { "--quorum" };
+                let why = "with ZooKeeper there is no quorum of controllers: one of the brokers is the controller";
+                return Err(flag.error(format!("`--zookeeper` and `{other}` together; {why}")));
+            }
+            spec.controllers = Controllers::ZooKeeper(*count);
+        }
         if let (Some((word, 0)), Controllers::Combined) = (&self.brokers, spec.controllers) {
             return Err(
                 word.error("0 brokers, and the controllers in their processes; `--controllers 1` gives one of its own")
@@ -321,6 +348,7 @@ fn check_members_may_talk(word: &Word, spec: &ClusterSpec) -> Result<(), Error> 
     let voters = match spec.controllers {
         Controllers::Separate(count) => usize::from(count),
         Controllers::Combined => spec.brokers.len(),
+        Controllers::ZooKeeper(_) => 1,
     };
     if is_super || set("authorizer.class.name").trim().is_empty() || (is_open && voters == 1) {
         return Ok(());
@@ -339,6 +367,15 @@ fn controllers(word: &Word) -> Result<Controllers, Error> {
         (_, Ok(count @ (1 | 3 | 5))) => Ok(Controllers::Separate(count)),
         (_, Ok(count)) => Err(word.error(format!("{count} controllers; a quorum has 1, 3 or 5"))),
         _ => Err(word.error(format!("`{}` where `combined` or a number of controllers belongs", word.text))),
+    }
+}
+
+/// How many servers an ensemble has.
+fn ensemble(word: &Word) -> Result<u16, Error> {
+    match word.text.parse::<u16>() {
+        Ok(count @ (1 | 3 | 5)) => Ok(count),
+        Ok(count) => Err(word.error(format!("{count} ZooKeeper servers; an ensemble has 1, 3 or 5"))),
+        Err(_) => Err(word.error(format!("`{}` where a number of ZooKeeper servers belongs: 1, 3 or 5", word.text))),
     }
 }
 

@@ -1,0 +1,253 @@
+//! ZooKeeper's messages, their names and their summaries.
+
+use super::{ANY_VERSION, Answer, Op, Peer, Reply, WatchEvent};
+use crate::base::{OrdSet, SimDuration};
+use std::fmt;
+use std::sync::Arc;
+
+/// What a connection to a ZooKeeper server carries.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ZkMessage {
+    /// A client's first word.
+    Connect {
+        /// The session that it has; 0 asks for a new one.
+        session: i64,
+        /// The timeout that it wants.
+        timeout: SimDuration,
+        /// The latest state that it has seen.
+        last_zxid: i64,
+    },
+    /// The server's answer.
+    Connected {
+        /// The session.
+        session: i64,
+        /// The timeout that counts. Zero says that the session has expired.
+        timeout: SimDuration,
+    },
+    /// A client asks.
+    Request {
+        /// Its number for the request.
+        xid: i32,
+        /// What.
+        call: Call,
+    },
+    /// The server answers.
+    Response {
+        /// The request's number.
+        xid: i32,
+        /// The server's latest state.
+        zxid: i64,
+        /// What was asked. It is not in the bytes, whose form depends on it.
+        call: Call,
+        /// The answer.
+        reply: Reply,
+    },
+    /// A watch fires.
+    Event(WatchEvent),
+    /// One server to another.
+    Peer(Peer),
+}
+
+/// What a client asks within its session.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Call {
+    /// An operation on the tree.
+    Op(Arc<Op>),
+    /// Nothing: it only keeps the session alive.
+    Ping,
+    /// The watches that it had on its last connection, and the last zxid that it has seen.
+    SetWatches(Watches, i64),
+    /// The end of the session.
+    Close,
+}
+
+/// The paths that a client watches.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Watches {
+    /// Znodes that exist, for their data and their end.
+    pub data: OrdSet<String>,
+    /// Znodes that do not exist yet.
+    pub exist: OrdSet<String>,
+    /// Znodes whose children it watches.
+    pub child: OrdSet<String>,
+}
+
+/// Kinds are counted from here, so that none is taken for one of Kafka's API keys.
+const FIRST_KIND: i16 = 1_000;
+
+/// The names of the kinds. New ones go to the end: the trace hash counts them.
+const KINDS: [&str; 26] = [
+    "connect",
+    "create",
+    "delete",
+    "setData",
+    "check",
+    "multi",
+    "exists",
+    "getData",
+    "getChildren",
+    "ping",
+    "setWatches",
+    "closeSession",
+    "watch event",
+    "vote",
+    "follower info",
+    "leader info",
+    "ack epoch",
+    "sync",
+    "ack",
+    "up to date",
+    "request",
+    "proposal",
+    "commit",
+    "quorum ping",
+    "revalidate",
+    "session moved",
+];
+
+/// The name of a [`ZkMessage::kind`], such as `getData`.
+pub fn kind_name(kind: i16) -> Option<&'static str> {
+    KINDS.get(usize::try_from(kind.checked_sub(FIRST_KIND)?).ok()?).copied()
+}
+
+impl ZkMessage {
+    /// What it is called. An answer has the name of its request.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Connect { .. } | Self::Connected { .. } => "connect",
+            Self::Request { call, .. } | Self::Response { call, .. } => match call {
+                Call::Op(op) => op.name(),
+                Call::Ping => "ping",
+                Call::SetWatches(..) => "setWatches",
+                Call::Close => "closeSession",
+            },
+            Self::Event(_) => "watch event",
+            Self::Peer(peer) => match peer {
+                Peer::Notification(..) => "vote",
+                Peer::FollowerInfo(..) => "follower info",
+                Peer::LeaderInfo(_) => "leader info",
+                Peer::AckEpoch(_) => "ack epoch",
+                Peer::Sync(..) => "sync",
+                Peer::Ack(_) => "ack",
+                Peer::UpToDate(_) => "up to date",
+                Peer::Request(..) => "request",
+                Peer::Proposal(_) => "proposal",
+                Peer::Commit(_) => "commit",
+                Peer::Ping | Peer::Pong(_) => "quorum ping",
+                Peer::Revalidate(_) | Peer::Revalidated(..) => "revalidate",
+                Peer::Moved(_) => "session moved",
+            },
+        }
+    }
+
+    /// The number of its name, for a packet.
+    pub fn kind(&self) -> i16 {
+        let name = self.name();
+        FIRST_KIND + KINDS.iter().position(|kind| *kind == name).expect("every name is listed") as i16
+    }
+
+    /// The number that pairs a client's request with its answer; else 0.
+    pub fn xid(&self) -> i32 {
+        match self {
+            Self::Request { xid, .. } | Self::Response { xid, .. } => *xid,
+            _ => 0,
+        }
+    }
+
+    /// Whether it answers another message.
+    pub fn is_response(&self) -> bool {
+        match self {
+            Self::Peer(peer) => {
+                matches!(peer, Peer::AckEpoch(_) | Peer::Ack(_) | Peer::Pong(_) | Peer::Revalidated(..))
+            }
+            _ => matches!(self, Self::Connected { .. } | Self::Response { .. }),
+        }
+    }
+
+    /// Whether it only says that somebody is alive.
+    pub fn is_ping(&self) -> bool {
+        matches!(self.name(), "ping" | "quorum ping")
+    }
+
+    /// What it says, in one line: `setData /controller_epoch if v0 1`.
+    pub fn summary(&self) -> String {
+        match self {
+            Self::Connect { session, timeout, last_zxid } => {
+                format!("connect session={session:x} timeout={} lastZxid={last_zxid:x}", timeout.as_millis())
+            }
+            Self::Connected { timeout: SimDuration::ZERO, .. } => "connect -> session expired".into(),
+            Self::Connected { session, timeout } => {
+                format!("connect -> session={session:x} timeout={}", timeout.as_millis())
+            }
+            Self::Request { call: Call::Op(op), .. } => op.to_string(),
+            Self::Request { call: Call::SetWatches(watches, zxid), .. } => {
+                let list = |paths: &OrdSet<String>| paths.iter().map(String::as_str).collect::<Vec<_>>().join(" ");
+                let (data, exist, child) = (list(&watches.data), list(&watches.exist), list(&watches.child));
+                format!("setWatches since zxid {zxid:x} data=[{data}] exist=[{exist}] child=[{child}]")
+            }
+            Self::Response { call: Call::Op(op), zxid, reply, .. } => {
+                let path = reply.as_ref().err().and_then(|refusal| op.parts().get(refusal.at)).unwrap_or(op).path();
+                format!("{} {path} -> {}", op.name(), outcome(op, *zxid, reply))
+            }
+            Self::Request { .. } => self.name().into(),
+            Self::Response { .. } => format!("{} -> ok", self.name()),
+            Self::Event(event) => format!("{:?} {}", event.kind, event.path),
+            Self::Peer(peer) => format!("{} {}", self.name(), peer.details()).trim_end().into(),
+        }
+    }
+}
+
+fn outcome(op: &Op, zxid: i64, reply: &Reply) -> String {
+    match reply {
+        Err(refusal) => refusal.error.to_string(),
+        Ok(Answer::Stat(stat)) if op.is_write() => format!("ok zxid {zxid:x} v{}", stat.version),
+        Ok(Answer::Stat(stat)) => format!("yes v{}", stat.version),
+        Ok(Answer::Data(data, stat)) => format!("{} v{}", data.as_deref().unwrap_or("null"), stat.version),
+        Ok(Answer::Children(names, _)) => format!("[{}]", names.join(" ")),
+        Ok(Answer::Created(_) | Answer::Done | Answer::Multi(_)) => format!("ok zxid {zxid:x}"),
+    }
+}
+
+impl Op {
+    /// What ZooKeeper calls it.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Create { .. } => "create",
+            Self::Delete { .. } => "delete",
+            Self::SetData { .. } => "setData",
+            Self::Check { .. } => "check",
+            Self::Multi(_) => "multi",
+            Self::Exists { .. } => "exists",
+            Self::GetData { .. } => "getData",
+            Self::GetChildren { .. } => "getChildren",
+        }
+    }
+}
+
+impl fmt::Display for Op {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Self::Multi(ops) = self {
+            return write!(f, "multi{{ {} }}", ops.iter().map(Self::to_string).collect::<Vec<_>>().join("; "));
+        }
+        write!(f, "{} {}", self.name(), self.path())?;
+        match self {
+            Self::Create { mode, .. } => {
+                f.write_str(if mode.is_ephemeral() { " EPHEMERAL" } else { "" })?;
+                f.write_str(if mode.is_sequential() { " SEQUENTIAL" } else { "" })?;
+            }
+            Self::Delete { version, .. } | Self::SetData { version, .. } | Self::Check { version, .. }
+                if *version != ANY_VERSION =>
+            {
+                write!(f, " if v{version}")?;
+            }
+            Self::Exists { watch: true, .. }
+            | Self::GetData { watch: true, .. }
+            | Self::GetChildren { watch: true, .. } => f.write_str(" +watch")?,
+            _ => {}
+        }
+        match self {
+            Self::Create { data: Some(data), .. } | Self::SetData { data: Some(data), .. } => write!(f, " {data}"),
+            _ => Ok(()),
+        }
+    }
+}

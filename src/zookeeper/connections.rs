@@ -1,0 +1,235 @@
+//! A server's connections to its clients: their sessions, their requests in order, their watches.
+//!
+//! A client's writes go to the leader at once, but its answers keep the order of its requests: a read waits for the writes
+//! before it. Watches belong to the connection and go with it. The client sets them again on the next one.
+
+use super::tree::Tree;
+use super::{TICK, send};
+use crate::base::{ConnId, OrdSet, SimDuration, SortedMap, SortedSet};
+use crate::machine::{Ctx, Fact, ZooKeeperFact};
+use crate::wire::zookeeper::{
+    Answer, Call, Change, Op, Peer, Reply, Transaction, WatchEvent, WatchKind, Watches, ZkMessage,
+};
+use std::collections::VecDeque;
+
+/// A watch that is set at a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Watch<'a> {
+    /// Who watches.
+    pub session: i64,
+    /// Which znode.
+    pub path: &'a str,
+    /// It watches the children; else the znode itself.
+    pub is_of_children: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Connections {
+    all: SortedMap<ConnId, Connection>,
+    /// The sessions that were heard from since the leader was last told.
+    heard: SortedSet<i64>,
+    last_session: i64,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Connection {
+    session: i64,
+    timeout: SimDuration,
+    /// The requests that have no answer yet, by xid. The first is a write.
+    waiting: VecDeque<(i32, Call)>,
+    data_watches: OrdSet<String>,
+    child_watches: OrdSet<String>,
+}
+
+impl Connections {
+    /// A process starts. Its session ids begin with the server's id and the time, so that no other process has them.
+    pub(super) fn start(&mut self, server: i32, wall_clock_ms: i64) {
+        let first = (i64::from(server) << 56) | ((wall_clock_ms & 0xff_ffff_ffff) << 16);
+        self.last_session = self.last_session.max(first - 1);
+    }
+
+    /// Forgets all connections, and gives them.
+    pub(super) fn clear(&mut self) -> Vec<ConnId> {
+        self.heard.clear();
+        std::mem::take(&mut self.all).into_keys().collect()
+    }
+
+    pub(super) fn disconnected(&mut self, conn: ConnId) {
+        self.all.remove(&conn);
+    }
+
+    pub(super) fn take_heard(&mut self) -> Vec<i64> {
+        std::mem::take(&mut self.heard).into_iter().collect()
+    }
+
+    pub(super) fn connection_of(&self, session: i64) -> Option<ConnId> {
+        self.all.iter().find(|(_, connection)| connection.session == session).map(|(conn, _)| *conn)
+    }
+
+    pub(super) fn watches(&self) -> Vec<Watch<'_>> {
+        let mut watches = Vec::new();
+        for Connection { session, data_watches, child_watches, .. } in self.all.values() {
+            for (paths, is_of_children) in [(data_watches, false), (child_watches, true)] {
+                watches.extend(paths.iter().map(|path| Watch { session: *session, path, is_of_children }));
+            }
+        }
+        watches
+    }
+
+    /// Takes a client's message, and gives what the leader has to be asked for it.
+    pub(super) fn receive(
+        &mut self,
+        conn: ConnId,
+        message: &ZkMessage,
+        tree: &Tree,
+        ctx: &mut Ctx<'_>,
+    ) -> Option<Peer> {
+        match (message, self.all.get_mut(&conn)) {
+            // A client that has seen a later state must not see this one.
+            (&ZkMessage::Connect { session, timeout, last_zxid }, None) if last_zxid <= tree.zxid() => {
+                let timeout = timeout.clamp(TICK * 2, TICK * 20);
+                let is_new = session == 0;
+                self.last_session += i64::from(is_new);
+                let session = if is_new { self.last_session } else { session };
+                self.close(session, ctx);
+                self.all.insert(conn, Connection { session, timeout, ..Connection::default() });
+                Some(if is_new { Peer::Request(session, 0, Change::Open(timeout)) } else { Peer::Revalidate(session) })
+            }
+            (ZkMessage::Request { xid, call }, Some(connection)) => {
+                self.heard.insert(connection.session);
+                connection.waiting.push_back((*xid, call.clone()));
+                connection.answer_reads(conn, tree, ctx);
+                change_of(call).map(|change| Peer::Request(connection.session, *xid, change))
+            }
+            _ => {
+                self.all.remove(&conn);
+                ctx.close(conn);
+                None
+            }
+        }
+    }
+
+    /// Takes the leader's word on a session.
+    pub(super) fn verdict(&mut self, verdict: &Peer, ctx: &mut Ctx<'_>) {
+        match *verdict {
+            Peer::Revalidated(session, is_open) => self.greet(session, is_open, ctx),
+            Peer::Moved(session) => self.close(session, ctx),
+            _ => {}
+        }
+    }
+
+    /// Answers a client's first word.
+    fn greet(&mut self, session: i64, is_open: bool, ctx: &mut Ctx<'_>) {
+        let Some(conn) = self.connection_of(session) else { return };
+        if is_open {
+            send(conn, ZkMessage::Connected { session, timeout: self.all[&conn].timeout }, ctx);
+        } else {
+            send(conn, ZkMessage::Connected { session: 0, timeout: SimDuration::ZERO }, ctx);
+            self.close(session, ctx);
+        }
+    }
+
+    fn close(&mut self, session: i64, ctx: &mut Ctx<'_>) {
+        if let Some(conn) = self.connection_of(session) {
+            self.all.remove(&conn);
+            ctx.close(conn);
+        }
+    }
+
+    /// Tells everybody who watches for an event, and forgets their watches.
+    pub(super) fn fire(&mut self, event: &WatchEvent, ctx: &mut Ctx<'_>) {
+        let of_data = event.kind != WatchKind::NodeChildrenChanged;
+        let of_children = matches!(event.kind, WatchKind::NodeChildrenChanged | WatchKind::NodeDeleted);
+        for (conn, connection) in self.all.iter_mut() {
+            let had_data = of_data && connection.data_watches.remove(&event.path).is_some();
+            let had_children = of_children && connection.child_watches.remove(&event.path).is_some();
+            if had_data || had_children {
+                connection.notify(*conn, event.clone(), ctx);
+            }
+        }
+    }
+
+    /// A transaction is applied. If its client is here, it gets the answer.
+    pub(super) fn applied(&mut self, transaction: &Transaction, reply: Reply, tree: &Tree, ctx: &mut Ctx<'_>) {
+        let Transaction { zxid, session, xid, .. } = *transaction;
+        let Some(conn) = self.connection_of(session) else { return };
+        let connection = self.all.get_mut(&conn).expect("it was found");
+        if connection.waiting.front().is_some_and(|(first, _)| *first == xid) {
+            let (_, call) = connection.waiting.pop_front().expect("it was just there");
+            send(conn, ZkMessage::Response { xid, zxid, call, reply }, ctx);
+        }
+        match transaction.change {
+            Change::Open(_) => self.greet(session, true, ctx),
+            Change::Close | Change::Expire(_) => self.close(session, ctx),
+            Change::Write(_) => connection.answer_reads(conn, tree, ctx),
+        }
+    }
+}
+
+/// The transaction that a call asks for; none for what a server answers by itself.
+fn change_of(call: &Call) -> Option<Change> {
+    match call {
+        Call::Op(op) if op.is_write() => Some(Change::Write(op.clone())),
+        Call::Close => Some(Change::Close),
+        _ => None,
+    }
+}
+
+impl Connection {
+    /// Answers the requests up to the next write.
+    fn answer_reads(&mut self, conn: ConnId, tree: &Tree, ctx: &mut Ctx<'_>) {
+        while self.waiting.front().is_some_and(|(_, call)| change_of(call).is_none()) {
+            let (xid, call) = self.waiting.pop_front().expect("it was just there");
+            let reply = match &call {
+                Call::Op(op) => self.read(op, tree),
+                Call::SetWatches(watches, seen) => {
+                    self.set_watches(conn, (watches, *seen), tree, ctx);
+                    Ok(Answer::Done)
+                }
+                Call::Ping | Call::Close => Ok(Answer::Done),
+            };
+            send(conn, ZkMessage::Response { xid, zxid: tree.zxid(), call, reply }, ctx);
+        }
+    }
+
+    fn read(&mut self, op: &Op, tree: &Tree) -> Reply {
+        let reply = tree.read(op);
+        match (op, &reply) {
+            (Op::Exists { path, watch: true }, _) | (Op::GetData { path, watch: true }, Ok(_)) => {
+                self.data_watches.insert(path.clone());
+            }
+            (Op::GetChildren { path, watch: true }, Ok(_)) => {
+                self.child_watches.insert(path.clone());
+            }
+            _ => {}
+        }
+        reply
+    }
+
+    /// Sets the watches that a client brings along. Those fire at once whose znodes have changed since the zxid that it has seen.
+    fn set_watches(&mut self, conn: ConnId, (watches, seen): (&Watches, i64), tree: &Tree, ctx: &mut Ctx<'_>) {
+        use WatchKind::{NodeChildrenChanged, NodeCreated, NodeDataChanged, NodeDeleted};
+        let lists =
+            [(&watches.data, NodeDataChanged), (&watches.exist, NodeCreated), (&watches.child, NodeChildrenChanged)];
+        for (paths, awaited) in lists {
+            for path in paths.iter().cloned() {
+                let missed = match (awaited, tree.get(&path)) {
+                    (NodeCreated, znode) => znode.map(|_| NodeCreated),
+                    (_, None) => Some(NodeDeleted),
+                    (NodeChildrenChanged, Some(znode)) => (znode.stat.pzxid > seen).then_some(awaited),
+                    (_, Some(znode)) => (znode.stat.mzxid > seen).then_some(awaited),
+                };
+                match missed {
+                    Some(kind) => self.notify(conn, WatchEvent { kind, path }, ctx),
+                    None if awaited == NodeChildrenChanged => drop(self.child_watches.insert(path)),
+                    None => drop(self.data_watches.insert(path)),
+                }
+            }
+        }
+    }
+
+    fn notify(&self, conn: ConnId, event: WatchEvent, ctx: &mut Ctx<'_>) {
+        ctx.fact(Fact::ZooKeeper(ZooKeeperFact::WatchFired { session: self.session.into(), event: event.clone() }));
+        send(conn, ZkMessage::Event(event), ctx);
+    }
+}

@@ -1,0 +1,94 @@
+//! What a server has in every role: its history, which is on its disk, and its clients.
+
+use super::connections::Connections;
+use super::tree::Tree;
+use crate::base::Endpoint;
+use crate::machine::{Ctx, Fact, ZooKeeperFact};
+use crate::wire::zookeeper::{Change, Reply, Transaction, Vote, WatchEvent, WatchKind};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// A server writes to its disk before it acknowledges anything, so neither a crash nor a power loss takes any of its history.
+#[derive(Clone, Debug)]
+pub(super) struct Replica {
+    /// `myid`, from 1.
+    pub(super) id: i32,
+    /// Where the ensemble's servers listen, in the order of their ids.
+    pub(super) servers: Arc<[Endpoint]>,
+    /// What it knows to be committed.
+    pub(super) tree: Tree,
+    /// What follows that in its log.
+    pub(super) proposed: VecDeque<Transaction>,
+    /// It follows no leader of a lower epoch.
+    pub(super) accepted_epoch: i64,
+    /// The epoch of the last leader whose history it took.
+    pub(super) current_epoch: i64,
+    pub(super) clients: Connections,
+}
+
+/// The role that a server takes next.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Next {
+    Look,
+    Follow(i32),
+    Lead,
+}
+
+impl Replica {
+    pub(super) fn majority(&self) -> usize {
+        self.servers.len() / 2 + 1
+    }
+
+    pub(super) fn address_of(&self, server: i32) -> Endpoint {
+        self.servers[server as usize - 1].clone()
+    }
+
+    pub(super) fn last_zxid(&self) -> i64 {
+        self.proposed.back().map_or(self.tree.zxid(), |transaction| transaction.zxid)
+    }
+
+    /// The vote for itself.
+    pub(super) fn vote(&self) -> Vote {
+        Vote { epoch: self.current_epoch, zxid: self.last_zxid(), server: self.id }
+    }
+
+    /// The zxid before the first of the current epoch.
+    pub(super) fn epoch_start(&self) -> i64 {
+        self.current_epoch << 32
+    }
+
+    /// Applies what is proposed up to a zxid. The leader also tells the trace.
+    pub(super) fn commit(&mut self, zxid: i64, is_leader: bool, ctx: &mut Ctx<'_>) {
+        while self.proposed.front().is_some_and(|next| next.zxid <= zxid) {
+            let transaction = self.proposed.pop_front().expect("it was just there");
+            let (reply, events) = self.tree.apply(&transaction);
+            if is_leader {
+                ctx.fact(Fact::ZooKeeper(fact_of(&transaction, &reply, &events)));
+            }
+            events.iter().for_each(|event| self.clients.fire(event, ctx));
+            self.clients.applied(&transaction, reply, &self.tree, ctx);
+        }
+        self.tree.0.zxid = self.tree.zxid().max(zxid);
+    }
+}
+
+fn fact_of(transaction: &Transaction, reply: &Reply, events: &[WatchEvent]) -> ZooKeeperFact {
+    let (zxid, session) = (transaction.zxid, transaction.session.into());
+    let paths = |kind: WatchKind| -> Vec<String> {
+        events.iter().filter(|event| event.kind == kind).map(|event| event.path.clone()).collect()
+    };
+    let deleted = paths(WatchKind::NodeDeleted);
+    match (&transaction.change, reply) {
+        (&Change::Open(timeout), _) => ZooKeeperFact::SessionOpened { zxid, session, timeout },
+        (Change::Close, _) => ZooKeeperFact::SessionClosed { zxid, session, deleted },
+        (&Change::Expire(silent), _) => ZooKeeperFact::SessionExpired { zxid, session, silent, deleted },
+        (Change::Write(op), Err(refusal)) => {
+            ZooKeeperFact::Refused { zxid, session, path: op.parts()[refusal.at].path().into(), error: refusal.error }
+        }
+        (Change::Write(_), Ok(_)) => {
+            let (created, mut changed) = (paths(WatchKind::NodeCreated), paths(WatchKind::NodeDataChanged));
+            changed.retain(|path| !created.contains(path));
+            ZooKeeperFact::Written { zxid, session, created, changed, deleted }
+        }
+    }
+}

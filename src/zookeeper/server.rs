@@ -1,0 +1,285 @@
+//! A ZooKeeper server's process: it gives each input to the role that it has, and changes roles.
+
+use super::connections::{Connections, Watch};
+use super::election::Election;
+use super::follower::Follower;
+use super::leader::Leader;
+use super::replica::{Next, Replica};
+use super::send_peer;
+use super::tree::Tree;
+use crate::base::{ConnId, Countdown, Endpoint, SimDuration, SimTime};
+use crate::machine::{Ctx, Fact, Input, ZooKeeperFact};
+use crate::wire::Message;
+use crate::wire::zookeeper::{Peer, Stance, ZkMessage};
+use std::collections::VecDeque;
+use std::fmt;
+
+/// A server of an ensemble, with what its disk holds.
+#[derive(Clone, Debug)]
+pub struct ZooKeeperServer {
+    replica: Replica,
+    state: State,
+    /// The round of the last election that it took part in.
+    round: u64,
+}
+
+#[derive(Clone, Debug)]
+enum State {
+    Down,
+    Looking(Election),
+    Following(Follower),
+    Leading(Leader),
+}
+
+/// What a server is to its clients.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// Its process does not run.
+    Down,
+    /// It votes, or has not yet agreed on a history with a majority. It serves nobody.
+    Looking,
+    /// It answers reads, and passes writes to the leader.
+    Follower,
+    /// It orders the writes.
+    Leader,
+    /// It is the only server.
+    Standalone,
+}
+
+impl fmt::Display for Role {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Down => "down",
+            Self::Looking => "looking",
+            Self::Follower => "follower",
+            Self::Leader => "leader",
+            Self::Standalone => "standalone",
+        })
+    }
+}
+
+/// An open session, as one server knows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SessionInfo {
+    /// Its id.
+    pub id: i64,
+    /// How long it may be silent.
+    pub timeout: SimDuration,
+    /// From its last sign of life to its end. Only the leader counts.
+    pub countdown: Option<Countdown>,
+    /// Its client is connected to this server.
+    pub is_connected: bool,
+}
+
+impl ZooKeeperServer {
+    /// The server with this id, counted from 1, of an ensemble that listens at `servers`. Its disk is new.
+    pub fn new(id: i32, servers: &[Endpoint]) -> Self {
+        let replica = Replica {
+            id,
+            servers: servers.into(),
+            tree: Tree::default(),
+            proposed: VecDeque::new(),
+            accepted_epoch: 0,
+            current_epoch: 0,
+            clients: Connections::default(),
+        };
+        Self { replica, state: State::Down, round: 0 }
+    }
+
+    /// Its id: `myid`.
+    pub fn id(&self) -> i32 {
+        self.replica.id
+    }
+
+    /// Where it listens.
+    pub fn address(&self) -> Endpoint {
+        self.replica.address_of(self.id())
+    }
+
+    /// What it is to its clients.
+    pub fn role(&self) -> Role {
+        match &self.state {
+            State::Down => Role::Down,
+            State::Leading(_) if self.replica.servers.len() == 1 => Role::Standalone,
+            State::Leading(leader) if leader.is_serving() => Role::Leader,
+            State::Following(follower) if follower.is_serving => Role::Follower,
+            _ => Role::Looking,
+        }
+    }
+
+    /// Whether it takes clients.
+    pub fn is_serving(&self) -> bool {
+        !matches!(self.role(), Role::Down | Role::Looking)
+    }
+
+    /// The server that it votes for or follows; itself if it leads.
+    pub fn choice(&self) -> Option<i32> {
+        match &self.state {
+            State::Down => None,
+            State::Looking(election) => Some(election.vote.server),
+            State::Following(follower) => Some(follower.leader),
+            State::Leading(_) => Some(self.id()),
+        }
+    }
+
+    /// The epoch of the last leader whose history it took.
+    pub fn epoch(&self) -> i64 {
+        self.replica.current_epoch
+    }
+
+    /// The last transaction in its log, committed or not.
+    pub fn last_zxid(&self) -> i64 {
+        self.replica.last_zxid()
+    }
+
+    /// Its copy of the tree.
+    pub fn tree(&self) -> &Tree {
+        &self.replica.tree
+    }
+
+    /// The open sessions.
+    pub fn sessions(&self) -> Vec<SessionInfo> {
+        let info = |(id, timeout)| {
+            let countdown = if let State::Leading(leader) = &self.state { leader.countdown(id) } else { None };
+            SessionInfo { id, timeout, countdown, is_connected: self.connection_of(id).is_some() }
+        };
+        self.tree().sessions().map(info).collect()
+    }
+
+    /// The connection on which a session's client is here.
+    pub fn connection_of(&self, session: i64) -> Option<ConnId> {
+        self.replica.clients.connection_of(session)
+    }
+
+    /// The watches of the clients that are connected to it.
+    pub fn watches(&self) -> Vec<Watch<'_>> {
+        self.replica.clients.watches()
+    }
+
+    /// Its process ends, in whatever way. The disk stays.
+    pub fn end(&mut self) {
+        (self.state, self.round) = (State::Down, 0);
+        self.replica.clients.clear();
+    }
+
+    /// When it wants to be woken.
+    pub fn next_deadline(&self) -> Option<SimTime> {
+        match &self.state {
+            State::Down => None,
+            State::Looking(election) => Some(election.next_deadline()),
+            State::Following(follower) => Some(follower.gives_up_at),
+            State::Leading(leader) => leader.next_deadline(),
+        }
+    }
+
+    /// Takes an input.
+    pub fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
+        // Time comes first: a process that stood still finds its timers run out before it reads what has come meanwhile.
+        if self.next_deadline().is_some_and(|at| at <= ctx.now()) {
+            let next = match &mut self.state {
+                State::Looking(election) => election.wake(&self.replica, ctx),
+                State::Leading(leader) => leader.wake(&mut self.replica, ctx),
+                State::Following(_) | State::Down => Some(Next::Look),
+            };
+            self.change_role(next, ctx);
+        }
+        let next = self.take(input, ctx);
+        self.change_role(next, ctx);
+    }
+
+    fn take(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Option<Next> {
+        let replica = &mut self.replica;
+        match (input, &mut self.state) {
+            (Input::Started, _) => {
+                replica.clients.start(replica.id, ctx.wall_clock_ms());
+                return Some(if replica.servers.len() == 1 { Next::Lead } else { Next::Look });
+            }
+            (Input::Connected(conn), State::Looking(election)) => election.connected(conn, replica, ctx),
+            (Input::Connected(conn), State::Following(it)) if conn == it.conn => it.connected(replica, ctx),
+            (Input::Disconnected(conn), state) => {
+                replica.clients.disconnected(conn);
+                match state {
+                    State::Looking(election) => election.disconnected(conn),
+                    State::Following(follower) if conn == follower.conn => return Some(Next::Look),
+                    State::Leading(leader) => return leader.disconnected(conn, replica),
+                    _ => {}
+                }
+            }
+            (Input::Received(conn, Message::ZooKeeper(message)), _) => match &*message {
+                ZkMessage::Peer(message) => return self.hear_server(conn, message, ctx),
+                message => self.hear_client(conn, message, ctx),
+            },
+            // Somebody speaks another protocol.
+            (Input::Received(conn, _), _) => ctx.close(conn),
+            _ => {}
+        }
+        None
+    }
+
+    fn hear_server(&mut self, conn: ConnId, message: &Peer, ctx: &mut Ctx<'_>) -> Option<Next> {
+        let id = self.id();
+        match (message, &mut self.state) {
+            (&Peer::Notification(from, stance), State::Looking(election)) => {
+                return election.hear(conn, (from, stance), &self.replica, ctx);
+            }
+            (Peer::Notification(_, Stance::Looking(..)), State::Following(follower)) => {
+                send_peer(conn, Peer::Notification(id, Stance::Following(follower.leader)), ctx);
+            }
+            (Peer::Notification(_, Stance::Looking(..)), State::Leading(_)) => {
+                send_peer(conn, Peer::Notification(id, Stance::Leading), ctx);
+            }
+            (Peer::Notification(..), _) => {}
+            // The other has seen the end of the election first.
+            (Peer::FollowerInfo(..), State::Looking(election)) if election.vote.server == id => {
+                self.change_role(Some(Next::Lead), ctx);
+                return self.hear_server(conn, message, ctx);
+            }
+            (_, State::Leading(leader)) => return leader.receive(conn, message, &mut self.replica, ctx),
+            (_, State::Following(it)) if conn == it.conn => return it.receive(message, &mut self.replica, ctx),
+            _ => ctx.close(conn),
+        }
+        None
+    }
+
+    fn hear_client(&mut self, conn: ConnId, message: &ZkMessage, ctx: &mut Ctx<'_>) {
+        if !self.is_serving() {
+            return ctx.close(conn);
+        }
+        let replica = &mut self.replica;
+        let request = replica.clients.receive(conn, message, &replica.tree, ctx);
+        match (&mut self.state, request) {
+            (State::Following(follower), Some(request)) => send_peer(follower.conn, request, ctx),
+            (State::Leading(leader), request) => {
+                leader.touch(&replica.clients.take_heard(), ctx.now());
+                if let Some(verdict) = request.and_then(|request| leader.request(replica.id, &request, replica, ctx)) {
+                    replica.clients.verdict(&verdict, ctx);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Takes another role, if there is one to take. No connection outlasts a role.
+    fn change_role(&mut self, next: Option<Next>, ctx: &mut Ctx<'_>) {
+        let Some(next) = next else { return };
+        let stops_serving = self.is_serving();
+        let to_servers = match &self.state {
+            State::Down => Vec::new(),
+            State::Looking(election) => {
+                self.round = election.round;
+                election.connections()
+            }
+            State::Following(follower) => vec![follower.conn],
+            State::Leading(leader) => leader.connections(),
+        };
+        to_servers.into_iter().chain(self.replica.clients.clear()).for_each(|conn| ctx.close(conn));
+        self.state = match next {
+            Next::Look => {
+                ctx.fact(Fact::ZooKeeper(ZooKeeperFact::Looking { stops_serving }));
+                State::Looking(Election::new(self.round + 1, &self.replica, ctx))
+            }
+            Next::Follow(leader) => State::Following(Follower::new(leader, &self.replica, ctx)),
+            Next::Lead => State::Leading(Leader::new(&mut self.replica, ctx)),
+        };
+    }
+}

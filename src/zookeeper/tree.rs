@@ -1,0 +1,225 @@
+//! The tree of znodes and the open sessions, and what a transaction does to them.
+
+use crate::base::SimDuration;
+use crate::wire::zookeeper::{
+    ANY_VERSION, Answer, Change, CreateMode, Op, Refusal, Reply, Snapshot, Stat, Transaction, WatchEvent, WatchKind,
+    ZkError, Znode,
+};
+use std::ops::Bound;
+use std::sync::Arc;
+
+/// The znodes that ZooKeeper has from the start, each with the number of its children. Nobody can delete them.
+const OWN: [(&str, i32); 4] = [("/", 1), ("/zookeeper", 2), ("/zookeeper/config", 0), ("/zookeeper/quota", 0)];
+
+/// A server's copy of the tree. Cloning it is cheap.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tree(pub(super) Snapshot);
+
+impl Default for Tree {
+    fn default() -> Self {
+        let znode = |&(path, num_children): &(&str, i32)| {
+            // These children were never created, and ZooKeeper's count shows it.
+            let stat = Stat { num_children, cversion: -num_children, ..Stat::default() };
+            (Arc::from(path), Arc::new(Znode { data: Some(String::new()), stat }))
+        };
+        Self(Snapshot { znodes: OWN.iter().map(znode).collect(), ..Snapshot::default() })
+    }
+}
+
+/// Whether a text is a path.
+///
+/// # Errors
+/// What ZooKeeper's client says about it.
+pub fn check_path(path: &str) -> Result<(), String> {
+    if !path.starts_with('/') {
+        return Err(if path.is_empty() { "Path length must be > 0" } else { "Path must start with / character" }.into());
+    }
+    if path.len() > 1 && path.ends_with('/') {
+        return Err("Path must not end with / character".into());
+    }
+    let invalid = |why: &str, at: usize| Err(format!("Invalid path string \"{path}\" caused by {why} @{at}"));
+    let mut at = 1;
+    for name in path[1..].split('/').filter(|_| path != "/") {
+        match (name, name.chars().position(char::is_control)) {
+            ("", _) => return invalid("empty node name specified", at),
+            ("." | "..", _) => return invalid("relative paths not allowed", at + name.len() - 1),
+            (_, Some(index)) => return invalid("invalid character", at + index),
+            _ => at += name.chars().count() + 1,
+        }
+    }
+    Ok(())
+}
+
+fn parent_of(path: &str) -> &str {
+    path.rfind('/').filter(|at| *at > 0).map_or("/", |at| &path[..at])
+}
+
+fn length(data: Option<&String>) -> i32 {
+    data.map_or(0, |data| data.len() as i32)
+}
+
+impl Tree {
+    /// The last transaction that is applied.
+    pub fn zxid(&self) -> i64 {
+        self.0.zxid
+    }
+
+    /// The znode at a path.
+    pub fn get(&self, path: &str) -> Option<&Znode> {
+        self.0.znodes.get(path).map(|znode| &**znode)
+    }
+
+    /// Every znode, sorted by path.
+    pub fn znodes(&self) -> impl Iterator<Item = (&str, &Znode)> {
+        self.0.znodes.iter().map(|(path, znode)| (&**path, &**znode))
+    }
+
+    /// The names of a znode's children, sorted.
+    pub fn children(&self, path: &str) -> Vec<String> {
+        let prefix = format!("{}/", path.trim_end_matches('/'));
+        let behind = self.0.znodes.range::<str>((Bound::Excluded(prefix.as_str()), Bound::Unbounded));
+        let below = behind.map_while(|(path, _)| path.strip_prefix(prefix.as_str()));
+        below.filter(|name| !name.contains('/')).map(str::to_owned).collect()
+    }
+
+    /// The open sessions with their timeouts.
+    pub fn sessions(&self) -> impl Iterator<Item = (i64, SimDuration)> {
+        self.0.sessions.iter().map(|(id, timeout)| (*id, *timeout))
+    }
+
+    /// The paths of a session's ephemeral znodes.
+    pub fn ephemerals(&self, session: i64) -> Vec<String> {
+        self.znodes().filter(|(_, znode)| znode.stat.ephemeral_owner == session).map(|(path, _)| path.into()).collect()
+    }
+
+    /// Answers an operation that is no write.
+    pub(super) fn read(&self, op: &Op) -> Reply {
+        let znode = self.get(op.path()).ok_or(ZkError::NoNode)?;
+        Ok(match op {
+            Op::GetData { .. } => Answer::Data(znode.data.clone(), znode.stat),
+            Op::GetChildren { path, .. } => Answer::Children(self.children(path), znode.stat),
+            _ => Answer::Stat(znode.stat),
+        })
+    }
+
+    /// Applies a transaction: its answer, and what watchers would be told, in order.
+    pub(super) fn apply(&mut self, transaction: &Transaction) -> (Reply, Vec<WatchEvent>) {
+        self.0.zxid = transaction.zxid;
+        let session = transaction.session;
+        let mut writer = Writer { tree: self, transaction, events: Vec::new() };
+        let reply = match &transaction.change {
+            Change::Open(timeout) => {
+                writer.tree.0.sessions.insert(session, *timeout);
+                Ok(Answer::Done)
+            }
+            Change::Close | Change::Expire(_) => {
+                writer.tree.0.sessions.remove(&session);
+                writer.tree.ephemerals(session).iter().for_each(|path| writer.remove(path));
+                Ok(Answer::Done)
+            }
+            Change::Write(op) => match &**op {
+                Op::Multi(ops) => writer.multi(ops),
+                op => writer.write(op).map_err(Refusal::from),
+            },
+        };
+        (reply, writer.events)
+    }
+}
+
+/// A transaction while it is applied.
+struct Writer<'a> {
+    tree: &'a mut Tree,
+    transaction: &'a Transaction,
+    events: Vec<WatchEvent>,
+}
+
+impl Writer<'_> {
+    fn multi(&mut self, ops: &[Op]) -> Reply {
+        let before = self.tree.clone();
+        let each = ops.iter().enumerate().map(|(at, op)| self.write(op).map_err(|error| Refusal { error, at }));
+        let answers: Result<Vec<Answer>, Refusal> = each.collect();
+        if answers.is_err() {
+            *self.tree = before;
+            self.events.clear();
+        }
+        answers.map(Answer::Multi)
+    }
+
+    fn write(&mut self, op: &Op) -> Result<Answer, ZkError> {
+        match op {
+            Op::Create { path, data, mode } => self.create(path, data.clone(), *mode),
+            Op::Delete { path, .. } if OWN.iter().any(|(own, _)| own == path) => Err(ZkError::BadArguments),
+            Op::Delete { path, version } => {
+                if self.stat(path, *version)?.num_children > 0 {
+                    return Err(ZkError::NotEmpty);
+                }
+                self.remove(path);
+                Ok(Answer::Done)
+            }
+            Op::SetData { path, data, version } => {
+                let old = self.stat(path, *version)?;
+                let (mzxid, mtime) = (self.transaction.zxid, self.transaction.time_ms);
+                let stat = Stat { mzxid, mtime, version: old.version + 1, data_length: length(data.as_ref()), ..old };
+                self.put(path, Znode { data: data.clone(), stat }, WatchKind::NodeDataChanged);
+                Ok(Answer::Stat(stat))
+            }
+            Op::Check { path, version } => self.stat(path, *version).map(|_| Answer::Done),
+            _ => Err(ZkError::BadArguments),
+        }
+    }
+
+    /// The stat of a znode that has to have a version.
+    fn stat(&self, path: &str, version: i32) -> Result<Stat, ZkError> {
+        let stat = self.tree.get(path).ok_or(ZkError::NoNode)?.stat;
+        if version == ANY_VERSION || version == stat.version { Ok(stat) } else { Err(ZkError::BadVersion) }
+    }
+
+    fn create(&mut self, path: &str, data: Option<String>, mode: CreateMode) -> Result<Answer, ZkError> {
+        let parent = self.stat(parent_of(path), ANY_VERSION)?;
+        // The counter is the number of children ever created: `cversion` counts those that have gone twice.
+        let counter = (parent.cversion + parent.num_children) / 2;
+        let path = if mode.is_sequential() { format!("{path}{counter:010}") } else { path.to_owned() };
+        check_path(&path).map_err(|_| ZkError::BadArguments)?;
+        if self.tree.get(&path).is_some() {
+            return Err(ZkError::NodeExists);
+        }
+        if parent.ephemeral_owner != 0 {
+            return Err(ZkError::NoChildrenForEphemerals);
+        }
+        let Transaction { zxid, time_ms, session, .. } = *self.transaction;
+        let stat = Stat {
+            czxid: zxid,
+            mzxid: zxid,
+            pzxid: zxid,
+            ctime: time_ms,
+            mtime: time_ms,
+            ephemeral_owner: if mode.is_ephemeral() { session } else { 0 },
+            data_length: length(data.as_ref()),
+            ..Stat::default()
+        };
+        self.put(&path, Znode { data, stat }, WatchKind::NodeCreated);
+        self.count_child(&path, 1);
+        Ok(Answer::Created(path))
+    }
+
+    fn put(&mut self, path: &str, znode: Znode, kind: WatchKind) {
+        self.tree.0.znodes.insert(path.into(), Arc::new(znode));
+        self.events.push(WatchEvent { kind, path: path.into() });
+    }
+
+    fn remove(&mut self, path: &str) {
+        self.tree.0.znodes.remove(path);
+        self.events.push(WatchEvent { kind: WatchKind::NodeDeleted, path: path.into() });
+        self.count_child(path, -1);
+    }
+
+    /// Tells a znode's parent that it has come or gone.
+    fn count_child(&mut self, child: &str, more: i32) {
+        let path = parent_of(child);
+        let stat = &mut Arc::make_mut(self.tree.0.znodes.get_mut(path).expect("a znode has a parent")).stat;
+        stat.num_children += more;
+        stat.cversion += 1;
+        stat.pzxid = self.transaction.zxid;
+        self.events.push(WatchEvent { kind: WatchKind::NodeChildrenChanged, path: path.into() });
+    }
+}
