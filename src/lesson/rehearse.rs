@@ -114,6 +114,7 @@ impl Lesson {
             title: self.heading.title.clone(),
             seed,
             stage: self.heading.stage.clone(),
+            has_zookeeper: now.spec().has_zookeeper(),
             text: all(&self.text, now)?,
             marks,
             question: self.question.tell(now)?,

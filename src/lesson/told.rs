@@ -16,6 +16,8 @@ pub struct Told {
     pub seed: u64,
     /// What of the cluster is shown.
     pub stage: Subject,
+    /// Whether its cluster is in ZooKeeper mode.
+    pub has_zookeeper: bool,
     /// What there is at the beginning.
     pub text: Vec<String>,
     /// What is seen on the stage: each thing's term, and what it is here.

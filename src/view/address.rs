@@ -72,6 +72,8 @@ pub enum Tab {
     Log,
     /// Messages.
     Messages,
+    /// ZooKeeper's znodes and sessions, in ZooKeeper mode.
+    ZooKeeper,
     /// Groups of consumers.
     Groups,
     /// Applications with their processes and tasks.
@@ -90,8 +92,9 @@ pub enum Tab {
 
 impl Tab {
     /// All of them, in their order.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Timeline,
+        Self::ZooKeeper,
         Self::Inspector,
         Self::Log,
         Self::Messages,
@@ -111,6 +114,7 @@ impl Tab {
             Self::Inspector => "inspector",
             Self::Log => "log",
             Self::Messages => "messages",
+            Self::ZooKeeper => "zookeeper",
             Self::Groups => "groups",
             Self::Applications => "applications",
             Self::Records => "records",
@@ -175,6 +179,7 @@ impl Dialog {
             Self::WhatIf => "what-if".into(),
             Self::Compare(Sides::Branches([left, right])) => format!("compare:{left}:{right}"),
             Self::Compare(Sides::Bet(option)) => format!("compare:bet:{option}"),
+            Self::Compare(Sides::Modes) => "compare:modes".into(),
             Self::New => "new".into(),
             Self::Cluster => "cluster".into(),
             Self::Configs(Owner::Brokers) => "configs:brokers".into(),
@@ -202,6 +207,7 @@ impl Dialog {
             (Some("rebalancing"), Some("dies"), _) => Self::Rebalancing(MemberChange::Dies),
             (Some("branches"), None, _) => Self::Branches,
             (Some("what-if"), None, _) => Self::WhatIf,
+            (Some("compare"), Some("modes"), None) => Self::Compare(Sides::Modes),
             (Some("compare"), Some("bet"), Some(option)) => Self::Compare(Sides::Bet(option.parse().ok()?)),
             (Some("compare"), Some(left), Some(right)) => {
                 Self::Compare(Sides::Branches([left.parse().ok()?, right.parse().ok()?]))
@@ -286,7 +292,7 @@ impl Address {
     /// The sandbox, for a session that a link holds: what was open belonged to another one. A link may ask for a comparison.
     pub fn of_session(before: &Self) -> Self {
         let Self { present, embed, rest, dialog, .. } = before.clone();
-        let dialog = dialog.filter(|dialog| matches!(dialog, Dialog::Compare(Sides::Branches(_))));
+        let dialog = dialog.filter(|dialog| matches!(dialog, Dialog::Compare(Sides::Branches(_) | Sides::Modes)));
         // The code lab shows the same session, and a link that was made in it is about its programs.
         let view = if matches!(before.view, View::Lab(_)) { View::Lab(String::new()) } else { View::Sandbox };
         Self { view, dialog, present, embed, rest, ..Self::default() }

@@ -2,16 +2,22 @@
 
 use super::packet::{Cargo, RIDERS};
 use super::token::{key_label, own_text};
-use crate::base::{Sort, SortedMap, TopicPartition};
+use crate::base::{SimDuration, Sort, SortedMap, TopicPartition};
 use crate::quorum::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use crate::wire::messages::{FetchRequest, FetchResponse, ProduceRequest, ProduceResponse};
-use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, records};
+use crate::wire::zookeeper::{Call, Op, ZkError, ZkMessage, kind_name};
+use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_name, records};
 use bytes::Bytes;
 use std::sync::Arc;
 use uuid::Uuid;
 
 /// Topics' names by id: newer requests name topics by id.
 pub(super) type TopicNames = SortedMap<Uuid, Arc<str>>;
+
+/// The name of a packet's API, or of its kind of ZooKeeper message.
+pub(super) fn api_word(api: i16) -> Option<String> {
+    ApiKey::try_from(api).ok().map(api_name).or_else(|| kind_name(api).map(Into::into))
+}
 
 /// A message's content and the first error in it. `acks` is what the producer at one of its ends asks for.
 pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (Cargo, Option<String>) {
@@ -26,9 +32,37 @@ pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (Cargo,
             ResponseKind::Fetch(body) => fetched(body, names),
             _ => (Cargo::Metadata, None),
         },
+        Message::ZooKeeper(message) => of_zookeeper(message),
         Message::HttpResponse(response) if response.status >= 400 => (Cargo::Metadata, Some(response.summary())),
         _ => (Cargo::Metadata, None),
     }
+}
+
+/// How many characters of a path fit an envelope, and how many of a summary a list.
+const SHORT_PATH: usize = 14;
+const SUMMARY: usize = 160;
+
+/// A read of a znode that is not there is an answer like any other. Only writes and sessions are refused.
+fn of_zookeeper(message: &ZkMessage) -> (Cargo, Option<String>) {
+    let label = match message {
+        ZkMessage::Request { call: Call::Op(op), .. } => {
+            // A multi is known by what it creates: that is how brokers register, and race.
+            let op = op.parts().iter().find(|op| matches!(op, Op::Create { .. })).or(op.parts().last()).unwrap_or(op);
+            if op.path().len() <= SHORT_PATH { format!("{} {}", op.name(), op.path()) } else { op.name().into() }
+        }
+        ZkMessage::Event(_) => "watch fires".into(),
+        _ => message.name().into(),
+    };
+    let error = match message {
+        ZkMessage::Response { call: Call::Op(op), reply: Err(refusal), .. } if op.is_write() => Some(refusal.error),
+        ZkMessage::Connected { timeout: SimDuration::ZERO, .. } => Some(ZkError::SessionExpired),
+        _ => None,
+    };
+    let mut summary = message.summary();
+    if let Some((end, _)) = summary.char_indices().nth(SUMMARY) {
+        summary.replace_range(end.., "…");
+    }
+    (Cargo::Words { label: label.into(), summary: summary.into() }, error.map(|error| error.to_string()))
 }
 
 /// Whether a message belongs to the metadata log and its quorum; `api` is the one that it is of.

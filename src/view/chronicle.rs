@@ -7,9 +7,10 @@ use super::scene::{Health, Move, PartitionView, Role, Scene};
 use super::select::Selection;
 use super::why::Loss;
 use super::writes::{Write, Writes};
+use super::znodes::registration;
 use crate::base::{EventId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
 use crate::check::LawReport;
-use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall};
+use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
 use crate::sim::{TraceEvent, TraceKind};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -54,7 +55,9 @@ pub enum MarkKind {
     Resumed,
     /// A producer's transaction has begun, or is over.
     Transaction,
-    /// The quorum has another active controller.
+    /// ZooKeeper has another leader.
+    ZooKeeperLeader,
+    /// There is another active controller.
     Controller,
     /// A broker was let into service.
     Unfenced,
@@ -182,6 +185,7 @@ impl Chapter {
     pub fn is_told(event: &TraceEvent) -> bool {
         match &event.kind {
             TraceKind::Commanded { .. } | TraceKind::Started { .. } | TraceKind::Exited => true,
+            TraceKind::Fact(Fact::ZooKeeper(fact)) => zookeeper_kind(fact).is_some(),
             TraceKind::Fact(fact) => matches!(
                 fact,
                 Fact::PartitionChanged { .. }
@@ -279,6 +283,7 @@ fn kind(event: &TraceEvent, before: &Before) -> Option<MarkKind> {
         TraceKind::Fact(Fact::BrokerFenced { .. }) => MarkKind::Fenced,
         TraceKind::Fact(Fact::BrokerUnfenced { .. }) => MarkKind::Unfenced,
         TraceKind::Fact(Fact::ControllerActive { .. }) => MarkKind::Controller,
+        TraceKind::Fact(Fact::ZooKeeper(fact)) => zookeeper_kind(fact)?,
         TraceKind::Fact(Fact::Truncated { .. }) => MarkKind::Cut,
         TraceKind::Fact(Fact::LogCleaned { partition, records: (before, after), .. }) => {
             // Coordinators' logs are compacted all the time.
@@ -319,6 +324,16 @@ fn kind(event: &TraceEvent, before: &Before) -> Option<MarkKind> {
     })
 }
 
+/// A broker's znode is to ZooKeeper mode what fencing is to KRaft.
+fn zookeeper_kind(fact: &ZooKeeperFact) -> Option<MarkKind> {
+    Some(match (fact, registration(fact)) {
+        (ZooKeeperFact::Elected { .. }, _) => MarkKind::ZooKeeperLeader,
+        (_, Some((_, true))) => MarkKind::Unfenced,
+        (_, Some((_, false))) => MarkKind::Fenced,
+        (_, None) => return None,
+    })
+}
+
 /// What an event happened to; `broker` is the one at which it did.
 fn about(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
     let TraceKind::Fact(fact) = &event.kind else { return None };
@@ -333,6 +348,7 @@ fn about(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
         Fact::GroupRebalancing { group, .. }
         | Fact::GroupAssigned { group, .. }
         | Fact::GroupTargeted { group, .. } => Selection::Group(group.clone()),
+        Fact::ZooKeeper(fact) => Selection::Broker(registration(fact)?.0),
         Fact::FatalFault { .. } | Fact::LogDirFailed { .. } => Selection::Broker(broker?),
         Fact::TransactionCalled { .. } | Fact::ProducerFenced { .. } | Fact::Registry(_) => {
             Selection::Client(event.host?.0)

@@ -481,6 +481,9 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
         _ if last.starts_with("--") && !matches!(last, "--one-way" | "--manual") => return Vec::new(),
         "broker" if words.len() > 1 => return brokers(scene),
         "controller" => return scene.controllers.keys().map(|id| item(id.to_string(), "controller")).collect(),
+        "zookeeper" => {
+            return scene.ensemble.iter().flat_map(|it| it.servers.keys()).map(|id| item(id.to_string(), "")).collect();
+        }
         "producer" if words.len() > 1 => return producers(scene),
         "consumer" if words.len() > 1 => return consumers(scene),
         "copier" if words.len() > 1 => return copiers(scene),
@@ -514,7 +517,11 @@ fn after_command(words: &[&str], scene: &Scene) -> Vec<Completion> {
             item("consumer", "one of the consumers"),
             item("copier", "one of the copiers"),
         ];
-        let nodes = [item("broker", "one of the brokers"), item("controller", "one of the controllers")];
+        let other = match scene.ensemble {
+            Some(_) => item("zookeeper", "one of ZooKeeper’s servers"),
+            None => item("controller", "one of the controllers"),
+        };
+        let nodes = [item("broker", "one of the brokers"), other];
         let all = (last == "start").then(|| item("all", "every node that is down"));
         let mut kinds: Vec<_> = scene.applications().iter().map(|it| it.kind).collect();
         kinds.dedup();

@@ -1,8 +1,8 @@
 //! What changed between two scenes: the worker sends this, never a whole scene after the first.
 
 use super::scene::{
-    BrokerView, ConsumerView, ControllerView, CutView, GroupView, HostView, LawView, LinkView, PartitionView,
-    ProducerView, QuorumView, ReplicaKey, ReplicaView, Scene, TopicView,
+    BrokerView, ConsumerView, ControllerView, CutView, EnsembleView, GroupView, HostView, LawView, LinkView,
+    PartitionView, ProducerView, QuorumView, ReplicaKey, ReplicaView, Scene, TopicView, ZnodeView,
 };
 use crate::base::{SortedMap, SortedSet, TopicPartition};
 use serde::{Deserialize, Serialize};
@@ -78,6 +78,10 @@ pub struct Delta {
     pub controllers: MapDelta<i32, ControllerView>,
     /// The quorum, if it changed.
     pub quorum: Option<QuorumView>,
+    /// ZooKeeper's servers, if anything about them changed.
+    pub ensemble: Option<Option<EnsembleView>>,
+    /// Znodes.
+    pub znodes: MapDelta<Arc<str>, ZnodeView>,
     /// What is known of two clusters, if it changed.
     pub clusters: Option<Option<super::scene::TwoClusters>>,
     /// Topics.
@@ -113,6 +117,8 @@ impl Delta {
             brokers: MapDelta::between(&old.brokers, &new.brokers),
             controllers: MapDelta::between(&old.controllers, &new.controllers),
             quorum: (old.quorum != new.quorum).then(|| new.quorum.clone()),
+            ensemble: (old.ensemble != new.ensemble).then(|| new.ensemble.clone()),
+            znodes: MapDelta::between(&old.znodes, &new.znodes),
             clusters: (old.clusters != new.clusters).then(|| new.clusters.clone()),
             topics: MapDelta::between(&old.topics, &new.topics),
             partitions: MapDelta::between(&old.partitions, &new.partitions),
@@ -143,6 +149,10 @@ impl Delta {
         self.hosts.apply(&mut scene.hosts);
         self.links.apply(&mut scene.links);
         self.processes.apply(&mut scene.processes);
+        self.znodes.apply(&mut scene.znodes);
+        if let Some(ensemble) = self.ensemble {
+            scene.ensemble = ensemble;
+        }
         if let Some(quorum) = self.quorum {
             scene.quorum = quorum;
         }
@@ -162,6 +172,8 @@ impl Delta {
         self.brokers.is_empty()
             && self.controllers.is_empty()
             && self.quorum.is_none()
+            && self.ensemble.is_none()
+            && self.znodes.is_empty()
             && self.clusters.is_none()
             && self.topics.is_empty()
             && self.partitions.is_empty()

@@ -96,7 +96,7 @@ pub fn offers(selection: &Selection, scene: &Scene) -> Vec<Offer> {
                 host_offers(&mut out, scene, host);
             }
             match selection {
-                Selection::Broker(id) if !scene.broker_process(*id).is_up() => {
+                Selection::Broker(id) if !scene.broker_process(*id).is_up() && scene.ensemble.is_none() => {
                     let line = format!("kafka-cluster.sh unregister --id {id}");
                     add(&mut out, None, "x", "Unregister it for good", line, true);
                 }
@@ -125,6 +125,7 @@ pub fn node_words(scene: &Scene, host: u32) -> Option<String> {
         _ if view.program.is_some() => format!("program {}", view.name),
         Role::Broker(id) => format!("broker {id}"),
         Role::Controller(id) => format!("controller {id}"),
+        Role::ZooKeeper(id) => format!("zookeeper {id}"),
         Role::Producer | Role::Consumer | Role::Copier | Role::Application(_) => {
             format!("{} {}", view.role.word(), view.name)
         }
@@ -155,7 +156,7 @@ fn group_offers(out: &mut Vec<Offer>, scene: &Scene, id: &str) {
 
 fn host_offers(out: &mut Vec<Offer>, scene: &Scene, host: u32) {
     let (Some(node), Some(view)) = (node_words(scene, host), scene.hosts.get(&host)) else { return };
-    let server = matches!(view.role, Role::Broker(_) | Role::Controller(_));
+    let server = view.role.is_server();
     let up = view.process.is_up();
     let restart = match (view.process, server) {
         (Process::Running, true) => Some(("Shut it down and start it again", format!("restart {node}"))),

@@ -117,13 +117,22 @@ impl Gauges {
         let bean = |name: &str| format!("kafka.controller:type=KafkaController,name={name}");
         let is_active =
             |id: &&i32| scene.quorum_of(**id).active == Some(**id) && scene.controller_process(**id).is_up();
-        for active in scene.controllers.keys().filter(is_active) {
+        // In ZooKeeper mode every broker can be the controller.
+        let eligible =
+            || scene.brokers.keys().filter(|id| scene.ensemble.is_some() && scene.broker_process(**id).is_up());
+        for id in eligible() {
+            let active = f64::from(u8::from(scene.is_controller(*id)));
+            self.put(&bean("ActiveControllerCount"), &format!("broker {id}"), now, active);
+        }
+        for active in
+            scene.controllers.keys().filter(is_active).chain(eligible().filter(|id| scene.is_controller(**id)))
+        {
             let side = scene.side_of_node(*active);
             let brokers = || scene.brokers.values().filter(|b| scene.side_of_host(b.host) == side);
             let partitions =
                 || scene.partitions.iter().filter(|(tp, _)| scene.side_of_name(&tp.topic) == side).map(|(_, p)| p);
             let topics = scene.topics.keys().filter(|name| scene.side_of_name(name) == side);
-            let of = format!("controller {active}");
+            let of = format!("{} {active}", if scene.ensemble.is_some() { "broker" } else { "controller" });
             let fenced = brokers().filter(|b| b.epoch.is_some() && b.fenced).count();
             let serving = brokers().filter(|b| b.epoch.is_some() && !b.fenced).count();
             let offline = partitions().filter(|p| p.leader.is_none()).count();

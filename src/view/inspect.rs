@@ -1,5 +1,7 @@
 //! The inspector: what is known of the selected thing, as rows and tables under Kafka's names.
 
+mod zookeeper;
+
 use super::narrate::capital;
 use super::packet::{PacketView, records_text};
 use super::scene::{
@@ -60,6 +62,7 @@ pub fn sheet<'a>(
         Selection::Partition(tp) | Selection::Replica(tp, _) => partition(scene, tp),
         Selection::Broker(id) => broker(scene, *id, now),
         Selection::Controller(id) => controller(scene, *id, now),
+        Selection::ZooKeeper(id) => zookeeper::server(scene, *id, now),
         Selection::Client(host) => client(scene, *host),
         Selection::Group(id) => group(scene, id),
         Selection::Link(a, b) => link(scene, *a, *b),
@@ -313,15 +316,16 @@ fn broker(scene: &Scene, id: i32, now: f64) -> Sheet {
             "Its process is gone, and the controller has not noticed yet: its session must run out.".into()
         }
     };
-    if out.state.is_none() && view.fenced {
-        out.state = Some(("Fenced".into(), Tone::Warn));
-    }
     out.row("Rack", view.rack.as_deref().unwrap_or("none"));
     out.row("Listener", &view.listener);
-    let word = if view.fenced { "fenced" } else { "in service" };
-    out.toned("Registration", word, if view.fenced { Tone::Warn } else { Tone::Plain });
-    if view.fenced {
+    if scene.ensemble.is_some() {
+        zookeeper::broker(&mut out, scene, (id, view), now);
+    } else if view.fenced {
+        out.state.get_or_insert(("Fenced".into(), Tone::Warn));
+        out.toned("Registration", "fenced", Tone::Warn);
         out.row("Fenced at", format!("{:.3} s", view.fenced_since.0 as f64 / 1e6));
+    } else {
+        out.row("Registration", "in service");
     }
     if let Some(epoch) = view.epoch {
         out.row("Broker epoch", epoch);
@@ -419,7 +423,7 @@ fn client(scene: &Scene, host: u32) -> Sheet {
         }
         Role::Registry => "A schema registry. It gives each schema an id, and refuses changes that would break readers. Brokers know nothing of it.",
         Role::Tool => "A tool that asks once and ends.",
-        Role::Broker(_) | Role::Controller(_) | Role::Application(_) => "",
+        Role::Broker(_) | Role::Controller(_) | Role::ZooKeeper(_) | Role::Application(_) => "",
     }
     .into();
     if let (Role::Application(kind), Some(report)) = (view.role, scene.processes.get(&host)) {
@@ -477,12 +481,16 @@ fn packet(scene: &Scene, packet: &PacketView) -> Sheet {
         out.title = format!("HTTP {kind}");
         out.row(if packet.response { "Status" } else { "Asks" }, &packet.api);
     }
+    // Watch events and most of what servers tell each other get no answer.
+    if packet.is_zookeeper() {
+        out.title = format!("ZooKeeper {}{}", packet.api, if packet.response { " response" } else { "" });
+    }
     if let Some(error) = &packet.error {
         out.state = Some(("Refused".into(), Tone::Bad));
         out.toned("Error", error, Tone::Bad);
     }
     out.lead = format!("{} to {}. {}", scene.host_name(packet.from), scene.host_name(packet.to), packet.summary());
-    if !packet.is_http() {
+    if !packet.is_http() && !packet.is_zookeeper() {
         out.row("Version", packet.version);
         out.row("Correlation id", packet.correlation_id);
     }

@@ -58,6 +58,7 @@ mod watch;
 mod why;
 mod words;
 mod writes;
+mod znodes;
 
 pub use address::{Address, Dialog, Tab, View};
 pub use branches::{BranchEdit, BranchList, BranchView, Branches, BranchesLoader, Track, WhatIf, WhatIfChoices};
@@ -93,6 +94,10 @@ pub use ribbon::{Piece, Ribbon};
 pub use route::{Place, Route};
 pub use scenarios::{SCENARIOS, STORY_SEED, Scenario, beginning, picture};
 pub use scene::{
+    BROKERS_ZNODE, CONTROLLER_ZNODE, EnsembleView, Race, ZnodeChange, ZnodeView, ZnodeWrite, ZooKeeperRole,
+    ZooKeeperView, is_recent,
+};
+pub use scene::{
     BrokerPhase, BrokerView, Cell, ConsumerView, ControllerView, CutView, Election, GroupState, GroupView, Health,
     Holding, HostView, LawView, LinkView, MemberInfo, PartitionView, Process, ProducerView, ProgramView, QuorumRecord,
     QuorumView, RaftRole, ReplicaKey, ReplicaView, Role, Scene, SetConfig, Standing, TAIL, TopicView, TransactionPart,
@@ -120,3 +125,4 @@ pub(crate) use why::long;
 pub use why::{About, Cause, CauseKind, Causes, Link, Setting, Why};
 pub use words::{Tone, partition_words, replica_sentence, replica_word, replica_words};
 pub use writes::{Write, Writes};
+pub use znodes::{ZnodeRow, watched_absent, znode_rows};

@@ -447,6 +447,9 @@ pub(super) fn offsets(first: i64, last: i64) -> String {
 
 /// A text as a sentence begins with it.
 pub(super) fn capital(text: &str) -> String {
+    if let Some(rest) = text.strip_prefix("zookeeper ") {
+        return format!("ZooKeeper {rest}");
+    }
     let mut chars = text.chars();
     chars.next().map_or(String::new(), |first| first.to_uppercase().chain(chars).collect())
 }
@@ -478,6 +481,7 @@ fn started(scene: &Scene, host: Option<HostId>, fallback: &str) -> String {
         _ if view.program.is_some() => format!("Program {}", view.name),
         Role::Broker(id) => format!("Broker {id}"),
         Role::Controller(id) => format!("Controller {id}"),
+        Role::ZooKeeper(id) => format!("ZooKeeper {id}"),
         Role::Registry => "The schema registry".into(),
         Role::Producer => {
             let acks = scene.producers.values().find(|p| p.host == host.0).map_or(-1, |p| p.acks);

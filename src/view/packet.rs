@@ -96,6 +96,13 @@ pub enum Cargo {
     },
     /// Questions about the cluster, and their answers.
     Metadata,
+    /// A message of ZooKeeper's, or one of the controller in ZooKeeper mode.
+    Words {
+        /// What is written on its envelope.
+        label: Arc<str>,
+        /// What it says, in a line.
+        summary: Arc<str>,
+    },
 }
 
 impl PacketView {
@@ -122,7 +129,7 @@ impl PacketView {
                     Some(id) => Station::Controller(id),
                     None => Station::Broker(id),
                 },
-                Role::Controller(id) => Station::Controller(id),
+                Role::Controller(id) | Role::ZooKeeper(id) => Station::Controller(id),
                 _ => Station::Client(host),
             })
         };
@@ -136,16 +143,16 @@ impl PacketView {
     pub fn about(&self) -> Option<&TopicPartition> {
         match &self.cargo {
             Cargo::Data { partitions, .. } | Cargo::Ack { partitions, .. } => partitions.first(),
-            Cargo::Metadata => None,
+            Cargo::Metadata | Cargo::Words { .. } => None,
         }
     }
 
-    /// Whether it is of the kind that goes to and fro all the time and says nothing new: heartbeats, and fetches of
+    /// Whether it is of the kind that goes to and fro all the time and says nothing new: heartbeats, pings, and fetches of
     /// followers and of the metadata log that carry no records.
     pub fn is_idle(&self) -> bool {
-        let empty = matches!(self.cargo, Cargo::Data { records: 0, .. } | Cargo::Metadata);
+        let empty = matches!(self.cargo, Cargo::Data { records: 0, .. } | Cargo::Metadata | Cargo::Words { .. });
         let between_servers = self.metadata || self.replication;
-        let beats = matches!(&*self.api, "BrokerHeartbeat" | "Heartbeat");
+        let beats = matches!(&*self.api, "BrokerHeartbeat" | "Heartbeat" | "ping" | "quorum ping");
         self.error.is_none() && empty && ((&*self.api == "Fetch" && between_servers) || beats)
     }
 
@@ -164,6 +171,11 @@ impl PacketView {
         self.version == HTTP_API
     }
 
+    /// Whether it is ZooKeeper's, which has no API versions.
+    pub fn is_zookeeper(&self) -> bool {
+        self.version == crate::wire::zookeeper::ZOOKEEPER_API
+    }
+
     /// Whether it carries an error that refuses something.
     pub fn is_refusal(&self) -> bool {
         self.error.as_ref().is_some_and(|error| !SIGNALS.contains(&error.as_str()))
@@ -176,6 +188,7 @@ impl PacketView {
             Some("MEMBER_ID_REQUIRED") => "member id".into(),
             _ => match &self.cargo {
                 Cargo::Data { text: Some(text), .. } => format!("“{text}”").into(),
+                Cargo::Words { label, .. } => (&**label).into(),
                 _ => match self.api.char_indices().nth(LONGEST_LABEL) {
                     Some((end, _)) => format!("{}…", &self.api[..end]).into(),
                     None => (&*self.api).into(),
@@ -186,7 +199,7 @@ impl PacketView {
 
     /// What it carries, in a few words: `2 records for orders-0`.
     pub fn summary(&self) -> String {
-        if let Some(error) = &self.error {
+        if let Some(error) = self.error.as_ref().filter(|_| !self.is_zookeeper()) {
             return if self.is_refusal() { format!("refused: {error}") } else { error.clone() };
         }
         match &self.cargo {
@@ -196,6 +209,7 @@ impl PacketView {
                 format!("{} {} {}", records_text(u64::from(*records)), self.preposition(), names(partitions))
             }
             Cargo::Ack { acks, partitions } => format!("acks={} for {}", acks_label(*acks), names(partitions)),
+            Cargo::Words { summary, .. } => summary.to_string(),
             Cargo::Metadata => String::new(),
         }
     }

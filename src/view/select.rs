@@ -27,6 +27,8 @@ pub enum Selection {
     Link(u32, u32),
     /// A message under way.
     Packet(EventId),
+    /// A ZooKeeper server.
+    ZooKeeper(i32),
 }
 
 /// A direction on the stage.
@@ -68,6 +70,7 @@ impl Selection {
             Self::Replica(_, id) | Self::Broker(id) => broker(id),
             Self::Partition(tp) => broker(&scene.partitions.get(tp)?.leader?),
             Self::Controller(id) => scene.controllers.get(id).map(|c| c.host),
+            Self::ZooKeeper(id) => scene.ensemble.as_ref()?.servers.get(id).map(|it| it.host),
             Self::Client(host) => scene.hosts.contains_key(host).then_some(*host),
             Self::Group(id) => broker(&scene.groups.get(id)?.coordinator?),
             Self::Link(..) | Self::Packet(_) => None,
@@ -81,6 +84,7 @@ impl Selection {
             Self::Replica(tp, broker) => scene.partitions.get(tp).is_some_and(|p| p.replicas.contains(broker)),
             Self::Broker(id) => scene.brokers.contains_key(id),
             Self::Controller(id) => scene.controllers.contains_key(id),
+            Self::ZooKeeper(_) => self.host(scene).is_some(),
             Self::Client(host) => scene.hosts.get(host).is_some_and(|h| h.role != Role::Tool || h.process.is_up()),
             Self::Group(id) => scene.groups.contains_key(id),
             Self::Link(a, b) => scene.hosts.contains_key(a) && scene.hosts.contains_key(b),
@@ -95,6 +99,7 @@ impl Selection {
             Self::Replica(tp, broker) => format!("{tp} on broker {broker}"),
             Self::Broker(id) => format!("broker {id}"),
             Self::Controller(id) => format!("controller {id}"),
+            Self::ZooKeeper(id) => format!("zookeeper {id}"),
             Self::Client(host) => scene.host_name(*host).to_string(),
             Self::Group(id) => format!("group {id}"),
             Self::Link(a, b) => format!("link {} to {}", scene.host_name(*a), scene.host_name(*b)),
@@ -110,6 +115,7 @@ impl Selection {
             Self::Replica(..) => "follower",
             Self::Broker(_) => "broker",
             Self::Controller(_) => "controller",
+            Self::ZooKeeper(_) => "ZooKeeper",
             Self::Client(host) => match scene.hosts.get(host)?.role {
                 Role::Registry => "schema registry",
                 role @ (Role::Producer | Role::Consumer) => role.word(),
@@ -128,6 +134,7 @@ impl Selection {
             Self::Replica(tp, broker) => format!("at-{tp}-on-{broker}"),
             Self::Broker(id) => format!("at-broker-{id}"),
             Self::Controller(id) => format!("at-controller-{id}"),
+            Self::ZooKeeper(id) => format!("at-zookeeper-{id}"),
             Self::Client(host) => format!("at-client-{host}"),
             Self::Group(id) => format!("at-group-{id}"),
             Self::Link(a, b) => format!("at-link-{a}-{b}"),
@@ -162,6 +169,11 @@ impl Selection {
                 }
                 None => self.name(scene),
             },
+            Self::ZooKeeper(id) => {
+                let role = scene.ensemble.as_ref().and_then(|it| it.servers.get(id)).map(|it| it.role.word());
+                let state = process_word(scene.zookeeper_process(*id)).or(role).unwrap_or_default();
+                format!("ZooKeeper server {id}, {state}")
+            }
             Self::Group(id) => group_sentence(scene, id),
             Self::Link(..) | Self::Packet(_) => self.name(scene),
         }
@@ -196,7 +208,7 @@ impl Selection {
 pub fn rows(scene: &Scene, layout: &Layout) -> Vec<Vec<Selection>> {
     let mut rows: Vec<Vec<Selection>> = Vec::new();
     for quorum in layout.quorums() {
-        rows.push(quorum.nodes.iter().map(|(id, _)| Selection::Controller(*id)).collect());
+        rows.push(quorum.nodes.iter().map(|(id, _)| scene.bar_node(*id)).collect());
     }
     let first = rows.len();
     for column in layout.columns.iter().filter(|c| c.panel.is_some()) {
@@ -289,8 +301,9 @@ fn broker_sentence(scene: &Scene, id: i32) -> String {
     let Some(broker) = scene.brokers.get(&id) else { return format!("broker {id}") };
     let rack = broker.rack.as_ref().map(|rack| format!(", rack {rack}")).unwrap_or_default();
     let process = process_word(scene.broker_process(id)).unwrap_or("alive");
-    let fenced = if broker.fenced { ", fenced" } else { "" };
-    format!("broker {id}{rack}, {process}{fenced}, leads {}, holds {}", broker.leads, broker.holds)
+    let fenced = if broker.fenced { format!(", {}", scene.out_of_service()) } else { String::new() };
+    let controller = if scene.is_controller(id) { ", controller" } else { "" };
+    format!("broker {id}{rack}, {process}{fenced}{controller}, leads {}, holds {}", broker.leads, broker.holds)
 }
 
 #[cfg(test)]

@@ -206,7 +206,7 @@ fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
     let old = now > wait.since.0 as f64 + 1e6;
     match &wait.kind {
         // It lasts until somebody does something.
-        WaitKind::NoLeader { .. } => None,
+        WaitKind::NoLeader { .. } | WaitKind::ZooKeeperLeader { has_majority: false } => None,
         WaitKind::BrokerSilent { .. }
         | WaitKind::MemberSilent { .. }
         | WaitKind::NotPolling { .. }
@@ -217,6 +217,7 @@ fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
         WaitKind::AwaitingAck { .. } => old.then_some(None),
         WaitKind::Rebalance { missing, .. } if missing.is_empty() => Some(until),
         WaitKind::Rebalance { .. }
+        | WaitKind::ZooKeeperLeader { .. }
         | WaitKind::BrokerStarting { .. }
         | WaitKind::BrokerStopping { .. }
         | WaitKind::CatchingUp { .. } => Some(None),

@@ -32,7 +32,12 @@ pub enum WaitKind {
         /// The controller whose patience ends first, if one is left.
         next: Option<i32>,
     },
-    /// The active controller waits for a broker's heartbeat, and takes it out of service if none comes.
+    /// ZooKeeper has no leader, and serves nobody.
+    ZooKeeperLeader {
+        /// Whether enough servers are together to elect one.
+        has_majority: bool,
+    },
+    /// The active controller waits for a broker's heartbeat, or ZooKeeper for its ping. Without one its session ends.
     BrokerSilent {
         /// The broker.
         broker: i32,
@@ -120,6 +125,7 @@ const LATE_FETCH: SimDuration = SimDuration::from_secs(1);
 pub fn waits(scene: &Scene, now: SimTime) -> Vec<Wait> {
     let mut all: Vec<Wait> = Vec::new();
     all.extend(election(scene));
+    all.extend(zookeeper_leader(scene));
     all.extend(scene.brokers.iter().filter_map(|(id, view)| broker(scene, *id, view, now)));
     all.extend(scene.groups.iter().flat_map(|(id, group)| members(scene, id, group, now)));
     all.extend(scene.groups.iter().filter_map(|(id, group)| rebalance(id, group)));
@@ -174,9 +180,16 @@ fn election(scene: &Scene) -> Option<Wait> {
     })
 }
 
+fn zookeeper_leader(scene: &Scene) -> Option<Wait> {
+    let since = scene.ensemble.as_ref()?.leaderless_since?;
+    Some(Wait::open(WaitKind::ZooKeeperLeader { has_majority: !scene.lacks_majority() }, since))
+}
+
 fn broker(scene: &Scene, id: i32, view: &BrokerView, now: SimTime) -> Option<Wait> {
     let host = scene.hosts.get(&view.host)?;
-    let starts = view.fenced || matches!(view.phase, BrokerPhase::Starting | BrokerPhase::Recovery);
+    // A broker that has lost its znode does not start again: it goes on as it was.
+    let starts =
+        view.fenced && scene.ensemble.is_none() || matches!(view.phase, BrokerPhase::Starting | BrokerPhase::Recovery);
     match host.process {
         Process::Running if view.phase == BrokerPhase::Stopping => {
             return Some(Wait::open(WaitKind::BrokerStopping { broker: id }, host.since));
@@ -186,7 +199,8 @@ fn broker(scene: &Scene, id: i32, view: &BrokerView, now: SimTime) -> Option<Wai
     }
     let session = view.session.filter(|_| !view.fenced)?;
     let overdue = now > session.since + view.heartbeat + MISSED;
-    let wait = Wait::within(WaitKind::BrokerSilent { broker: id }, session, "broker.session.timeout.ms");
+    let setting = if scene.ensemble.is_some() { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" };
+    let wait = Wait::within(WaitKind::BrokerSilent { broker: id }, session, setting);
     (overdue || host.process != Process::Running).then_some(Wait { overdue, ..wait })
 }
 

@@ -19,6 +19,7 @@ fn label(tab: Tab) -> &'static str {
         Tab::Inspector => "Inspector",
         Tab::Log => "Event log",
         Tab::Messages => "Messages",
+        Tab::ZooKeeper => "ZooKeeper",
         Tab::Groups => "Groups",
         Tab::Applications => "Applications",
         Tab::Records => "Records",
@@ -36,6 +37,7 @@ pub(super) fn offered(app: &App) -> Vec<Tab> {
     Tab::ALL
         .into_iter()
         .filter(|tab| *tab != Tab::Applications || has_applications)
+        .filter(|tab| *tab != Tab::ZooKeeper || branches::has_zookeeper(app))
         .filter(|tab| *tab != Tab::Schemas || has_registry)
         .filter(|tab| *tab != Tab::Inspector || app.canvas.width < DETAILS)
         .collect()
@@ -50,6 +52,7 @@ pub(super) fn bottom(app: &App, ctx: &Context<App>) -> Html {
         Tab::Timeline => timeline::lanes(made.as_ref()),
         Tab::Log => panels::log(app, ctx),
         Tab::Messages => panels::messages(app, ctx),
+        Tab::ZooKeeper => super::znodes::znodes(app),
         Tab::Groups => groups::groups(app, ctx),
         Tab::Applications => applications::applications(app, ctx),
         Tab::Records => browser(app, ctx),

@@ -19,12 +19,20 @@ pub(super) fn buttons(app: &App, ctx: &Context<App>) -> Html {
     html! {
         <div class="branch-buttons">
             { button(Dialog::WhatIf, "branch", "What if …?", "Change one thing in the past, and compare (W)") }
+            if has_zookeeper(app) {
+                { button(Dialog::Compare(Sides::Modes), "swap", "Beside KRaft", "The same session with ZooKeeper and with KRaft") }
+            }
             if let Some(pair) = app.desk.branches().pair() {
                 { button(Dialog::Compare(Sides::Branches(pair)), "split", "Compare", "Two branches side by side") }
                 { button(Dialog::Branches, "list", "Branches", "Rename or remove branches") }
             }
         </div>
     }
+}
+
+/// Whether the cluster is in ZooKeeper mode.
+pub(super) fn has_zookeeper(app: &App) -> bool {
+    app.desk.with(|player| player.scene().ensemble.is_some()).unwrap_or_default()
 }
 
 /// Where a branch comes from.

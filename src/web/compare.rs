@@ -249,7 +249,7 @@ impl Compare {
                 <span class="sep"></span>
                 <b class="of-session">{ plain_prose(&lesson.unwrap_or_else(|| desk.title())) }</b>
                 { button("left", back, ctx.link().callback(|_| Do::Leave)) }
-                if matches!(around.sides, Sides::Branches(_)) { { button("share", "Share", ctx.link().callback(|_| Do::Share)) } }
+                if matches!(around.sides, Sides::Branches(_) | Sides::Modes) && !desk.is_for_lessons() { { button("share", "Share", ctx.link().callback(|_| Do::Share)) } }
                 { button("theme", "Theme", app.reform(|_| Msg::Preference(Preference::Theme))) }
                 { button("screen", "Present", ctx.link().callback(|_| Do::Present)) }
             </header>

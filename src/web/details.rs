@@ -79,6 +79,10 @@ fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
                 { button(Owner::Brokers, "Configure all brokers".into()) }
             </>
         },
+        Selection::ZooKeeper(_) => {
+            let open = ctx.link().callback(|_| Msg::Tab(crate::view::Tab::ZooKeeper));
+            html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Its znodes and sessions" }</span></button> }
+        }
         Selection::Group(id) => {
             let id = id.clone();
             let open = ctx.link().callback(move |_| Msg::Group(id.clone()));

@@ -11,7 +11,7 @@ use super::explorer::Explorer;
 use super::{branches, breakpoints, help, laws, rebalancing, scenarios, sessions, share, stage, terms, what_if};
 use crate::export::Format;
 use crate::link::ToWorker;
-use crate::view::{Addition, Dialog, Draft, Question};
+use crate::view::{Addition, Dialog, Draft, Question, Sides};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
@@ -78,7 +78,10 @@ fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
         Dialog::Terms => terms::list(close),
         Dialog::Cluster => scenarios::dialog(ctx),
         Dialog::Branches => branches::dialog(app, ctx),
-        Dialog::WhatIf => html! { <what_if::Form desk={app.desk.clone()} {close} /> },
+        Dialog::WhatIf => {
+            let modes = ctx.link().callback(|_| Msg::Open(Dialog::Compare(Sides::Modes)));
+            html! { <what_if::Form desk={app.desk.clone()} {close} {modes} /> }
+        }
         // It takes the place of the view.
         Dialog::Compare(_) => Html::default(),
         Dialog::Sessions => sessions::sessions(app, ctx),

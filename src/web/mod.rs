@@ -70,6 +70,7 @@ mod topic;
 mod transport;
 mod what_if;
 mod worker;
+mod znodes;
 mod zoom;
 
 /// Starts the half that belongs where this program runs: the page in a window, the worker in a worker. Elsewhere, as under

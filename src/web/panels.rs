@@ -4,7 +4,7 @@ use super::app::App;
 use super::choice::Choose;
 use super::terms::{marked, named};
 use super::time::Time;
-use crate::view::{PacketView, Player, Role, Scene, Selection, Weight, process_word};
+use crate::view::{EnsembleView, PacketView, Player, Role, Scene, Selection, Weight, process_word};
 use yew::prelude::*;
 
 /// How many rows a list shows.
@@ -40,8 +40,18 @@ pub(super) fn messages(app: &App, ctx: &Context<App>) -> Html {
     let row = |scene: &Scene, p: &PacketView| {
         let id = p.id;
         let see = ctx.link().callback(move |_| Choose::This(Selection::Packet(id)));
-        let kind = if p.response { "response" } else { "request" };
-        let protocol = if p.is_http() { "HTTP".to_owned() } else { format!("v{}", p.version) };
+        let kind = if p.response {
+            "response"
+        } else if p.is_zookeeper() {
+            ""
+        } else {
+            "request"
+        };
+        let protocol = match p.version {
+            _ if p.is_http() => "HTTP".to_owned(),
+            _ if p.is_zookeeper() => "ZooKeeper".to_owned(),
+            version => format!("v{version}"),
+        };
         html! {
             <tr key={p.id.0} class={p.error.as_ref().map(|_| "alarm")}>
                 <td class="mono">{ seconds(p.sent.0) }</td>
@@ -110,8 +120,8 @@ fn brokers(ctx: &Context<App>, scene: &Scene) -> Html {
         let state = process_word(scene.broker_process(*id)).unwrap_or("running");
         html! {
             <tr key={*id}>{ head(ctx, format!("Broker {id}"), Selection::Broker(*id)) }<td>{ view.rack.as_deref().unwrap_or("–") }</td><td>{ state }</td>
-                <td>{ if view.fenced { "fenced" } else { "in service" } }</td><td class="r">{ view.leads }</td><td class="r">{ view.holds }</td>
-                <td class="r">{ if scene.broker_process(*id).is_up() { view.metadata_offset.to_string() } else { "–".into() } }</td></tr>
+                <td>{ if view.fenced { scene.out_of_service() } else { "in service" } }{ if scene.is_controller(*id) { ", controller" } else { "" } }</td><td class="r">{ view.leads }</td><td class="r">{ view.holds }</td>
+                if scene.ensemble.is_none() { <td class="r">{ if scene.broker_process(*id).is_up() { view.metadata_offset.to_string() } else { "–".into() } }</td> }</tr>
         }
     };
     html! {
@@ -119,13 +129,32 @@ fn brokers(ctx: &Context<App>, scene: &Scene) -> Html {
             <caption>{ caption("Brokers", scene.brokers.len()) }</caption>
             <thead><tr><th scope="col">{ marked("Broker") }</th><th scope="col">{ marked("Rack") }</th><th scope="col">{ "Process" }</th>
                 <th scope="col">{ marked("Registration") }</th><th scope="col" class="r">{ "Leads" }</th><th scope="col" class="r">{ "Holds" }</th>
-                <th scope="col" class="r">{ marked("Metadata offset") }</th></tr></thead>
+                if scene.ensemble.is_none() { <th scope="col" class="r">{ marked("Metadata offset") }</th> }</tr></thead>
             <tbody>{ for scene.brokers.iter().take(TABLE_ROWS).map(row) }</tbody>
         </table>
     }
 }
 
+fn zookeepers(ctx: &Context<App>, scene: &Scene, ensemble: &EnsembleView) -> Html {
+    let row = |(id, view): (&i32, &crate::view::ZooKeeperView)| {
+        let state = process_word(scene.zookeeper_process(*id)).unwrap_or(view.role.word());
+        html! {
+            <tr key={*id}>{ head(ctx, format!("Server {id}"), Selection::ZooKeeper(*id)) }<td>{ state }</td><td class="r">{ format!("{:#x}", view.zxid) }</td></tr>
+        }
+    };
+    html! {
+        <table class="grid">
+            <caption>{ "ZooKeeper" }</caption>
+            <thead><tr><th scope="col">{ "Server" }</th><th scope="col">{ "State" }</th><th scope="col" class="r">{ "Last zxid" }</th></tr></thead>
+            <tbody>{ for ensemble.servers.iter().map(row) }</tbody>
+        </table>
+    }
+}
+
 fn controllers(ctx: &Context<App>, scene: &Scene) -> Html {
+    if let Some(ensemble) = &scene.ensemble {
+        return zookeepers(ctx, scene, ensemble);
+    }
     let row = |(id, view): (&i32, &crate::view::ControllerView)| {
         let state = process_word(scene.controller_process(*id)).unwrap_or("running");
         let active = if scene.quorum_of(*id).active == Some(*id) { ", active" } else { "" };

@@ -93,7 +93,10 @@ fn label(app: &App) -> String {
         let n = |n: usize, what: &str| if n == 1 { format!("1 {what}") } else { format!("{n} {what}s") };
         format!(
             "Cluster: {}, {}, {}, {}, {}",
-            n(scene.controllers.len(), "controller"),
+            scene
+                .ensemble
+                .as_ref()
+                .map_or(n(scene.controllers.len(), "controller"), |it| n(it.servers.len(), "ZooKeeper server")),
             n(scene.brokers.len(), "broker"),
             n(scene.partitions.len(), "partition"),
             n(scene.producers.len(), "producer"),

@@ -187,6 +187,7 @@ impl App {
         about: Option<Selection>,
         from: Option<HtmlElement>,
     ) -> Open {
+        let term = self.desk.with(|p| term.in_scene(p.scene())).unwrap_or(term);
         let holder = term.setting.map(|(holder, _)| holder);
         let owner = holder.and_then(|holder| self.desk.with(|p| holder.owner(&moment(p, about.as_ref()))));
         let dialog = from.as_ref().and_then(|element| element.closest(".dialog").ok().flatten());

@@ -94,7 +94,7 @@ pub(super) fn face(kind: MarkKind) -> (&'static str, &'static str) {
         MarkKind::TransactionTimedOut | MarkKind::ProducerFenced => ("lock", "round warned"),
         MarkKind::Registered => ("book", "round"),
         MarkKind::WrongSchema => ("book", "round warned"),
-        MarkKind::Controller => ("target", "round"),
+        MarkKind::Controller | MarkKind::ZooKeeperLeader => ("target", "round"),
         MarkKind::Unfenced => ("check", "round"),
         MarkKind::Rebalance => ("swap", "round rebalance"),
         MarkKind::Assigned => ("check", "round rebalance"),

@@ -13,6 +13,8 @@ use yew::prelude::*;
 pub(super) struct Props {
     pub(super) desk: Rc<Desk>,
     pub(super) close: Callback<()>,
+    /// Compares ZooKeeper mode with KRaft.
+    pub(super) modes: Callback<MouseEvent>,
 }
 
 impl PartialEq for Props {
@@ -96,7 +98,8 @@ impl Component for Form {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let Props { desk, close } = ctx.props();
+        let Props { desk, close, modes } = ctx.props();
+        let other = if desk.with(|p| p.scene().ensemble.is_some()) == Some(true) { "KRaft" } else { "ZooKeeper" };
         let kind = |(kind, label): (Kind, &'static str)| {
             let onclick = ctx.link().callback(move |_| Edit::Kind(kind));
             html! { <button type="button" aria-pressed={(kind == self.kind).to_string()} {onclick}>{ label }</button> }
@@ -124,6 +127,7 @@ impl Component for Form {
                 <div>{ self.moment(ctx) }</div>
                 if let Some(what) = &what { <code>{ &what.line }</code> }
                 if let Some(wrong) = wrong { <p class="wrong" role="alert">{ wrong }</p> }
+                <p>{ "Or see " }<button type="button" class="link" onclick={modes}>{ format!("the same session with {other}") }</button>{ "." }</p>
             </form>
         };
         let buttons = html! {

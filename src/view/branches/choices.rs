@@ -49,7 +49,7 @@ fn faults(scene: &Scene) -> Vec<(String, String)> {
         let all = if matches!(view.role, Role::Broker(_)) { &mut brokers } else { &mut others };
         all.push((format!("{node} crashes"), format!("crash {node}")));
         all.push((format!("{node} stands still"), format!("pause {node}")));
-        if matches!(view.role, Role::Broker(_) | Role::Controller(_)) {
+        if view.role.is_server() {
             all.push((format!("{node} loses power"), format!("power-loss {node}")));
             all.push((format!("{node} shuts down cleanly"), format!("stop {node}")));
             all.push((format!("{node} has a slow disk"), format!("slow disk {node} x10")));

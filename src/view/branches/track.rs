@@ -63,7 +63,11 @@ impl Track {
     }
 
     /// As [`Watch::command`], and the chronicle follows.
-    pub(super) fn command(&mut self, line: &str, anew: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
+    pub(in crate::view) fn command(
+        &mut self,
+        line: &str,
+        anew: bool,
+    ) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
         let (reply, frame, forgot) = self.watch.command(line, anew)?;
         if let Some(events) = forgot {
             self.chronicle.cut(events);

@@ -155,6 +155,9 @@ fn words(mark: &Mark, track: &Track) -> String {
             let fork = track.branch.fork.as_ref().filter(|fork| fork.line == mark.text);
             format!("`{}`", fork.map_or_else(|| mark.text.clone(), |fork| fork.change()))
         }
+        (MarkKind::Fenced, Some(Selection::Broker(id))) if track.watch.scene().ensemble.is_some() => {
+            format!("The session of broker {id} ends")
+        }
         (MarkKind::Fenced, Some(Selection::Broker(id))) => format!("Broker {id} is fenced"),
         (MarkKind::Unfenced, Some(Selection::Broker(id))) => format!("Broker {id} is in service"),
         (MarkKind::Election | MarkKind::UncleanElection | MarkKind::NoLeader, Some(Selection::Partition(tp))) => {

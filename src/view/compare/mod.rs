@@ -5,6 +5,7 @@
 
 mod contrasts;
 mod lane;
+mod modes;
 mod outcome;
 mod player;
 
@@ -31,6 +32,8 @@ pub enum Sides {
     Branches([u32; 2]),
     /// A lesson's run, and the one in which this option holds.
     Bet(usize),
+    /// The open branch in ZooKeeper mode and in KRaft.
+    Modes,
 }
 
 /// What the page asks of a pair.
@@ -102,6 +105,8 @@ pub struct Pair {
     comparison: Comparison,
     /// How the sentence names each side, while it is still to be made.
     openings: Option<[String; 2]>,
+    /// What is still to be done to the sides, if they are two modes.
+    modes: Option<modes::Modes>,
 }
 
 impl Pair {
@@ -140,17 +145,29 @@ impl Pair {
         }
         let from = SimTime(fork.0.saturating_sub(BEFORE));
         let comparison = Comparison { sides, from, fork, end, ..Comparison::default() };
-        Some(Self { tracks, comparison, openings: Some(openings) })
+        Some(Self { tracks, comparison, openings: Some(openings), modes: None })
+    }
+
+    /// A branch in ZooKeeper mode and in KRaft. If nothing fails in it, a leader crashes in both.
+    ///
+    /// # Errors
+    /// Why it cannot run in the other mode, in a sentence.
+    pub fn of_modes(branch: &Track) -> Result<Self, String> {
+        let (modes, tracks, comparison) = modes::Modes::of(branch)?;
+        Ok(Self { tracks, comparison, openings: Some(modes::OPENINGS.map(Into::into)), modes: Some(modes) })
     }
 
     /// Two runs that stand at their ends, of which all is said but their differences.
     pub fn of_runs(tracks: [Track; 2], comparison: Comparison) -> Self {
-        Self { tracks, comparison, openings: None }
+        Self { tracks, comparison, openings: None, modes: None }
     }
 
     /// Does a little of what is to be computed first; the comparison once it is there.
     pub fn prepare(&mut self) -> Option<PairNews> {
         let it = &mut self.comparison;
+        if self.modes.as_mut().is_some_and(|modes| !modes.go_on(&mut self.tracks, it.end)) {
+            return None;
+        }
         for (track, side) in self.tracks.iter_mut().zip(&it.sides) {
             if track.end() < side.end && !track.leap(side.end) {
                 return None;
@@ -159,6 +176,9 @@ impl Pair {
         it.contrasts = contrasts::between(&self.tracks, it.fork);
         if let Some(openings) = self.openings.take() {
             outcome::tell(&self.tracks, &openings, it);
+            if self.modes.take().is_some() {
+                modes::tell(&self.tracks, it);
+            }
             let shown = it.contrasts.iter().rev().filter(|row| row.about.as_ref().and_then(subject).is_some());
             // A loss is seen best where a log is cut back.
             let loses = self.tracks.iter().any(|track| track.watch.session().world().lost() > 0);

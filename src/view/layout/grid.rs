@@ -127,19 +127,22 @@ pub(super) fn layout(scene: &Scene, frame: &Frame, size: Size, selected: Option<
 
 /// The controllers' bar: name at the left, the controllers, the metadata log in words.
 pub(super) fn quorum(scene: &Scene, card: Rect) -> Option<QuorumBox> {
-    let count = scene.controllers.len();
+    let ids = scene.bar_ids();
+    let count = ids.len();
     if count == 0 {
         return None;
     }
+    // ZooKeeper has a shorter name, and more to tell.
+    let (name, least) = if scene.ensemble.is_some() { (98.0, 246.0) } else { (140.0, 204.0) };
     let words = (card.w > 560.0).then(|| {
-        let w = (card.w - 442.0).clamp(204.0, 320.0);
+        let w = (card.w - 442.0).clamp(least, 320.0);
         Rect::new(card.right() - w, card.y, w - 8.0, card.h)
     });
-    let (left, right) = (card.x + 140.0, words.map_or(card.right(), |w| w.x) - 14.0);
+    let (left, right) = (card.x + name, words.map_or(card.right(), |w| w.x) - 14.0);
     let gap = 8.0;
     let w = ((right - left + gap) / count as f64 - gap).min(104.0);
     let node = |(n, id): (usize, &i32)| (*id, Rect::new(left + n as f64 * (w + gap), card.y + 8.0, w, 28.0));
-    Some(QuorumBox { card, nodes: scene.controllers.keys().enumerate().map(node).collect(), words })
+    Some(QuorumBox { card, nodes: ids.iter().enumerate().map(node).collect(), words })
 }
 
 pub(super) fn columns_and_field(

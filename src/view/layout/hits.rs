@@ -14,7 +14,7 @@ impl Layout {
     pub fn hit(&self, scene: &Scene, x: f64, y: f64) -> Option<Selection> {
         let quorum = self.quorums().flat_map(|q| &q.nodes).find(|(_, r)| r.grown(2.0).holds(x, y));
         quorum
-            .map(|(id, _)| Selection::Controller(*id))
+            .map(|(id, _)| scene.bar_node(*id))
             .or_else(|| self.clients.iter().find(|c| c.card.holds(x, y)).map(|c| Selection::Client(c.host)))
             .or_else(|| self.groups.iter().find(|g| g.frame.holds(x, y)).map(|g| Selection::Group(g.id.clone())))
             .or_else(|| self.on_a_column(scene, x, y))
@@ -104,7 +104,7 @@ impl Layout {
                 let tick = self.bands.iter().flat_map(|b| &b.ticks).find(|(of, _)| of == id).map(|(_, r)| r.grown(2.0));
                 tick.or_else(|| self.shelves.iter().find(|s| s.broker == *id).map(|s| s.card))
             }
-            Selection::Controller(id) => {
+            Selection::Controller(id) | Selection::ZooKeeper(id) => {
                 self.quorums().flat_map(|q| &q.nodes).find(|(of, _)| of == id).map(|(_, r)| r.grown(2.0))
             }
             Selection::Client(host) => self.clients.iter().find(|c| c.host == *host).map(|c| c.card),
@@ -127,7 +127,7 @@ impl Layout {
         let station = |host: u32| {
             Some(match scene.hosts.get(&host)?.role {
                 Role::Broker(id) => Station::Broker(id),
-                Role::Controller(id) => Station::Controller(id),
+                Role::Controller(id) | Role::ZooKeeper(id) => Station::Controller(id),
                 _ => Station::Client(host),
             })
         };

@@ -44,7 +44,7 @@ pub struct Room {
     pub large: bool,
 }
 
-/// The controllers' bar.
+/// The controllers' bar; in ZooKeeper mode, that of ZooKeeper's servers.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct QuorumBox {
     /// The card.

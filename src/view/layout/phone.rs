@@ -66,14 +66,15 @@ pub(super) fn consumers(out: &mut Layout, side: &Clients, width: f64, mut y: f64
 
 /// The controllers in one line; gives the place below.
 pub(super) fn quorum(out: &mut Layout, scene: &Scene, card: Rect) -> f64 {
-    let count = scene.controllers.len();
+    let ids = scene.bar_ids();
+    let count = ids.len();
     if count == 0 {
         return card.y;
     }
-    let left = card.x + 62.0;
+    let left = card.x + if scene.ensemble.is_some() { 82.0 } else { 62.0 };
     let w = ((card.right() - left) / count as f64 - 4.0).min(120.0);
     let node = |(n, id): (usize, &i32)| (*id, Rect::new(left + n as f64 * (w + 4.0), card.y + 3.0, w, card.h - 6.0));
-    let nodes = scene.controllers.keys().enumerate().map(node).collect();
+    let nodes = ids.iter().enumerate().map(node).collect();
     out.quorum = Some(QuorumBox { card, nodes, words: None });
     card.bottom() + 6.0
 }

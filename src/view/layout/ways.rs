@@ -13,7 +13,7 @@ pub enum Station {
     Client(u32),
     /// A broker's row.
     Broker(i32),
-    /// A controller's box.
+    /// A box in the bar above the brokers: a controller's, or a ZooKeeper server's.
     Controller(i32),
 }
 

@@ -42,6 +42,8 @@ pub struct Annals {
     pub(in crate::view) causes: Causes,
     /// What groups' rebalances were made of.
     pub(in crate::view) rebalances: GroupNotes,
+    /// What has happened in ZooKeeper.
+    pub(super) zookeeper: super::zookeeper::ZooKeeperNotes,
     /// The last batch that a node saw committed.
     pub(super) committed: Option<(HostId, i64)>,
 }
@@ -65,6 +67,9 @@ impl Annals {
     pub fn hear(&mut self, event: &TraceEvent) {
         self.causes.hear(event);
         self.rebalances.hear(event);
+        if let (TraceKind::Exited, Some(host)) = (&event.kind, event.host) {
+            self.zookeeper.ended(host, event.at);
+        }
         match (&event.kind, event.host) {
             (TraceKind::Commanded { line }, _) => {
                 let word = line.split_whitespace().next().unwrap_or_default();
@@ -90,6 +95,10 @@ impl Annals {
             Fact::ControllerActive { .. } => (self.active, self.leaderless_since) = (Some(host), None),
             Fact::BrokerFenced { broker } | Fact::BrokerUnfenced { broker } => {
                 self.fenced_since.insert(*broker, at);
+            }
+            Fact::ZooKeeper(fact) => {
+                self.zookeeper.hear(fact, host, at);
+                self.fenced_since.extend(crate::view::znodes::registration(fact).map(|(broker, _)| (broker, at)));
             }
             Fact::BrokerUnregistered { broker } => {
                 self.unregistered.insert(*broker);

@@ -31,6 +31,7 @@ impl Observer {
         let (role, called) = match (server, client_of(&started)) {
             (Some(server), _) if server.broker_listener().is_some() => (Role::Broker(server.id()), &*started),
             (Some(server), _) => (Role::Controller(server.id()), &*started),
+            _ if let Some(server) = world.zookeeper_server(host) => (Role::ZooKeeper(server.id()), &*started),
             (None, Some(("producer", name))) => (Role::Producer, name),
             (None, Some(("consumer", name))) => (Role::Consumer, name),
             (None, Some(("copier", name))) => (Role::Copier, name),
@@ -111,16 +112,23 @@ impl Observer {
             BrokerProcess::Running => BrokerPhase::Running,
             BrokerProcess::PendingControlledShutdown | BrokerProcess::ShuttingDown => BrokerPhase::Stopping,
         });
+        // In ZooKeeper mode its znode says all this, and that is looked at with ZooKeeper.
+        let known = match world.spec().has_zookeeper() {
+            true => known,
+            false => BrokerView {
+                heartbeat: ConfigLayers::file(server.file()).millis("broker.heartbeat.interval.ms"),
+                epoch: registration.map(|r| r.epoch),
+                fenced: registration.is_none_or(|r| r.fenced),
+                fenced_since: self.annals.fenced_since.get(&id).copied().unwrap_or_default(),
+                metadata_offset: process.map_or(known.metadata_offset, |broker| broker.metadata_offset()),
+                ..known
+            },
+        };
         let view = BrokerView {
-            heartbeat: ConfigLayers::file(server.file()).millis("broker.heartbeat.interval.ms"),
             host: host.0,
             rack: server.rack().map(Into::into),
             listener: server.broker_listener().map(ToString::to_string).unwrap_or_default(),
-            epoch: registration.map(|r| r.epoch),
-            fenced: registration.is_none_or(|r| r.fenced),
-            fenced_since: self.annals.fenced_since.get(&id).copied().unwrap_or_default(),
             phase,
-            metadata_offset: process.map_or(known.metadata_offset, |broker| broker.metadata_offset()),
             ..known
         };
         delta.brokers.put(&mut self.scene.brokers, id, view);
@@ -128,7 +136,9 @@ impl Observer {
 
     /// Looks at every controller, and at what they have agreed on.
     pub(super) fn controllers(&mut self, world: &World, delta: &mut Delta) {
-        world.clusters().for_each(|cluster| self.quorum(world, cluster, delta));
+        if !world.spec().has_zookeeper() {
+            world.clusters().for_each(|cluster| self.quorum(world, cluster, delta));
+        }
     }
 
     fn known_quorum(&self, cluster: Cluster) -> Option<&QuorumView> {
@@ -316,7 +326,7 @@ fn impaired(world: &World, host: HostId, view: HostView) -> HostView {
     }
 }
 
-fn process(world: &World, host: HostId) -> Process {
+pub(super) fn process(world: &World, host: HostId) -> Process {
     match world.host_state(host) {
         "running" => Process::Running,
         "paused" => Process::Paused,

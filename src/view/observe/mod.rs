@@ -6,10 +6,11 @@ mod data;
 mod groups;
 mod hosts;
 mod programs;
+mod zookeeper;
 
 pub use annals::Annals;
 
-use super::cargo::{TopicNames, cargo, is_metadata};
+use super::cargo::{TopicNames, api_word, cargo, is_metadata};
 use super::chronicle::{Chapter, changed_partition};
 use super::delta::Delta;
 use super::narrate::{Before, narrate};
@@ -21,7 +22,7 @@ use crate::base::{HostId, SortedSet, TopicPartition};
 use crate::check::LawReport;
 use crate::machine::Fact;
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
-use crate::wire::{ApiKey, Message, api_name};
+use crate::wire::{ApiKey, Message};
 
 /// Keeps the scene of a world, and makes a frame of each of its steps.
 ///
@@ -34,6 +35,8 @@ pub struct Observer {
     annals: Annals,
     /// Followers that lack records of their leader's log.
     lagging: SortedSet<ReplicaKey>,
+    /// The last write that the scene's znodes have.
+    zxid: Option<i64>,
 }
 
 /// What a step may have changed.
@@ -45,6 +48,7 @@ struct Touched {
     topics: bool,
     groups: bool,
     clusters: bool,
+    zookeeper: bool,
 }
 
 impl Observer {
@@ -75,6 +79,11 @@ impl Observer {
         }
         for id in &touched.brokers {
             self.broker(world, *id, &mut delta);
+        }
+        if touched.zookeeper {
+            self.zookeeper(world, &mut delta);
+            // No fact tells when the controller has read a topic's config.
+            touched.topics = true;
         }
         if touched.topics {
             self.topics(world, &mut delta);
@@ -120,6 +129,8 @@ impl Observer {
         }
         self.clusters(world, &mut delta);
         self.controllers(world, &mut delta);
+        self.zxid = None;
+        self.zookeeper(world, &mut delta);
         self.last_record(world);
         self.links(world, &mut delta);
         self.topics(world, &mut delta);
@@ -143,6 +154,8 @@ impl Observer {
             event.kind,
             TraceKind::Started { .. } | TraceKind::Commanded { .. } | TraceKind::Connecting { .. }
         );
+        touched.zookeeper |= matches!(event.kind, TraceKind::Started { .. } | TraceKind::Commanded { .. })
+            || event.host.is_some_and(|host| world.zookeeper_server(host).is_some());
         touched.groups |= self.concerns_groups(event);
         match (&event.kind, event.host) {
             (TraceKind::Started { .. }, Some(host)) => self.host_started(world, host, delta),
@@ -212,7 +225,7 @@ impl Observer {
             id: event.id,
             from: packet.from.0,
             to: packet.to.0,
-            api: api.map(api_name).or_else(|| message.http_summary()).map_or_else(|| "bytes".into(), Into::into),
+            api: api_word(packet.api).or_else(|| message.http_summary()).map_or_else(|| "bytes".into(), Into::into),
             version: packet.version,
             correlation_id: packet.correlation_id,
             response: packet.response,

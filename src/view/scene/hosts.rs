@@ -71,12 +71,19 @@ pub enum Role {
     Registry,
     /// A process of an application.
     Application(crate::client::ApplicationKind),
+    /// The ZooKeeper server with this id.
+    ZooKeeper(i32),
 }
 
 impl Role {
     /// Whether it has a consumer, and stands with its group.
     pub fn reads(self) -> bool {
         matches!(self, Self::Consumer | Self::Copier | Self::Application(_))
+    }
+
+    /// Whether it is a part of the cluster, and no client.
+    pub fn is_server(self) -> bool {
+        matches!(self, Self::Broker(_) | Self::Controller(_) | Self::ZooKeeper(_))
     }
 
     /// Whether it has a producer.
@@ -89,6 +96,7 @@ impl Role {
         match self {
             Self::Broker(_) => "broker",
             Self::Controller(_) => "controller",
+            Self::ZooKeeper(_) => "zookeeper",
             Self::Producer => "producer",
             Self::Consumer => "consumer",
             Self::Copier => "copier",
@@ -131,13 +139,13 @@ pub struct BrokerView {
     pub listener: String,
     /// The epoch of its registration with the controller; none when it is not registered.
     pub epoch: Option<i64>,
-    /// Whether the controller has it out of service, and since when if that was seen.
+    /// Whether the controller has it out of service. In ZooKeeper mode: whether it has no znode.
     pub fenced: bool,
     /// When it was fenced or unfenced last.
     pub fenced_since: SimTime,
-    /// When the active controller heard of it last, and when it will take it out of service.
+    /// When the active controller, or ZooKeeper's leader, heard of it last, and when its session ends.
     pub session: Option<Countdown>,
-    /// `broker.heartbeat.interval.ms`.
+    /// How long it is silent at most while all is well: `broker.heartbeat.interval.ms`, or the time between two pings.
     pub heartbeat: SimDuration,
     /// How far its process has come; what it came to last, when there is none.
     pub phase: BrokerPhase,

@@ -9,6 +9,7 @@ mod data;
 mod groups;
 mod hosts;
 pub(super) mod registry;
+mod zookeeper;
 
 pub use crate::sim::MemberInfo;
 pub use clients::{ConsumerView, ProducerView, TransactionStage, acks_label};
@@ -22,6 +23,10 @@ pub use groups::{GroupState, GroupView, Holding};
 pub use hosts::{
     BrokerPhase, BrokerView, ControllerView, HostView, LinkView, Process, ProgramView, QuorumRecord, QuorumView,
     RaftRole, Role,
+};
+pub use zookeeper::{
+    BROKERS_ZNODE, CONTROLLER_ZNODE, EnsembleView, Race, ZnodeChange, ZnodeView, ZnodeWrite, ZooKeeperRole,
+    ZooKeeperView, is_recent,
 };
 
 use crate::base::{SortedMap, TopicPartition};
@@ -37,6 +42,10 @@ pub struct Scene {
     pub controllers: SortedMap<i32, ControllerView>,
     /// What the controllers have agreed on.
     pub quorum: QuorumView,
+    /// In ZooKeeper mode, which has no controllers and no quorum: ZooKeeper's servers.
+    pub ensemble: Option<EnsembleView>,
+    /// ZooKeeper's tree, by path.
+    pub znodes: SortedMap<Arc<str>, ZnodeView>,
     /// In a world with two clusters: which hosts are whose. Topics and groups of the second have its name in front.
     pub clusters: Option<TwoClusters>,
     /// Topics by name.

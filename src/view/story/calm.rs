@@ -2,7 +2,7 @@
 
 use super::news::refuses;
 use super::words::{brokers, brokers_are, is_internal, name, number, seen_at};
-use super::{Now, Story, StoryWeight};
+use super::{Now, Story, StoryWeight, zookeeper};
 use crate::base::TopicPartition;
 use crate::view::narrate::capital;
 use crate::view::scene::{BrokerView, PartitionView, Process, Scene};
@@ -55,6 +55,9 @@ pub(super) fn state(now: &Now<'_>) -> Option<Story> {
     if let Some(first) = down.first() {
         let story = told(format!("{} *down*.", brokers_are(&down)), copies_left(scene, &down))?;
         return Some(story.about(Some(seen_at(scene, *first))));
+    }
+    if let Some(story) = zookeeper::amiss(now) {
+        return Some(story);
     }
     if let Some((tp, view)) = scene.partitions.iter().find(|(tp, view)| !is_internal(tp) && view.is_moving()) {
         let story = told(moves(tp, view), COPIES_FIRST.into())?;

@@ -12,6 +12,7 @@ mod telling;
 mod topic;
 mod waiting;
 mod words;
+mod zookeeper;
 
 pub(super) use hall::FALLING;
 pub use hall::{Hall, HallClient, HallFlight, HallLane, HallMark, HallRow, HallShape, HallSpot, HallTape, Subject};

@@ -2,7 +2,7 @@
 
 use super::calm::{COPIES_FIRST, moves};
 use super::words::{brokers as some_brokers, brokers_are, name, partitions, seconds, seen_at};
-use super::{Now, Story, StoryWeight};
+use super::{Now, Story, StoryWeight, zookeeper};
 use crate::base::{Sort, TopicPartition};
 use crate::client::ApplicationKind;
 use crate::view::chronicle::{Mark, MarkKind};
@@ -27,6 +27,8 @@ pub(super) fn news(now: &Now<'_>) -> Option<Story> {
         MarkKind::IsrGrows => in_sync(now, &tps),
         MarkKind::Moving => moving(now, &tps),
         MarkKind::Moved => moved(now, &tps),
+        MarkKind::ZooKeeperLeader => zookeeper::elected(now.scene.ensemble.as_ref()?),
+        MarkKind::Controller if let Some(ensemble) = &now.scene.ensemble => zookeeper::race(ensemble),
         MarkKind::Controller => {
             let id = now.scene.quorum.active?;
             news(format!("Controller {id} *takes over*."), "A majority of the controllers voted for it.".into())
@@ -77,12 +79,14 @@ fn rank(now: &Now<'_>, mark: &Mark) -> Option<u8> {
         MarkKind::UncleanElection => 9,
         MarkKind::Election => 8,
         MarkKind::IsrShrinks if tp.is_some_and(|tp| now.scene.hw_held(tp)) => 7,
+        // In ZooKeeper mode the new controller elects at once, and the race would never be told.
+        MarkKind::Controller if now.scene.ensemble.is_some() => 9,
         MarkKind::Controller => 6,
         MarkKind::Assigned => 5,
         MarkKind::Resumed | MarkKind::Halted => 4,
         MarkKind::ProducerFenced | MarkKind::WrongSchema => 4,
         MarkKind::Fenced | MarkKind::LogDirFailed | MarkKind::TransactionTimedOut => 3,
-        MarkKind::Transaction | MarkKind::Registered => 2,
+        MarkKind::Transaction | MarkKind::Registered | MarkKind::ZooKeeperLeader => 2,
         // While a partition moves its new copies come into sync one by one.
         MarkKind::IsrGrows if tp.is_some_and(|tp| now.scene.partitions.get(tp).is_some_and(|p| p.is_moving())) => {
             return None;
@@ -225,6 +229,10 @@ fn fenced(now: &Now<'_>, ids: &[i32]) -> Option<Story> {
     let stopped = ids.iter().all(stops);
     let (headline, detail) = match ids {
         [_] if stopped => (format!("Broker {one} is *out of service*."), "It stopped in order."),
+        [_] if now.scene.ensemble.is_some() => (
+            format!("The session of broker {one} has *ended*."),
+            "Its znode is gone, and only that tells the controller.",
+        ),
         [_] => (format!("The cluster *goes on without* broker {one}."), "No heartbeat came in time."),
         _ => (format!("{} *out of service*.", brokers_are(ids)), ""),
     };

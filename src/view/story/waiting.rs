@@ -1,7 +1,7 @@
 //! What somebody waits for, and what comes when the time is up.
 
 use super::words::{any_broker, brokers_are, is_internal, name, partitions, seconds, seen_at};
-use super::{Now, Story, StoryWeight};
+use super::{Now, Story, StoryWeight, zookeeper};
 use crate::base::{SimDuration, TopicPartition};
 use crate::view::scene::Process;
 use crate::view::select::Selection;
@@ -26,6 +26,14 @@ fn waited(now: &Now<'_>, wait: &Wait) -> Option<Story> {
                 None => "None is left that could be elected.",
             };
             (None, "No controller is *active*.".into(), detail.into())
+        }
+        WaitKind::ZooKeeperLeader { .. } => {
+            let (headline, detail) = zookeeper::leaderless(now.scene);
+            (None, headline, detail)
+        }
+        WaitKind::BrokerSilent { broker } if now.scene.ensemble.is_some() => {
+            let (headline, detail) = zookeeper::silent(now.scene, &silent(now).collect::<Vec<_>>(), &span);
+            (Some(seen_at(now.scene, *broker)), headline, detail)
         }
         WaitKind::BrokerSilent { broker } => {
             let ids: Vec<i32> = silent(now).collect();
@@ -56,7 +64,10 @@ fn waited(now: &Now<'_>, wait: &Wait) -> Option<Story> {
             (Some(Selection::Partition(partition.clone())), headline, format!("Its leader waits {span} for it."))
         }
         WaitKind::BrokerStarting { broker } => {
-            let detail = "It reads first what has changed in the cluster.";
+            let detail = match now.scene.ensemble {
+                Some(_) => "It creates its znode, and the controller tells it about its partitions.",
+                None => "It reads first what has changed in the cluster.",
+            };
             (Some(seen_at(now.scene, *broker)), format!("Broker {broker} *starts*."), detail.into())
         }
         WaitKind::BrokerStopping { broker } => {

@@ -90,8 +90,8 @@ pub struct Share {
 pub struct Beat {
     /// Its id.
     pub broker: i32,
-    /// Whether it is out of service.
-    pub fenced: bool,
+    /// The word for it, if it is out of service.
+    pub out: Option<&'static str>,
     /// How much of its time-out is over, where a heartbeat is missing: 0 to 1.
     pub silent: Option<f64>,
 }
@@ -202,5 +202,7 @@ fn heartbeats(moment: &Moment) -> Vec<Beat> {
     let (bad, good): (Vec<i32>, Vec<i32>) = scene.brokers.keys().copied().partition(worst);
     let mut shown: Vec<i32> = bad.into_iter().chain(good).take(ROWS + 1).collect();
     shown.order();
-    shown.iter().map(|id| Beat { broker: *id, fenced: scene.brokers[id].fenced, silent: silent(*id) }).collect()
+    let word = if scene.ensemble.is_some() { "gone" } else { "fenced" };
+    let out = |id: &i32| scene.brokers[id].fenced.then_some(word);
+    shown.iter().map(|id| Beat { broker: *id, out: out(id), silent: silent(*id) }).collect()
 }

@@ -12,6 +12,7 @@ pub use figure::{Beat, Copy, Figure, Flag, Share, Tape, Tapes};
 pub use place::{Placed, beside};
 pub use values::Moment;
 
+use super::scene::Scene;
 use super::settings::Owner;
 use crate::base::SortedMap;
 use std::sync::LazyLock;
@@ -165,6 +166,17 @@ static KNOWN: LazyLock<Known> = LazyLock::new(|| {
     let names = all.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
     Known { by_name: names.collect(), all }
 });
+
+static WITH_ZOOKEEPER: LazyLock<Vec<Term<'static>>> =
+    LazyLock::new(|| parse(include_str!("zookeeper.txt")).expect("a test reads it"));
+
+impl Term<'static> {
+    /// The term as it holds in a scene: some mean something else in ZooKeeper mode.
+    pub fn in_scene(&'static self, scene: &Scene) -> &'static Self {
+        let other = scene.ensemble.as_ref().and_then(|_| WITH_ZOOKEEPER.iter().find(|it| it.name == self.name));
+        other.unwrap_or(self)
+    }
+}
 
 /// All terms, in the order in which they are best read.
 pub fn terms() -> &'static [Term<'static>] {

@@ -173,7 +173,40 @@ impl<'a> Moment<'a> {
     }
 
     fn value(&self, name: &str) -> Option<String> {
-        self.of_nodes(name).or_else(|| self.of_logs(name)).or_else(|| self.of_clients(name))
+        self.of_nodes(name)
+            .or_else(|| self.of_zookeeper(name))
+            .or_else(|| self.of_logs(name))
+            .or_else(|| self.of_clients(name))
+    }
+
+    /// Values of ZooKeeper, each a sentence without its full stop.
+    fn of_zookeeper(&self, name: &str) -> Option<String> {
+        let scene = self.scene;
+        let Some(it) = &scene.ensemble else {
+            let is_known = matches!(name, "zookeeper" | "znodes" | "zookeeper session" | "zookeeper watches");
+            return is_known.then(|| "This cluster has no ZooKeeper".into());
+        };
+        Some(match name {
+            "zookeeper" => format!("This cluster has {}", count(it.servers.len() as i64, "ZooKeeper server")),
+            "znodes" => format!("ZooKeeper has {}", count(scene.znodes.len() as i64, "znode")),
+            "zookeeper controller" => {
+                it.controller.map_or("Nobody has /controller".into(), |id| format!("Broker {id} has /controller"))
+            }
+            "zookeeper session" => {
+                let id = self.broker()?;
+                match scene.brokers.get(&id)?.session.map(|it| (it.until.0 as f64 - self.now).max(0.0) / 1e6) {
+                    Some(left) => format!("Without another ping, that of broker {id} ends in {left:.0} s"),
+                    None => format!("No session of broker {id} is running out"),
+                }
+            }
+            "zookeeper watches" => {
+                format!(
+                    "Watching /controller: {}",
+                    count(it.watches.get("/controller").map_or(0, Vec::len) as i64, "broker")
+                )
+            }
+            _ => return None,
+        })
     }
 
     /// Values of brokers and controllers.

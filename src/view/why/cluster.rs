@@ -1,6 +1,7 @@
 //! Why brokers are taken out of service and let in, why another controller is active, and why a topic could not be created.
 
 use super::past::{Note, Past, What, long};
+use super::zookeeper::turn_of;
 use super::{Cause, CauseKind};
 use crate::base::{EventId, SimDuration, SimTime, Sort};
 use crate::machine::Fact;
@@ -102,7 +103,7 @@ impl Past<'_> {
     }
 
     /// The last command that stopped a broker in order.
-    fn stop_of(&self, broker: i32, before: EventId) -> Option<Cause> {
+    pub(super) fn stop_of(&self, broker: i32, before: EventId) -> Option<Cause> {
         self.command_before(before, |statement| match statement {
             Statement::Fault(Fault::Stop(node)) => self.host_of(node, before) == self.broker(broker),
             _ => false,
@@ -156,15 +157,18 @@ impl Past<'_> {
         };
         let mut out: Vec<Cause> = self.command_before(note.id, names_it).into_iter().collect();
         let is_there = matches!(&note.what, What::Fact(fact) if matches!(**fact, Fact::TopicCreated { .. }));
-        let text = format!("{} wrote that into the metadata log.", self.controller_subject(note.host));
+        let place = if self.has_zookeeper() { "ZooKeeper" } else { "the metadata log" };
+        let text = format!("{} wrote that into {place}.", self.controller_subject(note.host));
         out.push(Cause::new(note.id, note.at, CauseKind::Event, text));
         if !is_there {
             out.push(Cause::new(note.id, note.at, CauseKind::Event, format!("Topic {topic} was deleted.")));
             return out;
         }
-        let new = self.after(note.id).take_while(|other| other.at == note.at).filter(|other| match &other.what {
+        // In ZooKeeper mode the partitions' znodes follow the topic's.
+        let until = note.at + SimDuration::from_secs(if self.has_zookeeper() { 5 } else { 0 });
+        let new = self.after(note.id).take_while(|other| other.at <= until).filter(|other| match &other.what {
             What::Fact(fact) => {
-                matches!(&**fact, Fact::PartitionChanged { partition, .. } if *partition.topic == *topic)
+                matches!(&**fact, Fact::PartitionChanged { partition, partition_epoch: 0, .. } if *partition.topic == *topic)
             }
             _ => false,
         });
@@ -183,7 +187,7 @@ impl Past<'_> {
                 _ => "default.replication.factor",
             };
             let (usable, gone) = self.brokers_in_service(note.id);
-            out.extend(gone.into_iter().flat_map(|gone| self.all_fenced(&[gone])));
+            out.extend(gone.into_iter().flat_map(|(note, _)| self.causes(note.id)));
             let text = format!("Only {} in service.", are(usable, "broker"));
             let setting = self.node_setting(name, self.id_of(note), note.id);
             out.push(Cause::new(note.id, note.at, CauseKind::Event, text).with(setting));
@@ -200,11 +204,8 @@ impl Past<'_> {
     fn brokers_in_service(&self, id: EventId) -> (usize, Vec<(&Note, i32)>) {
         let mut seen: Vec<(i32, Option<&Note>)> = Vec::new();
         for (note, fact) in self.facts_before(id) {
-            let (broker, fenced) = match fact {
-                Fact::BrokerFenced { broker } => (*broker, Some(note)),
-                Fact::BrokerUnfenced { broker } => (*broker, None),
-                _ => continue,
-            };
+            let Some((broker, is_in)) = turn_of(fact) else { continue };
+            let fenced = (!is_in).then_some(note);
             if seen.iter().all(|(known, _)| *known != broker) {
                 seen.push((broker, fenced));
             }

@@ -3,10 +3,10 @@
 use super::Why;
 use crate::base::{EventId, HostId, SimDuration, SimTime, Vector};
 use crate::sim::{TraceEvent, TraceKind};
-use crate::view::cargo::is_metadata;
+use crate::view::cargo::{api_word, is_metadata};
 use crate::view::narrate::capital;
+use crate::wire::ApiKey;
 use crate::wire::http::HTTP_API;
-use crate::wire::{ApiKey, api_name};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -184,7 +184,7 @@ impl Event {
                 false => format!("{} sends {} an HTTP request.", who(), name(*to)),
             },
             What::Sent { api, response, to, .. } => {
-                let api = ApiKey::try_from(*api).map_or_else(|_| "bytes".into(), api_name);
+                let api = api_word(*api).unwrap_or_else(|| "bytes".into());
                 let (who, whom) = (who(), name(*to));
                 if *response {
                     format!("{who} answers {whom}’s {api}.")

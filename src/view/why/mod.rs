@@ -27,6 +27,7 @@ mod streams;
 #[cfg(test)]
 mod tests;
 mod transactions;
+mod zookeeper;
 
 pub(in crate::view) use commands::{command_words, fault_words};
 pub use messages::Link;
@@ -294,6 +295,8 @@ impl Past<'_> {
                 Fact::BrokerFenced { broker } => self.fenced(note, *broker),
                 Fact::BrokerUnfenced { broker } => self.unfenced(note, *broker),
                 Fact::ControlledShutdown { broker } => self.shut_down(note, *broker),
+                Fact::ZooKeeper(fact) => self.in_zookeeper(note, fact),
+                Fact::ControllerActive { epoch } if self.has_zookeeper() => self.race_won(note, *epoch),
                 Fact::ControllerActive { epoch } => self.controller_elected(note, *epoch),
                 Fact::TopicCreated { topic, .. } | Fact::TopicDeleted { topic } => self.topic_changed(note, topic),
                 Fact::TopicNotCreated { .. } => self.topic_not_created(note, fact),

@@ -19,7 +19,7 @@ impl Past<'_> {
             return causes;
         }
         match now.leader {
-            None if before.leader.is_some() => self.leaderless(note, tp),
+            None if before.leader.is_some() => self.leaderless(note, tp, (&before, &now)),
             Some(leader) if before.leader != now.leader => self.elected(note, tp, leader, (&before, &now)),
             _ => self.isr_changed(note, tp, (&before, &now)),
         }
@@ -74,8 +74,23 @@ impl Past<'_> {
     }
 
     /// Nobody could take the lead over.
-    fn leaderless(&self, note: &Note, tp: &TopicPartition) -> Vec<Cause> {
+    fn leaderless(
+        &self,
+        note: &Note,
+        tp: &TopicPartition,
+        (before, now): (&Partition<'_>, &Partition<'_>),
+    ) -> Vec<Cause> {
         let mut out = self.shrinks(tp, EventId(note.id.0 + 1));
+        if self.has_zookeeper() {
+            // The last member stays in the ISR there.
+            out.extend(self.moved(note, before, now));
+            out.order_by_time();
+            if now.isr.iter().any(|id| Some(*id) != before.leader) {
+                let text = format!("The controller took the lead of {tp} away first.");
+                out.push(Cause::new(note.id, note.at, CauseKind::Event, text));
+                return out;
+            }
+        }
         let text = format!("No in-sync replica of {tp} was left in service. Nobody leads it.");
         let setting = self.topic_setting("unclean.leader.election.enable", &tp.topic, note.id);
         out.push(Cause::new(note.id, note.at, CauseKind::Event, text).with(setting));
@@ -96,7 +111,7 @@ impl Past<'_> {
         {
             out.extend(self.causes(taken));
         }
-        out.extend(self.moved(note, before));
+        out.extend(self.moved(note, before, now));
         let unclean = now.recovering && !before.recovering;
         let is_preferred = now.replicas.first() == Some(&leader);
         let was_fit = before.leader.is_some_and(|old| now.isr.contains(&old));
@@ -188,7 +203,15 @@ impl Past<'_> {
     }
 
     /// What happened to a broker that changed a partition: it was fenced, asked to stop, or came back.
-    fn moved(&self, note: &Note, before: &Partition<'_>) -> Vec<Cause> {
+    fn moved(&self, note: &Note, before: &Partition<'_>, now: &Partition<'_>) -> Vec<Cause> {
+        if self.has_zookeeper() {
+            let causes = self.moved_in_zookeeper(note, before, now);
+            return if causes.is_empty() {
+                self.replica_went_offline(note, before.isr).unwrap_or_default()
+            } else {
+                causes
+            };
+        }
         if let Some((note, broker)) = self.together_fenced(note, before) {
             return self.fenced(note, broker);
         }
@@ -214,7 +237,7 @@ impl Past<'_> {
 
     /// Why a partition's ISR changed, without what came before that.
     fn reasons(&self, note: &Note, before: &Partition<'_>, now: &Partition<'_>) -> Vec<Cause> {
-        let mut out = self.moved(note, before);
+        let mut out = self.moved(note, before, now);
         let leader = now.leader.and_then(|id| self.broker(id));
         if out.is_empty() {
             for broker in missing(now.isr, before.isr) {

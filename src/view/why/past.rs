@@ -226,7 +226,7 @@ impl<'a> Past<'a> {
 
     /// The same for a host in its role as a controller, which a broker may have too.
     pub(super) fn controller(&self, host: Option<HostId>) -> String {
-        self.name(host).replacen("broker", "controller", 1)
+        if self.has_zookeeper() { "the controller".into() } else { self.name(host).replacen("broker", "controller", 1) }
     }
 
     /// A controller's name at the start of a sentence.
@@ -238,7 +238,7 @@ impl<'a> Past<'a> {
     pub(super) fn subject(&self, host: Option<HostId>) -> String {
         let name = self.name(host);
         // Clients' names stay as they are written.
-        if ["broker ", "controller ", "a tool", "somebody"].iter().any(|word| name.starts_with(word)) {
+        if ["broker ", "controller ", "zookeeper ", "a tool", "somebody"].iter().any(|word| name.starts_with(word)) {
             capital(&name)
         } else {
             name
@@ -280,10 +280,8 @@ impl<'a> Past<'a> {
     /// When a broker was last taken out of service or let in. The session of one that stopped in order runs out later, and
     /// the controller fences it once more; that changed nothing.
     fn last_turn_of(&self, id: i32) -> Option<EventId> {
-        let turns = self.facts_before(EventId(u64::MAX)).filter_map(|(note, fact)| match fact {
-            Fact::BrokerFenced { broker } if *broker == id => Some((note.id, true)),
-            Fact::BrokerUnfenced { broker } if *broker == id => Some((note.id, false)),
-            _ => None,
+        let turns = self.facts_before(EventId(u64::MAX)).filter_map(|(note, fact)| {
+            super::zookeeper::turn_of(fact).filter(|(broker, _)| *broker == id).map(|(_, is_in)| (note.id, !is_in))
         });
         let mut turns = turns.peekable();
         let (_, now) = *turns.peek()?;

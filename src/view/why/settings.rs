@@ -51,6 +51,10 @@ fn value(world: &World, name: &str, node: i32, topic: Option<&str>, end: i64) ->
 
 /// The configs that were set when the metadata log was committed up to `end`.
 fn configs_at(world: &World, end: i64) -> ConfigControl {
+    // ZooKeeper keeps no history.
+    if world.spec().has_zookeeper() {
+        return world.cluster_metadata().map(|metadata| metadata.configs().clone()).unwrap_or_default();
+    }
     let logs = world.servers().map(|(_, server)| server.durable().log);
     let Some(log) = logs.max_by_key(|log| log.high_watermark()) else { return ConfigControl::default() };
     // What a snapshot has replaced is known only as the snapshot has it.

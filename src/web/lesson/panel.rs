@@ -227,6 +227,7 @@ fn why(ctx: &Context<App>, told: &Told, learner: &Learner) -> Html {
             if sick::case(&told.id).is_none() { <ol class="causes">{ for told.causes.iter().map(|it| cause(ctx, it)) }</ol> }
             { tools(told, f64::MAX) }
             { for explanation }
+            { to_kraft(ctx, told) }
             { to_lab(ctx, told) }
             { goals(ctx, told, learner) }
         </>
@@ -337,6 +338,16 @@ fn to_do(app: &App, ctx: &Context<App>, task: &ToldTask) -> Html {
             </div>
             <div class="typed">{ terminal::within(app, ctx) }</div>
         </>
+    }
+}
+
+/// The way from a lesson in ZooKeeper mode to the same run in KRaft.
+fn to_kraft(ctx: &Context<App>, told: &Told) -> Html {
+    let compare = ctx.link().callback(|_| Msg::Open(Dialog::Compare(Sides::Modes)));
+    html! {
+        if told.has_zookeeper {
+            <button class="btn line wide" onclick={compare}>{ icon("split", 16) }{ "See the same run beside KRaft" }</button>
+        }
     }
 }
 

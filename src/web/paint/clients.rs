@@ -53,7 +53,7 @@ pub(crate) fn client(b: &Brush, scene: &Scene, c: &ClientBox) {
         Role::Application(_) => {
             scene.processes.get(&c.host).into_iter().for_each(|it| super::applications::process(b, c, it))
         }
-        Role::Tool | Role::Broker(_) | Role::Controller(_) => {
+        Role::Tool | Role::Broker(_) | Role::Controller(_) | Role::ZooKeeper(_) => {
             let text = b.fitted(&c.name, SMALL_BOLD, c.card.w - 16.0);
             b.left(&text, c.card.x + 9.0, c.card.middle() + 4.0, SMALL_BOLD, &p.ink);
         }

@@ -118,7 +118,8 @@ pub(crate) fn about(b: &Brush, scene: &Scene, shelf: &Shelf, narrow: bool) {
             });
             state(b, scene, shelf.broker, view, (x, r.y + top + if tight { 12.0 } else { 16.0 }));
             if view.fenced {
-                rings::fenced(b, rings::at_broker(shelf, narrow), view.fenced_since.0, tight);
+                let word = if scene.ensemble.is_some() { "gone" } else { "fenced" };
+                rings::fenced(b, rings::at_broker(shelf, narrow), (word, view.fenced_since.0), tight);
             }
         }
     }
@@ -141,7 +142,13 @@ fn in_full(b: &Brush, scene: &Scene, shelf: &Shelf, view: &BrokerView, tight: bo
     }
     // A broker that starts is fenced until it is up, which its state says.
     if view.fenced && view.phase == BrokerPhase::Running {
-        since(b, "fenced at", view.fenced_since.0, x, r.y + 106.0);
+        since(
+            b,
+            if scene.ensemble.is_some() { "znode went" } else { "fenced at" },
+            view.fenced_since.0,
+            x,
+            r.y + 106.0,
+        );
         return;
     }
     let impairments = scene.hosts.get(&view.host).map(|h| h.impairments()).unwrap_or_default();
@@ -190,7 +197,7 @@ fn state(b: &Brush, scene: &Scene, id: i32, view: &BrokerView, (x, y): (f64, f64
         Process::Running if view.phase == BrokerPhase::Stopping => (LEAVING, "stopping", &p.warn),
         Process::Running if view.phase == BrokerPhase::Starting => (PULSE, "starting", &p.warn),
         Process::Running if view.phase == BrokerPhase::Recovery => (PULSE, "recovers", &p.warn),
-        Process::Running if view.fenced => (FENCE, "fenced", &p.warn),
+        Process::Running if view.fenced => (FENCE, scene.out_of_service(), &p.warn),
         Process::Running => (PULSE, "alive", &p.ok),
     };
     b.icon(icon, x - 1.0, y - 11.5, 14.0, color, 1.2);
@@ -229,7 +236,9 @@ pub(crate) fn band(b: &Brush, scene: &Scene, band: &Band) {
         let count = format!("{} brokers", band.ticks.len() + band.more);
         y += 14.0;
         b.left(&count, x, y, SMALL, &p.ink3);
-        for (n, word, color) in [(down, "down", &p.bad), (paused, "paused", &p.warn), (fenced, "fenced", &p.warn)] {
+        for (n, word, color) in
+            [(down, "down", &p.bad), (paused, "paused", &p.warn), (fenced, scene.out_of_service(), &p.warn)]
+        {
             if n > 0 && y + 16.0 < r.bottom() {
                 y += 14.0;
                 b.left(&format!("{n} {word}"), x, y, SMALL_BOLD, color);
@@ -272,6 +281,9 @@ fn tick(b: &Brush, scene: &Scene, id: i32, r: Rect) {
 
 /// Draws the controllers' bar.
 pub(crate) fn quorum(b: &Brush, scene: &Scene, quorum: &QuorumBox, narrow: bool) {
+    if let Some(ensemble) = &scene.ensemble {
+        return super::zookeeper::ensemble(b, scene, ensemble, quorum, narrow);
+    }
     let (p, r) = (b.palette, quorum.card);
     b.card(r, 6.0, &p.shelf, &p.line2, 1.0);
     if narrow {
@@ -296,10 +308,9 @@ pub(crate) fn quorum(b: &Brush, scene: &Scene, quorum: &QuorumBox, narrow: bool)
     }
 }
 
-fn controller(b: &Brush, scene: &Scene, id: i32, view: &ControllerView, r: Rect) {
-    let p = b.palette;
-    let process = scene.controller_process(id);
-    let active = scene.quorum_of(id).active == Some(id) && process.is_up();
+/// Draws the box of a controller or a ZooKeeper server, and gives the colour for its state.
+pub(super) fn node_card<'b>(b: &Brush<'b>, r: Rect, process: Process, leads: bool, votes: bool) -> &'b str {
+    let (p, active) = (b.palette, leads && process.is_up());
     match process {
         Process::Crashed | Process::Stopped => {
             b.dashed_card(r, 4.0, &p.panel2, &p.dead, &[3.0, 2.0]);
@@ -307,7 +318,7 @@ fn controller(b: &Brush, scene: &Scene, id: i32, view: &ControllerView, r: Rect)
         }
         Process::Paused => b.dashed_card(r, 4.0, &p.warn_soft, &p.warn, &[5.0, 2.5]),
         Process::Running if active => b.card(r, 4.0, &p.shelf, &p.ink, 1.5),
-        Process::Running if view.role != RaftRole::Follower => {
+        Process::Running if votes => {
             b.dashed_card(r, 4.0, &p.gold_soft, &p.gold_ink, &[4.0, 2.5]);
         }
         Process::Running => b.card(r, 4.0, &p.panel2, &p.line2, 1.0),
@@ -315,17 +326,23 @@ fn controller(b: &Brush, scene: &Scene, id: i32, view: &ControllerView, r: Rect)
     if active {
         b.rect(Rect::new(r.x, r.y, 6.0, r.h), &p.ink);
     }
+    match process {
+        Process::Running => &p.ink,
+        Process::Paused => &p.warn,
+        _ => &p.bad,
+    }
+}
+
+fn controller(b: &Brush, scene: &Scene, id: i32, view: &ControllerView, r: Rect) {
+    let process = scene.controller_process(id);
+    let active = scene.quorum_of(id).active == Some(id) && process.is_up();
+    let color = node_card(b, r, process, active, view.role != RaftRole::Follower);
     let word = match process_word(process) {
         Some(word) => word.to_owned(),
         None if active => "active".into(),
         None if view.role == RaftRole::Leader => "deposed".into(),
         None if view.role == RaftRole::Follower => String::new(),
         None => view.role.to_string(),
-    };
-    let color = match process {
-        Process::Running => &p.ink,
-        Process::Paused => &p.warn,
-        _ => &p.bad,
     };
     controller_words(b, id, view, r, &word, color);
 }

@@ -221,7 +221,7 @@ fn flaps(b: &Brush, packet: &PacketView, r: Rect) {
     b.line(&[(r.x, r.y), (r.center(), r.y + 5.0), (r.right(), r.y)]);
     if packet.is_of_group() {
         b.line(&[(r.x, r.bottom()), (r.center(), r.y + 4.0), (r.right(), r.bottom())]);
-    } else if packet.cargo == crate::view::Cargo::Metadata {
+    } else if matches!(packet.cargo, crate::view::Cargo::Metadata | crate::view::Cargo::Words { .. }) {
         b.disc(r.center(), r.y + 6.1, 1.8, line);
     }
 }

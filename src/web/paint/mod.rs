@@ -16,6 +16,7 @@ mod rings;
 mod tape;
 mod texts;
 mod traffic;
+mod zookeeper;
 
 use crate::view::{Layout, Player, Rect, Room, Scene, Selection, Standing, layout};
 use brush::Brush;
@@ -164,6 +165,7 @@ impl Painter {
         let (motion, spots) = (&self.motion, &mut self.spots);
         self.below.renew(&self.palette, layout, unit, |b| traffic::ways(b, scene, layout, motion));
         self.above.renew(&self.palette, layout, unit, |b| {
+            zookeeper::controller(b, scene, layout, now);
             traffic::ports(b, layout, motion);
             traffic.draw(b, false, now, layout, spots);
             traffic.draw(b, true, now, layout, spots);

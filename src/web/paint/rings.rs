@@ -95,6 +95,8 @@ fn place(layout: &Layout, kind: &WaitKind) -> Option<Place> {
         }
         // How far behind it is stands below its tape.
         WaitKind::CatchingUp { .. } | WaitKind::Pause => None,
+        // The ensemble's bar says it.
+        WaitKind::ZooKeeperLeader { .. } => None,
     }
 }
 
@@ -129,7 +131,7 @@ fn ring(b: &Brush, Place { x, y, r }: Place, wait: &Wait, now: f64) {
 }
 
 /// The ring of a broker that was not heard of in time: dashed, with a cross.
-pub(crate) fn fenced(b: &Brush, Place { x, y, r }: Place, at: u64, tight: bool) {
+pub(crate) fn fenced(b: &Brush, Place { x, y, r }: Place, (word, at): (&str, u64), tight: bool) {
     let p = b.palette;
     b.disc(x, y, r + 1.0, &p.panel2);
     b.circle(x, y, r - 1.5);
@@ -139,9 +141,9 @@ pub(crate) fn fenced(b: &Brush, Place { x, y, r }: Place, at: u64, tight: bool) 
     super::marks::cross(b, x, y, r * 0.36, &p.bad);
     let text = x + r + 5.0;
     if tight {
-        b.left("fenced", text, y + 4.0, SMALL, &p.ink2);
+        b.left(word, text, y + 4.0, SMALL, &p.ink2);
     } else {
-        b.left("fenced", text, y - 1.5, SMALL, &p.ink2);
+        b.left(word, text, y - 1.5, SMALL, &p.ink2);
         b.left(&format!("{:.1} s", at as f64 / 1e6), text, y + 11.0, NUMBER, &p.ink);
     }
 }

@@ -224,7 +224,7 @@ pub(crate) fn ports(b: &Brush, layout: &Layout, motion: &Motion) {
     }
 }
 
-/// Draws the ways between brokers and the active controller: quietly, while there is one.
+/// Draws the ways between brokers and the active controller, or ZooKeeper's leader: quietly, while there is one.
 pub(crate) fn rails(b: &Brush, scene: &Scene, layout: &Layout) {
     super::texts::panes(b, scene, layout);
     b.pen(&b.palette.line3, 1.0);
@@ -234,7 +234,7 @@ pub(crate) fn rails(b: &Brush, scene: &Scene, layout: &Layout) {
             continue;
         }
         if scene.broker_process(*id).is_up()
-            && let Some(active) = scene.quorum_of(*id).active
+            && let Some(active) = scene.ensemble.as_ref().map_or(scene.quorum_of(*id).active, |it| it.leader)
             && let Some(way) = layout.way(Station::Broker(*id), Station::Controller(active), None)
         {
             b.way(way.route.points(), 4.0);

@@ -173,12 +173,12 @@ fn beat((n, it): (usize, &Beat)) -> Html {
         let large = u8::from(part > 0.5);
         line("late", format!("M{x:.1} {:.1}A{r} {r} 0 {large} 1 {to_x:.1} {to_y:.1}", y - r))
     });
-    let (class, word) = match (it.fenced, it.silent) {
-        (true, _) => ("pulse gone", "fenced"),
+    let (class, word) = match (it.out, it.silent) {
+        (Some(word), _) => ("pulse gone", word),
         (_, Some(_)) => ("pulse late", "silent"),
         _ => ("pulse", "alive"),
     };
-    let path = if it.fenced { "h5m4 0h5m4 0h4" } else { "h5l3-7 5 13 3-6h6" };
+    let path = if it.out.is_some() { "h5m4 0h5m4 0h4" } else { "h5l3-7 5 13 3-6h6" };
     html! {
         <>
             <circle class="ring" cx={px(x)} cy={px(y)} r={px(r)} />

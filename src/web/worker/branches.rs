@@ -68,6 +68,9 @@ impl Worker {
         match (sides, &*self.pairing.lesson.borrow()) {
             (Sides::Bet(option), Some((lesson, seed))) => lesson.beside(option, *seed),
             (Sides::Bet(_), None) => Err("No lesson is open.".into()),
+            (Sides::Modes, _) => {
+                Pair::of_modes(self.run.borrow().as_ref().ok_or("No session is open.")?.branches.open())
+            }
             (Sides::Branches(ids), _) => {
                 let pair = self.run.borrow().as_ref().and_then(|run| Pair::of_branches(&run.branches, ids));
                 pair.ok_or_else(|| "This session does not have these two branches.".into())
