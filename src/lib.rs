@@ -70,4 +70,5 @@ pub mod view;
 #[cfg(feature = "web")]
 pub mod web;
 pub mod wire;
+pub mod zk_mode;
 pub mod zookeeper;

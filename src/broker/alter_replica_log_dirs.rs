@@ -157,7 +157,7 @@ impl Broker {
         let dir = disk.dir_of(tp);
         // The controller knows a broker's only directory from its registration, until the disk is replaced.
         let may_differ = disk.dirs().len() > 1 || disk.generation(dir) > 0;
-        if may_differ && known != Some(self.log_dirs.id(dir)) {
+        if may_differ && self.zookeeper.is_none() && known != Some(self.log_dirs.id(dir)) {
             self.assign_dir(tp.clone(), dir);
         }
     }
@@ -199,6 +199,8 @@ impl Broker {
                     (work.read, work.written) = (work.read + size, work.written + size);
                     self.log_dirs.copied.record(size, limit.windows, now);
                 }
+                // In ZooKeeper mode the controller knows nothing of directories.
+                None if self.zookeeper.is_some() => serving.disk.put_into(tp, *to),
                 // It has caught up, and so it stays; the controller hears where it will be.
                 None if self.log_dirs.in_flight => waits = waits.max(PIECE),
                 None => self.assign_dir(tp.clone(), *to),

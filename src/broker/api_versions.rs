@@ -2,13 +2,18 @@
 
 use super::{Broker, Served};
 use crate::network::Pending;
+use crate::wire::ResponseKind;
 use crate::wire::messages::ApiVersionsRequest;
-use crate::wire::{BROKER_APIS, ResponseKind};
 
 impl Broker {
     pub(super) fn api_versions(&self, pending: &Pending, request: &ApiVersionsRequest) -> Served {
         let features = self.metadata.features();
-        let answer = features.api_versions(BROKER_APIS, pending.version, request, self.metadata_offset());
+        let mut answer = features.api_versions(self.server.apis(), pending.version, request, self.metadata_offset());
+        if self.zookeeper.is_some() {
+            answer.supported_features.clear();
+            answer.finalized_features.clear();
+            answer.finalized_features_epoch = answer.finalized_features_epoch.min(0);
+        }
         Served::Now(ResponseKind::ApiVersions(answer))
     }
 }

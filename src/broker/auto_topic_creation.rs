@@ -74,6 +74,9 @@ impl Broker {
             body: RequestKind::CreateTopics(request),
         };
         self.auto_topics.in_flight.extend(new.iter().cloned());
+        if self.zookeeper.is_some() {
+            return self.create_in_zookeeper(inner.body);
+        }
         let sealed = envelope::seal(&inner, &self.server.caller(pending.conn));
         self.auto_topics.channel.enqueue(new, ApiKey::Envelope, sealed, serving.ctx.now());
     }
@@ -93,7 +96,23 @@ impl Broker {
             .with_topics(vec![topic.with_name(TopicName(StrBytes::from_static_str(name)))]);
         // Nobody's name stands behind it, so it goes as it is and not in an Envelope.
         let body = RequestKind::CreateTopics(request);
-        self.auto_topics.channel.enqueue(vec![name.into()], ApiKey::CreateTopics, body, serving.ctx.now());
+        match self.zookeeper {
+            Some(_) => self.create_in_zookeeper(body),
+            None => self.auto_topics.channel.enqueue(vec![name.into()], ApiKey::CreateTopics, body, serving.ctx.now()),
+        }
+    }
+
+    /// In ZooKeeper mode any broker writes a topic's znodes itself.
+    fn create_in_zookeeper(&mut self, body: RequestKind) {
+        let (api, client_id) = (ApiKey::CreateTopics, StrBytes::default());
+        let version = api_range(api).expect("brokers serve it").max;
+        self.delegate(None, Arc::new(Request { api, version, correlation_id: 0, client_id, body }), Vec::new());
+    }
+
+    /// The znodes are written, or the topics are refused.
+    pub(super) fn auto_created(&mut self, answer: &CreateTopicsResponse, serving: &mut Serving<'_, '_>) {
+        tell_refusals(answer, serving);
+        self.auto_topics.in_flight.retain(|topic| answer.topics.iter().all(|done| **done.name != **topic));
     }
 
     fn offsets_topic(&self) -> CreatableTopic {

@@ -123,7 +123,11 @@ impl<'a> ConfigLayers<'a> {
 
     /// The value of a config that Kafka has; none when it has no default either.
     fn text(&self, name: &str) -> Option<&str> {
-        let key = || broker_config(name).unwrap_or_else(|| panic!("Kafka has no broker config {name}"));
+        let key = || {
+            broker_config(name)
+                .or_else(|| config_defs::zookeeper_config(name))
+                .unwrap_or_else(|| panic!("Kafka has no broker config {name}"))
+        };
         self.given(name).or_else(|| key().default)
     }
 

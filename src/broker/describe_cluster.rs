@@ -36,7 +36,7 @@ impl Broker {
         let mut answer = DescribeClusterResponse::default()
             .with_error_message(None)
             .with_cluster_id(self.cluster_id.clone())
-            .with_controller_id(BrokerId(self.id))
+            .with_controller_id(BrokerId(self.zookeeper.as_ref().map_or(self.id, |mode| mode.controller.unwrap_or(-1))))
             .with_brokers(listed.filter_map(entry).collect());
         if request.include_cluster_authorized_operations {
             answer.cluster_authorized_operations = self.allowed_with_cluster(pending.conn);

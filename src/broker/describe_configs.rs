@@ -20,7 +20,7 @@ const LISTED: [ResourceType; 5] = [
 ];
 
 impl Broker {
-    pub(super) fn describe_configs(&self, pending: &Pending, request: &DescribeConfigsRequest) -> Served {
+    pub(super) fn describe_configs(&self, pending: &Pending, request: &DescribeConfigsRequest) -> ResponseKind {
         let allowed = |asked: &DescribeConfigsResource| {
             let resource = match ResourceType::from_value(asked.resource_type) {
                 Some(ResourceType::Topic) => Resource::Topic(&asked.resource_name),
@@ -40,7 +40,7 @@ impl Broker {
                 .with_resource_type(asked.resource_type)
                 .with_resource_name(asked.resource_name.clone())
         }));
-        Served::Now(ResponseKind::DescribeConfigs(answer))
+        ResponseKind::DescribeConfigs(answer)
     }
 
     pub(super) fn list_config_resources(&self, pending: &Pending, request: &ListConfigResourcesRequest) -> Served {

@@ -65,6 +65,9 @@ impl Broker {
         refused: Refused,
         serving: &mut Serving<'_, '_>,
     ) -> Served {
+        if self.zookeeper.is_some() {
+            return self.delegate(Some(pending), request.clone(), refused);
+        }
         let body = envelope::seal(request, &self.server.caller(pending.conn));
         let forwarded = Forwarded { pending, request: request.clone(), refused };
         self.forwarding.channel.enqueue(forwarded, ApiKey::Envelope, body, serving.ctx.now());

@@ -81,7 +81,11 @@ impl Broker {
         let epoch_of = |replica: &i32| {
             let known = leader.followers.get(replica).and_then(|follower| follower.broker_epoch);
             let registered = || self.metadata.brokers().registration(*replica).map(|broker| broker.epoch);
-            if *replica == self.id { own_epoch } else { known.or_else(registered).unwrap_or(-1) }
+            match self.zookeeper {
+                Some(_) => -1,
+                None if *replica == self.id => own_epoch,
+                None => known.or_else(registered).unwrap_or(-1),
+            }
         };
         let change = Change {
             topic_id: partition.topic_id,

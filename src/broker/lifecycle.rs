@@ -82,6 +82,8 @@ pub(super) struct Lifecycle {
     told_to_wait: bool,
     offline_dirs: Vec<Uuid>,
     heartbeat_interval: SimDuration,
+    /// False in ZooKeeper mode, where the broker's session shows that it lives.
+    sends_heartbeats: bool,
 }
 
 impl Lifecycle {
@@ -104,6 +106,7 @@ impl Lifecycle {
             told_to_wait: false,
             offline_dirs: Vec::new(),
             heartbeat_interval: config.heartbeat_interval,
+            sends_heartbeats: true,
         }
     }
 
@@ -122,6 +125,21 @@ impl Lifecycle {
 
     pub(super) fn owns(&self, conn: ConnId) -> bool {
         self.channel.owns(conn)
+    }
+
+    pub(super) fn do_without_heartbeats(&mut self) {
+        self.sends_heartbeats = false;
+    }
+
+    /// With its znode a broker is in service at once.
+    pub(super) fn registered_in_zookeeper(&mut self, epoch: i64) {
+        self.epoch = Some(epoch);
+        self.state = self.state.max(BrokerProcess::Running);
+    }
+
+    /// When the next registration or heartbeat is due, if one is to be sent.
+    fn due_at(&self) -> Option<SimTime> {
+        (self.sends_heartbeats && !self.in_flight && self.state != BrokerProcess::ShuttingDown).then_some(self.next_at)
     }
 
     /// Its logs are open: it may lead and follow.
@@ -188,7 +206,7 @@ impl Lifecycle {
         metadata_offset: i64,
         ctx: &mut Ctx<'_>,
     ) -> Vec<LifecycleEvent> {
-        if !self.in_flight && self.next_at <= ctx.now() && self.state != BrokerProcess::ShuttingDown {
+        if self.due_at().is_some_and(|at| at <= ctx.now()) {
             self.in_flight = true;
             let now = ctx.now();
             match self.epoch {
@@ -207,8 +225,7 @@ impl Lifecycle {
     }
 
     pub(super) fn next_deadline(&self, leader: &ActiveController) -> Option<SimTime> {
-        let due = (!self.in_flight && self.state != BrokerProcess::ShuttingDown).then_some(self.next_at);
-        earlier(self.channel.next_deadline(leader), due)
+        earlier(self.channel.next_deadline(leader), self.due_at())
     }
 
     fn registration(&self) -> BrokerRegistrationRequest {

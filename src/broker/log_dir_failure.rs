@@ -15,7 +15,7 @@ impl Broker {
         while let Some(dir) = serving.disk.take_failed_dir() {
             let (info, logs) = (serving.disk.dir_info(dir), serving.disk.logs_in(dir));
             serving.ctx.fact(Fact::LogDirFailed { path: info.path, full: !info.failed, partitions: logs.clone() });
-            let has_metadata = ConfigLayers::file(&self.file).metadata_dir() == Some(dir);
+            let has_metadata = self.zookeeper.is_none() && ConfigLayers::file(&self.file).metadata_dir() == Some(dir);
             if has_metadata || serving.disk.online_dirs().next().is_none() {
                 // The process ends before it can tell anybody.
                 return;
@@ -25,7 +25,10 @@ impl Broker {
                 self.log_dirs.offline.insert(tp.clone());
                 self.stop_replica(&tp, topic_id, serving);
             }
-            self.lifecycle.report_offline_dir(self.log_dirs.id(dir), serving.ctx.now());
+            match &mut self.zookeeper {
+                Some(mode) => mode.has_failed_dir = true,
+                None => self.lifecycle.report_offline_dir(self.log_dirs.id(dir), serving.ctx.now()),
+            }
             self.polled = None;
             self.complete_touched(serving);
         }

@@ -73,8 +73,12 @@ impl Broker {
         alive.filter_map(entry).collect()
     }
 
-    /// What Metadata calls the controller: any broker in service, since each forwards to the real one (KIP-590).
+    /// What Metadata calls the controller: any broker in service, since each forwards to the real one (KIP-590). In
+    /// ZooKeeper mode nobody forwards, and it is the real one.
     pub(super) fn some_broker(&self, serving: &mut Serving<'_, '_>) -> i32 {
+        if let Some(mode) = &self.zookeeper {
+            return mode.controller.unwrap_or(-1);
+        }
         let alive: Vec<i32> = self.metadata.brokers().iter().filter(|b| !b.fenced).map(|b| b.id).collect();
         let at = serving.ctx.rng().below(alive.len() as u64) as usize;
         alive.get(at).copied().unwrap_or(-1)

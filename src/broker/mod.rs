@@ -4,10 +4,11 @@
 //! a produce for its in-sync replicas), the connection is muted and later requests queue behind it. What waits sits in
 //! the purgatory until its condition or its timeout comes.
 //!
-//! What the broker knows of the cluster it reads in the metadata log (`publish`). It registers and sends heartbeats
+//! What the broker knows of the cluster it reads in the metadata log (`metadata_log`, `publish`). It registers and sends heartbeats
 //! (`lifecycle`), leads partitions (`partition`, `isr`), follows the leaders of others (`fetcher`), and hands requests
 //! that change the cluster to the active controller (`forwarding`). Where it leads a partition of `__consumer_offsets` or
 //! `__transaction_state` it coordinates the groups or transactions in it (`coordinators`).
+//! A broker in ZooKeeper mode is told of changes instead (`zookeeper_mode`, `controller_requests`).
 //!
 //! One file per API, named as Kafka names it; each handler reads the request, changes state, and returns the response
 //! body or parks the request. A frame that is not a request ends its connection and touches nothing else.
@@ -20,6 +21,7 @@ mod auto_topic_creation;
 mod cleaner;
 mod client_quota;
 mod config;
+mod controller_requests;
 mod coordinators;
 mod delete_records;
 mod describe_cluster;
@@ -44,6 +46,7 @@ mod listeners;
 mod log_dir_failure;
 mod login;
 mod metadata;
+mod metadata_log;
 mod offset_fetch;
 mod offset_for_leader_epoch;
 mod partition;
@@ -63,11 +66,13 @@ mod transaction_verification;
 mod txn_offset_commit;
 mod validator;
 mod write_txn_markers;
+mod zookeeper_mode;
 
 pub use config::{BrokerConfig, ConfigLayers, TopicConfig, check_broker_config};
 pub use lifecycle::BrokerProcess;
 pub use listeners::Listener;
 pub use partition::{FollowerState, Leader, Partition, PartitionRole};
+pub use zookeeper_mode::Delegated;
 
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, TopicPartition, earlier};
 use crate::cluster::config_defs::is_built_for_brokers;
@@ -80,6 +85,7 @@ use crate::storage::Disk;
 use crate::wire::{BROKER_APIS, Request, RequestKind, ResponseKind, StrBytes};
 use alter_replica_log_dirs::LogDirs;
 use auto_topic_creation::AutoTopicCreation;
+use controller_requests::UNKNOWN_BROKER_EPOCH;
 use coordinators::Coordinators;
 use fetch_session::FetchSessions;
 use fetchers::Fetchers;
@@ -138,6 +144,8 @@ pub struct Broker {
     tasks: tasks::Tasks,
     cleaner: cleaner::LogCleaner,
     polled: Option<Polled>,
+    /// None in KRaft mode.
+    zookeeper: Option<Box<zookeeper_mode::ZooKeeperMode>>,
 }
 
 /// That the channels to the active controller have sent what they had to send, until one of them may have something to do
@@ -243,6 +251,7 @@ impl Broker {
             tasks: tasks::Tasks::new(&config, ctx.now()),
             cleaner: cleaner::LogCleaner::default(),
             polled: None,
+            zookeeper: None,
             config,
         }
     }
@@ -272,7 +281,7 @@ impl Broker {
         self.lifecycle.state()
     }
 
-    /// Its epoch: the offset of its registration in the metadata log; none before.
+    /// Its epoch: the offset of its registration in the metadata log, or the zxid that created its znode; none before.
     pub fn epoch(&self) -> Option<i64> {
         self.lifecycle.epoch()
     }
@@ -607,7 +616,12 @@ impl Broker {
             RequestKind::ListGroups(body) => self.list_groups(&pending, body),
             RequestKind::DeleteGroups(body) => self.delete_groups(&pending, request, body, serving),
             RequestKind::DescribeCluster(body) => self.describe_cluster(&pending, body),
-            RequestKind::DescribeConfigs(body) => self.describe_configs(&pending, body),
+            RequestKind::DescribeConfigs(_) | RequestKind::AlterPartition(_) | RequestKind::AllocateProducerIds(_)
+                if self.zookeeper.is_some() =>
+            {
+                self.forward(pending.clone(), request, serving)
+            }
+            RequestKind::DescribeConfigs(body) => Served::Now(self.describe_configs(&pending, body)),
             RequestKind::DescribeLogDirs(body) => self.describe_log_dirs(body, serving.disk),
             RequestKind::AlterReplicaLogDirs(body) => self.alter_replica_log_dirs(&pending, body, serving),
             RequestKind::DescribeProducers(body) => self.describe_producers(&pending, body, serving.disk),
@@ -670,7 +684,8 @@ impl Broker {
         let is_eligible = |replica: i32, epoch: Option<i64>| {
             let registered = brokers.registration(replica).filter(|broker| broker.is_active());
             // A follower from before KIP-903 does not name its epoch.
-            registered.is_some_and(|broker| epoch.is_some_and(|epoch| epoch == -1 || epoch == broker.epoch))
+            let is_same = |known: i64, epoch: i64| epoch == -1 || epoch == known || known == UNKNOWN_BROKER_EPOCH;
+            registered.is_some_and(|broker| epoch.is_some_and(|epoch| is_same(broker.epoch, epoch)))
         };
         let lag_time_max = self.config.replica_lag_time_max;
         look(&Surroundings { broker: self.id, now, lag_time_max, is_eligible: &is_eligible })

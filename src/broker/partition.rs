@@ -58,6 +58,11 @@ impl Partitions {
         self.logs.iter().filter_map(|(tp, log)| Some((tp, self.by_log(*log)?)))
     }
 
+    pub(super) fn of_topic<'a>(&'a self, topic: &'a Arc<str>) -> impl Iterator<Item = &'a TopicPartition> {
+        let from = TopicPartition::new(topic.clone(), 0);
+        self.logs.range(from..).map(|(tp, _)| tp).take_while(move |tp| tp.topic == *topic)
+    }
+
     pub(super) fn insert(&mut self, tp: TopicPartition, partition: Partition) {
         self.logs.insert(tp, partition.log);
         self.by_log.insert(partition.log.index(), Arc::new(partition));

@@ -1,97 +1,59 @@
-//! Taking in the metadata log (`MetadataLoader`, `BrokerMetadataPublisher`) and what it means for this broker's replicas
-//! (`ReplicaManager.applyDelta`).
+//! The one way by which changes of the metadata reach a broker (`BrokerMetadataPublisher`), and what they mean for its
+//! replicas (`ReplicaManager.applyDelta`).
 //!
-//! Nobody tells a broker that it leads or follows: it reads it in the metadata log, which it fetches as an observer of
-//! the quorum. So brokers learn of one change at different moments.
+//! A change is a metadata record, wherever it comes from. In KRaft mode the broker reads the records in a log
+//! (`metadata_log`). In ZooKeeper mode it makes them from what the controller sends (`controller_requests`).
 
 use super::config::{BrokerConfig, ConfigLayers, TopicConfig};
 use super::partition::Partition;
 use super::purgatory::LEADER;
 use super::{Broker, BrokerProcess, Serving};
 use crate::base::{OrdMap, SortedMap, SortedSet, TopicPartition};
-use crate::cluster::{Controller, PartitionRegistration, ResourceType, TopicInfo};
+use crate::cluster::{PartitionRegistration, ResourceType, TopicInfo};
 use crate::machine::{Fact, Mutant};
-use crate::quorum::{LogBatch, Replica};
 use crate::storage::{Disk, Log};
 use crate::wire::MetadataRecord;
 use std::sync::Arc;
 use uuid::Uuid;
 
 /// The partitions of a topic.
-fn partitions_of(topic: &TopicInfo) -> Vec<TopicPartition> {
+pub(super) fn partitions_of(topic: &TopicInfo) -> Vec<TopicPartition> {
     topic.partitions.keys().map(|index| TopicPartition::new(topic.name.clone(), *index)).collect()
 }
 
-/// What batches of the metadata log have changed, as far as replicas and configs are concerned.
+/// What records have changed, as far as replicas and configs are concerned.
 #[derive(Default)]
-struct Delta {
-    partitions: SortedSet<(Uuid, i32)>,
+pub(super) struct Delta {
+    pub(super) partitions: SortedSet<(Uuid, i32)>,
     /// Topics that are gone, each with its partitions.
-    deleted: SortedMap<Uuid, Vec<TopicPartition>>,
+    pub(super) deleted: SortedMap<Uuid, Vec<TopicPartition>>,
     /// Topics whose configs changed.
-    configs: SortedSet<Arc<str>>,
+    pub(super) configs: SortedSet<Arc<str>>,
     /// Configs of this broker, or of all, changed.
-    broker_configs: bool,
+    pub(super) broker_configs: bool,
     /// Topics whose partitions are more, fewer or elsewhere.
-    topics: SortedSet<Arc<str>>,
-    has_new_topics: bool,
+    pub(super) topics: SortedSet<Arc<str>>,
+    pub(super) has_new_topics: bool,
     /// Configs of a group changed.
-    group_configs: bool,
+    pub(super) group_configs: bool,
+    /// Requests of their own change the replicas, as in ZooKeeper mode.
+    leaves_replicas: bool,
     /// The cluster's features changed.
-    features: bool,
+    pub(super) features: bool,
+}
+
+impl Delta {
+    /// The same changes for all but the replicas.
+    pub(super) fn without_replicas(self) -> Self {
+        Self { leaves_replicas: true, ..self }
+    }
 }
 
 impl Broker {
-    /// Takes in what is committed of the metadata log and not taken in yet.
-    pub(super) fn take_in_metadata(&mut self, replica: &Replica, serving: &mut Serving<'_, '_>) {
-        let committed = match serving.ctx.is_mutant(Mutant::MetadataAppliedBeforeCommit) {
-            true => Some(replica.log().end_offset()),
-            false => replica.high_watermark(),
-        };
-        let Some(high_watermark) = committed else { return };
-        let mut delta = Delta::default();
-        self.load_snapshot(replica, &mut delta);
-        let batches: Vec<LogBatch> = replica
-            .log()
-            .batches_from(self.metadata_offset)
-            .take_while(|batch| batch.header.last_offset() < high_watermark)
-            .cloned()
-            .collect();
-        for batch in &batches {
-            if !self.is_combined {
-                serving.ctx.fact(batch.committed_fact());
-            }
-            for (offset, record) in batch.metadata_records() {
-                self.note(&record.record, &mut delta);
-                self.metadata.replay(&record.record, offset);
-            }
-            self.metadata_offset = batch.header.next_offset();
-        }
-        if self.published {
-            self.apply(&delta, serving);
-        }
-    }
-
-    /// Begins again from the log's snapshot, when the log before it is gone.
-    fn load_snapshot(&mut self, replica: &Replica, delta: &mut Delta) {
-        let log = replica.log();
-        let Some(id) = log.latest_snapshot().filter(|id| id.offset > self.metadata_offset) else { return };
-        let content = log.snapshot(id).expect("the latest one is there");
-        let loaded = Controller::from_snapshot(self.metadata.settings.clone(), content);
-        let before = std::mem::replace(&mut self.metadata, loaded);
-        self.metadata_offset = id.offset;
-        for topic in before.topics().iter().filter(|topic| self.metadata.topics().by_id(topic.id).is_none()) {
-            delta.deleted.insert(topic.id, partitions_of(topic));
-        }
-        for topic in self.metadata.topics().iter() {
-            delta.partitions.extend(topic.partitions.keys().map(|index| (topic.id, *index)));
-            delta.configs.insert(topic.name.clone());
-            delta.topics.insert(topic.name.clone());
-        }
-        delta.topics.extend(before.topics().iter().map(|topic| topic.name.clone()));
-        delta.has_new_topics = true;
-        delta.broker_configs = true;
-        delta.features = true;
+    /// Takes a change of the metadata in. [`Broker::publish`] acts on it.
+    pub(super) fn take_in(&mut self, record: &MetadataRecord, offset: i64, delta: &mut Delta) {
+        self.note(record, delta);
+        self.metadata.replay(record, offset);
     }
 
     /// Notes what a record will have changed.
@@ -129,8 +91,8 @@ impl Broker {
         }
     }
 
-    /// Opens the logs and takes up the replicas for the first time, when the broker has caught up.
-    pub(super) fn publish_first(&mut self, serving: &mut Serving<'_, '_>) {
+    /// Opens the logs. From now on the broker acts on changes.
+    pub(super) fn recover_logs(&mut self, serving: &mut Serving<'_, '_>) {
         let recovery = serving.disk.recover();
         if !recovery.logs.is_empty() {
             serving.ctx.fact(Fact::LogsRecovered {
@@ -142,27 +104,6 @@ impl Broker {
         self.published = true;
         self.in_service_since = serving.ctx.now();
         self.reconfigure(serving);
-        // Logs of topics that were deleted while the broker was away (and made again under the same name, perhaps).
-        // The file partition.metadata tells which topic a log is of.
-        let is_stray = |tp: &TopicPartition, log: &Log| !self.is_replica_of(tp, log.topic_id());
-        let strays: Vec<TopicPartition> =
-            serving.disk.logs().filter(|(tp, log)| is_stray(tp, log)).map(|(tp, _)| tp.clone()).collect();
-        for tp in strays {
-            serving.disk.delete(&tp);
-        }
-        let mut delta = Delta::default();
-        for topic in self.metadata.topics().iter() {
-            delta.partitions.extend(topic.partitions.keys().map(|index| (topic.id, *index)));
-        }
-        self.apply(&delta, serving);
-        self.log_dirs.resume_moves(serving.disk, serving.ctx.now());
-        self.look_for_dirt(serving);
-    }
-
-    fn is_replica_of(&self, tp: &TopicPartition, topic_id: Option<Uuid>) -> bool {
-        let topic = self.metadata.topics().by_name(&tp.topic).filter(|topic| Some(topic.id) == topic_id);
-        let partition = topic.and_then(|topic| topic.partitions.get(&tp.partition));
-        partition.is_some_and(|partition| partition.replicas.contains(&self.id))
     }
 
     fn reconfigure(&mut self, serving: &Serving<'_, '_>) {
@@ -170,7 +111,11 @@ impl Broker {
         self.cleaner.configure(&self.config.cleaner, serving.ctx.now());
     }
 
-    fn apply(&mut self, delta: &Delta, serving: &mut Serving<'_, '_>) {
+    /// Acts on changes that were taken in, once the logs are open.
+    pub(super) fn publish(&mut self, delta: &Delta, serving: &mut Serving<'_, '_>) {
+        if !self.published {
+            return;
+        }
         if delta.broker_configs {
             self.reconfigure(serving);
         }
@@ -180,13 +125,8 @@ impl Broker {
         if delta.features {
             self.tell_transactions_version(serving);
         }
-        for (topic_id, partitions) in &delta.deleted {
-            self.delete_topic(*topic_id, partitions, serving);
-        }
-        for (topic_id, index) in &delta.partitions {
-            let Some(topic) = self.metadata.topics().by_id(*topic_id) else { continue };
-            let (name, registration) = (topic.name.clone(), topic.partitions[index].clone());
-            self.apply_partition(TopicPartition::new(name, *index), *topic_id, registration, serving);
+        if !delta.leaves_replicas {
+            self.apply_partitions(delta, serving);
         }
         self.apply_configs(delta, serving);
         if delta.broker_configs || !delta.configs.is_empty() {
@@ -199,8 +139,19 @@ impl Broker {
         self.complete_touched(serving);
     }
 
+    fn apply_partitions(&mut self, delta: &Delta, serving: &mut Serving<'_, '_>) {
+        for (topic_id, partitions) in &delta.deleted {
+            self.delete_topic(*topic_id, partitions, serving);
+        }
+        for (topic_id, index) in &delta.partitions {
+            let Some(topic) = self.metadata.topics().by_id(*topic_id) else { continue };
+            let (name, registration) = (topic.name.clone(), topic.partitions[index].clone());
+            self.apply_partition(TopicPartition::new(name, *index), *topic_id, registration, serving);
+        }
+    }
+
     /// Takes in what a partition's metadata says of this broker.
-    fn apply_partition(
+    pub(super) fn apply_partition(
         &mut self,
         tp: TopicPartition,
         topic_id: Uuid,
@@ -319,7 +270,7 @@ impl Broker {
     }
 
     /// The broker has no replica of a partition any more.
-    fn drop_replica(&mut self, tp: &TopicPartition, topic_id: Uuid, serving: &mut Serving<'_, '_>) {
+    pub(super) fn drop_replica(&mut self, tp: &TopicPartition, topic_id: Uuid, serving: &mut Serving<'_, '_>) {
         self.log_dirs.offline.remove(tp);
         serving.disk.delete(tp);
         self.stop_replica(tp, topic_id, serving);
@@ -364,10 +315,7 @@ impl Broker {
         }
         let touched: Vec<TopicPartition> = match delta.broker_configs {
             true => self.partitions.iter().map(|(tp, _)| tp.clone()).collect(),
-            false => {
-                let topics = delta.configs.iter().filter_map(|name| self.metadata.topics().by_name(name));
-                topics.flat_map(partitions_of).filter(|tp| self.partitions.get(tp).is_some()).collect()
-            }
+            false => delta.configs.iter().flat_map(|topic| self.partitions.of_topic(topic)).cloned().collect(),
         };
         for tp in touched {
             let config = self.topic_config(&tp.topic);

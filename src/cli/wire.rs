@@ -9,7 +9,7 @@ use crate::base::{ConnId, HostId, TopicPartition};
 use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::consumer_protocol::{Assignment, Subscription};
 use crate::wire::inspect::{self, Field, Value as Inspected};
-use crate::wire::{Message, Request, api_name, records};
+use crate::wire::{Message, Request, api_key_name, records};
 use bytes::Bytes;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
@@ -59,12 +59,19 @@ impl WireLog {
                 self.clients.insert(conn, request.client_id.to_string());
                 let frame = request.frame().slice(4..);
                 let fields = inspect::request(&frame);
-                ("request", frame, request.api, request.version, request.correlation_id, fields)
+                ("request", frame, request.api as i16, request.version, request.correlation_id, fields)
             }
             Message::Response(response) => {
                 let frame = response.frame().slice(4..);
                 let fields = inspect::response(&frame, response.api, response.version);
-                ("response", frame, response.api, response.version, response.correlation_id, fields)
+                ("response", frame, response.api as i16, response.version, response.correlation_id, fields)
+            }
+            Message::Control(control) => {
+                self.clients.insert(conn, control.asker.to_string());
+                let frame = control.frame().slice(4..);
+                let (kind, fields) =
+                    (if control.is_response() { "response" } else { "request" }, inspect::control(&frame, control));
+                (kind, frame, control.api(), control.version(), control.correlation_id, fields)
             }
             Message::HttpRequest(_) | Message::HttpResponse(_) => {
                 line.insert("kind".into(), "http".into());
@@ -86,13 +93,13 @@ impl WireLog {
                     return;
                 };
                 self.clients.insert(conn, request.client_id.to_string());
-                ("request", frame.clone(), request.api, request.version, request.correlation_id, fields)
+                ("request", frame.clone(), request.api as i16, request.version, request.correlation_id, fields)
             }
         };
         let (_, body) = fields.expect("frames that are read parse by Kafka's definitions");
         line.insert("kind".into(), kind.into());
         line.insert("size".into(), (frame.len() + 4).into());
-        line.insert("api".into(), api_name(api).into());
+        line.insert("api".into(), api_key_name(api).into());
         line.insert("v".into(), version.into());
         line.insert("corr".into(), correlation_id.into());
         line.insert("client".into(), self.clients.get(&conn).cloned().unwrap_or_default().into());

@@ -48,6 +48,7 @@ mod scram_credentials;
 mod snapshot;
 #[cfg(test)]
 mod tests;
+mod zookeeper_mode;
 
 pub use acls::AclControl;
 pub use alter_configs::check_dynamic_broker_configs;

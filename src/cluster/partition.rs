@@ -1,6 +1,8 @@
 //! A partition as the controller knows it (`PartitionRegistration`), and the records that say so.
 
 use super::{LEADER_NONE, MetadataVersion};
+use crate::base::TopicPartition;
+use crate::machine::Fact;
 use crate::wire::VersionedRecord;
 use crate::wire::metadata_records::{PartitionChangeRecord, PartitionRecord};
 use uuid::Uuid;
@@ -154,6 +156,22 @@ impl PartitionRegistration {
             leader_epoch: self.leader_epoch + i32::from(elects),
             partition_epoch: self.partition_epoch + 1,
             replicas,
+        }
+    }
+
+    /// The fact that a partition has become this.
+    pub fn changed_fact(&self, partition: TopicPartition) -> Fact {
+        Fact::PartitionChanged {
+            partition,
+            replicas: self.replicas.clone(),
+            leader: self.has_leader().then_some(self.leader),
+            leader_epoch: self.leader_epoch,
+            partition_epoch: self.partition_epoch,
+            isr: self.isr.clone(),
+            elr: self.elr.clone(),
+            recovering: self.leader_recovery_state == LeaderRecoveryState::Recovering,
+            adding: self.adding_replicas.clone(),
+            removing: self.removing_replicas.clone(),
         }
     }
 

@@ -16,6 +16,11 @@ impl<T> Outcome<T> {
     pub fn unchanged(response: T) -> Self {
         Self { records: Vec::new(), response }
     }
+
+    /// The same records with another form of the answer.
+    pub fn map<U>(self, response: impl FnOnce(T) -> U) -> Outcome<U> {
+        Outcome { records: self.records, response: response(self.response) }
+    }
 }
 
 /// Why something is refused: Kafka's code, and its message where that says more than the code's own.

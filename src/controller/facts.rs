@@ -2,7 +2,7 @@
 
 use crate::base::TopicPartition;
 use crate::cluster::config_defs::{is_built_for, is_built_quota};
-use crate::cluster::{Controller, LeaderRecoveryState, ResourceType};
+use crate::cluster::{Controller, ResourceType};
 use crate::machine::Fact;
 use crate::wire::MetadataRecord;
 use uuid::Uuid;
@@ -44,17 +44,5 @@ pub(super) fn metadata_facts(record: &MetadataRecord, metadata: &mut Controller,
 
 fn partition(topic_id: Uuid, index: i32, metadata: &Controller) -> Option<Fact> {
     let topic = metadata.topics().by_id(topic_id)?;
-    let partition = topic.partitions.get(&index)?;
-    Some(Fact::PartitionChanged {
-        partition: TopicPartition::new(topic.name.clone(), index),
-        replicas: partition.replicas.clone(),
-        leader: partition.has_leader().then_some(partition.leader),
-        leader_epoch: partition.leader_epoch,
-        partition_epoch: partition.partition_epoch,
-        isr: partition.isr.clone(),
-        elr: partition.elr.clone(),
-        recovering: partition.leader_recovery_state == LeaderRecoveryState::Recovering,
-        adding: partition.adding_replicas.clone(),
-        removing: partition.removing_replicas.clone(),
-    })
+    Some(topic.partitions.get(&index)?.changed_fact(TopicPartition::new(topic.name.clone(), index)))
 }

@@ -123,9 +123,9 @@ impl QuorumController {
             RequestKind::BrokerRegistration(body) => self.register_broker(body, node),
             RequestKind::BrokerHeartbeat(body) => self.heartbeat(body, node),
             RequestKind::ControllerRegistration(body) => Ok(register_controller(body)),
-            RequestKind::AlterPartition(body) => Ok(map(state.alter_partition(body)?, ResponseKind::AlterPartition)),
+            RequestKind::AlterPartition(body) => Ok(state.alter_partition(body)?.map(ResponseKind::AlterPartition)),
             RequestKind::AssignReplicasToDirs(body) => {
-                Ok(map(state.assign_replicas_to_dirs(body)?, ResponseKind::AssignReplicasToDirs))
+                Ok(state.assign_replicas_to_dirs(body)?.map(ResponseKind::AssignReplicasToDirs))
             }
             RequestKind::AllocateProducerIds(body) => {
                 let Outcome { records, response } = state.allocate_producer_ids(body.broker_id.0, body.broker_epoch)?;
@@ -135,35 +135,35 @@ impl QuorumController {
                 Ok(Outcome { records, response: ResponseKind::AllocateProducerIds(answer) })
             }
             RequestKind::CreateTopics(body) => {
-                Ok(map(state.create_topics(body, quota, node.ctx.rng()), ResponseKind::CreateTopics))
+                Ok(state.create_topics(body, quota, node.ctx.rng()).map(ResponseKind::CreateTopics))
             }
             RequestKind::DeleteTopics(body) => {
-                Ok(map(state.delete_topics(body, quota, version)?, ResponseKind::DeleteTopics))
+                Ok(state.delete_topics(body, quota, version)?.map(ResponseKind::DeleteTopics))
             }
             RequestKind::CreatePartitions(body) => {
-                Ok(map(state.create_partitions(body, quota, node.ctx.rng()), ResponseKind::CreatePartitions))
+                Ok(state.create_partitions(body, quota, node.ctx.rng()).map(ResponseKind::CreatePartitions))
             }
-            RequestKind::ElectLeaders(body) => Ok(map(state.elect_leaders(body)?, ResponseKind::ElectLeaders)),
-            RequestKind::AlterConfigs(body) => Ok(map(state.alter_configs(body), ResponseKind::AlterConfigs)),
+            RequestKind::ElectLeaders(body) => Ok(state.elect_leaders(body)?.map(ResponseKind::ElectLeaders)),
+            RequestKind::AlterConfigs(body) => Ok(state.alter_configs(body).map(ResponseKind::AlterConfigs)),
             RequestKind::IncrementalAlterConfigs(body) => {
-                Ok(map(state.incremental_alter_configs(body), ResponseKind::IncrementalAlterConfigs))
+                Ok(state.incremental_alter_configs(body).map(ResponseKind::IncrementalAlterConfigs))
             }
             RequestKind::AlterPartitionReassignments(body) => {
-                Ok(map(state.alter_partition_reassignments(body), ResponseKind::AlterPartitionReassignments))
+                Ok(state.alter_partition_reassignments(body).map(ResponseKind::AlterPartitionReassignments))
             }
             RequestKind::ListPartitionReassignments(body) => {
                 let ongoing = state.list_partition_reassignments(body);
                 Ok(Outcome::unchanged(ResponseKind::ListPartitionReassignments(ongoing)))
             }
             RequestKind::UpdateFeatures(body) => Ok(self.update_features(body, node)),
-            RequestKind::CreateAcls(body) => Ok(map(state.create_acls(body, node.ctx.rng()), ResponseKind::CreateAcls)),
-            RequestKind::DeleteAcls(body) => Ok(map(state.delete_acls(body), ResponseKind::DeleteAcls)),
-            RequestKind::AlterClientQuotas(body) => Ok(map(state.alter_client_quotas(body), Into::into)),
-            RequestKind::AlterUserScramCredentials(body) => Ok(map(state.alter_scram_credentials(body), Into::into)),
+            RequestKind::CreateAcls(body) => Ok(state.create_acls(body, node.ctx.rng()).map(ResponseKind::CreateAcls)),
+            RequestKind::DeleteAcls(body) => Ok(state.delete_acls(body).map(ResponseKind::DeleteAcls)),
+            RequestKind::AlterClientQuotas(body) => Ok(state.alter_client_quotas(body).map(Into::into)),
+            RequestKind::AlterUserScramCredentials(body) => Ok(state.alter_scram_credentials(body).map(Into::into)),
             RequestKind::UnregisterBroker(body) => {
                 let outcome = state.unregister_broker(body.broker_id.0)?;
                 let answer = UnregisterBrokerResponse::default().with_error_message(None);
-                Ok(map(outcome, |()| ResponseKind::UnregisterBroker(answer)))
+                Ok(outcome.map(|()| ResponseKind::UnregisterBroker(answer)))
             }
             other => unreachable!("the listener serves no such API at {now}: {other:?}"),
         }
@@ -182,7 +182,7 @@ impl QuorumController {
             }
             self.look_at_log(node);
         }
-        map(outcome, ResponseKind::UpdateFeatures)
+        outcome.map(ResponseKind::UpdateFeatures)
     }
 
     fn register_broker(&mut self, body: &BrokerRegistrationRequest, node: &mut Node<'_, '_>) -> Done {
@@ -190,7 +190,7 @@ impl QuorumController {
         let active = self.active.as_mut().ok_or(ErrorCode::NOT_CONTROLLER)?;
         let outcome = active.state.register_broker(body, &active.heartbeats, active.next_write_offset, now)?;
         let answer = |epoch| BrokerRegistrationResponse::default().with_broker_epoch(epoch);
-        Ok(map(outcome, |epoch| ResponseKind::BrokerRegistration(answer(epoch))))
+        Ok(outcome.map(|epoch| ResponseKind::BrokerRegistration(answer(epoch))))
     }
 
     fn heartbeat(&mut self, body: &BrokerHeartbeatRequest, node: &mut Node<'_, '_>) -> Done {
@@ -206,7 +206,7 @@ impl QuorumController {
             .with_is_caught_up(reply.is_caught_up)
             .with_is_fenced(reply.is_fenced)
             .with_should_shut_down(reply.should_shut_down);
-        Ok(map(outcome, |_| ResponseKind::BrokerHeartbeat(answer)))
+        Ok(outcome.map(|_| ResponseKind::BrokerHeartbeat(answer)))
     }
 }
 
@@ -241,10 +241,6 @@ fn register_controller(body: &ControllerRegistrationRequest) -> Outcome<Response
     };
     let answer = ControllerRegistrationResponse::default().with_error_message(Some(StrBytes::from_static_str("")));
     Outcome { records: vec![VersionedRecord::new(record, 0)], response: ResponseKind::ControllerRegistration(answer) }
-}
-
-fn map<T>(outcome: Outcome<T>, body: impl FnOnce(T) -> ResponseKind) -> Outcome<ResponseKind> {
-    Outcome { records: outcome.records, response: body(outcome.response) }
 }
 
 /// What a request is answered whose records were not committed before the controller lost its leadership: in place of

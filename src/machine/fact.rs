@@ -779,4 +779,6 @@ pub enum Fact {
     Streams(super::StreamsFact),
     /// Something in a ZooKeeper server.
     ZooKeeper(super::ZooKeeperFact),
+    /// Something in a broker that runs on ZooKeeper.
+    ZkMode(super::ZkModeFact),
 }

@@ -19,6 +19,7 @@ mod mirror_fact;
 mod mutant;
 mod registry_fact;
 mod streams_fact;
+mod zk_mode_fact;
 mod zookeeper_fact;
 
 pub use cluster_names::{qualified, qualified_partition, split_topic};
@@ -28,6 +29,7 @@ pub use mirror_fact::MirrorFact;
 pub use mutant::Mutant;
 pub use registry_fact::RegistryFact;
 pub use streams_fact::{StreamsFact, TaskProgress};
+pub use zk_mode_fact::ZkModeFact;
 pub use zookeeper_fact::{SessionName, ZooKeeperFact};
 
 use crate::base::{ConnId, Endpoint, Rng, SimDuration, SimTime};

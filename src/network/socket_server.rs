@@ -195,6 +195,7 @@ impl SocketServer {
             let decoded = match message {
                 Message::Request(request) => Ok(request),
                 Message::Frame(frame) => Request::decode_for(&frame, self.apis).map(Arc::new),
+                Message::Control(request) => Err(FrameError::UnknownApi(request.api())),
                 Message::HttpRequest(_) | Message::HttpResponse(_) => {
                     self.hang_up(conn, "HTTP where Kafka's protocol belongs".into(), ctx);
                     return Err(HungUp);

@@ -1,24 +1,22 @@
-//! A node's process (`KafkaRaftServer`, `SharedServer`): a broker, a controller, or both in one, over one replica of the
-//! metadata log.
+//! A node of the cluster: its process in KRaft mode (`kraft`) or in ZooKeeper mode ([`KafkaServer`]), and what survives it.
 //!
-//! What survives the process is kept apart from it: the metadata log with the votes ([`Durable`]), and the broker's
-//! [`Disk`], which belongs to the host. A process that ends, by whatever way, leaves a node that can be started again.
+//! That is kept apart from the process: the metadata log with the votes ([`Durable`]), and the broker's [`Disk`], which
+//! belongs to the host. A process that ends, by whatever way, leaves a node that can be started again.
 
 mod disks;
+mod kraft;
 
-use crate::base::{ConnId, Endpoint, Rng, SimDuration, SimTime, earlier};
-use crate::broker::{Broker, BrokerSetup, ConfigLayers, Listener, Serving};
-use crate::cluster::{ConfigMap, Controller, ControllerSettings};
-use crate::controller::{ControllerConfig, Node, QuorumController};
+use crate::base::{Endpoint, Rng, SimTime};
+use crate::broker::{Broker, BrokerSetup, ConfigLayers, Listener};
+use crate::cluster::{ConfigMap, ControllerSettings};
+use crate::controller::QuorumController;
 use crate::machine::{Ctx, Fact, Input};
-use crate::network::controller_channel::ActiveController;
-use crate::quorum::{Durable, LogBatch, MetadataLog, QuorumConfig, RaftEvent, RaftManager, Voters};
+use crate::quorum::{Durable, MetadataLog, RaftManager, Voters};
 use crate::storage::Disk;
+use crate::zk_mode::{Ended, KafkaController, KafkaServer};
+use kraft::KraftProcess;
 use std::sync::Arc;
 use uuid::Uuid;
-
-/// How long a controller that stops waits for another to take over (`KafkaRaftClient.shutdown`).
-const RAFT_SHUTDOWN_TIMEOUT: SimDuration = SimDuration::from_secs(5);
 
 /// What a node is set up with.
 #[derive(Clone, Debug)]
@@ -35,6 +33,8 @@ pub struct ServerSetup {
     pub controller: Option<Endpoint>,
     /// `controller.quorum.voters`; of a dynamic quorum `controller.quorum.bootstrap.servers`.
     pub voters: Vec<(i32, Endpoint)>,
+    /// `zookeeper.connect`; empty in KRaft mode.
+    pub zookeeper: Vec<Endpoint>,
     /// The metadata log says who the voters are.
     pub is_dynamic: bool,
     /// With which voters its disk was formatted, if it is one of the first of a dynamic quorum.
@@ -61,41 +61,10 @@ pub struct Server {
 
 /// A node's process.
 #[derive(Clone, Debug)]
-struct Process {
-    raft: RaftManager,
-    broker: Option<Broker>,
-    controller: Option<QuorumController>,
-    /// How far a graceful stop has come.
-    stopping: Stopping,
-    /// The metadata log's end and time at the last snapshot.
-    snapshots: Snapshots,
-    /// Who leads the metadata log, and when its replica wants to be woken: most inputs are the broker's alone and change
-    /// neither.
-    leader: ActiveController,
-    raft_deadline: Option<SimTime>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stopping {
-    No,
-    /// The broker hands over its leaderships.
-    Broker,
-    /// The replica of the metadata log waits for another leader.
-    Raft,
-    /// A fatal fault ended the process (Kafka's ProcessTerminatingFaultHandler).
-    Halted,
-}
-
-/// When the next snapshot of the metadata is due.
-#[derive(Clone, Copy, Debug)]
-struct Snapshots {
-    /// `metadata.log.max.record.bytes.between.snapshots`.
-    max_bytes: usize,
-    /// `metadata.log.max.snapshot.interval.ms`; none is never.
-    max_interval: Option<SimDuration>,
-    seen_to: i64,
-    bytes: usize,
-    last: SimTime,
+#[allow(clippy::large_enum_variant, reason = "a node has one, and most run KRaft")]
+enum Process {
+    Kraft(KraftProcess),
+    ZooKeeper(Box<KafkaServer>),
 }
 
 /// How a process ends.
@@ -112,7 +81,7 @@ impl Server {
     pub fn new(setup: ServerSetup) -> Self {
         let log = setup.formatted.clone().map(MetadataLog::formatted).unwrap_or_default();
         let durable = Durable { log, ..Durable::default() };
-        let metadata_dir = ConfigLayers::file(&setup.file).metadata_dir();
+        let metadata_dir = ConfigLayers::file(&setup.file).metadata_dir().filter(|_| setup.zookeeper.is_empty());
         Self { setup: Arc::new(setup), durable, halted: false, metadata_dir, process: None }
     }
 
@@ -153,29 +122,51 @@ impl Server {
 
     /// Its broker, while the process runs.
     pub fn broker(&self) -> Option<&Broker> {
-        self.process.as_ref()?.broker.as_ref()
+        match self.process.as_ref()? {
+            Process::Kraft(process) => process.broker.as_ref(),
+            Process::ZooKeeper(server) => Some(server.broker()),
+        }
+    }
+
+    fn kraft(&self) -> Option<&KraftProcess> {
+        let Some(Process::Kraft(process)) = &self.process else { return None };
+        Some(process)
+    }
+
+    fn on_zookeeper(&self) -> Option<&KafkaServer> {
+        let Some(Process::ZooKeeper(server)) = &self.process else { return None };
+        Some(server)
+    }
+
+    /// In ZooKeeper mode its controller, while its broker holds itself for the controller.
+    pub fn zookeeper_controller(&self) -> Option<&KafkaController> {
+        self.on_zookeeper()?.controller()
+    }
+
+    /// In ZooKeeper mode the id of its session, while its process has one.
+    pub fn zookeeper_session(&self) -> Option<i64> {
+        self.on_zookeeper()?.session_id()
     }
 
     /// Its controller, while the process runs.
     pub fn controller(&self) -> Option<&QuorumController> {
-        self.process.as_ref()?.controller.as_ref()
+        self.kraft()?.controller.as_ref()
     }
 
     /// Its replica of the metadata log, while the process runs.
     pub fn raft(&self) -> Option<&RaftManager> {
-        self.process.as_ref().map(|process| &process.raft)
+        self.kraft().map(|process| &process.raft)
     }
 
     /// What of its replica of the metadata log is on its disk.
     pub fn durable(&self) -> Durable {
-        self.process.as_ref().map_or_else(|| self.durable.clone(), |process| process.raft.replica().durable())
+        self.raft().map_or_else(|| self.durable.clone(), |raft| raft.replica().durable())
     }
 
     /// Whether it listens at an endpoint now.
     pub fn listens(&self, endpoint: &Endpoint) -> bool {
-        let Some(process) = &self.process else { return false };
-        let broker = process.broker.as_ref().is_some_and(|b| b.is_accepting() && b.has_address(endpoint));
-        broker || process.controller.as_ref().is_some_and(|controller| controller.listener() == endpoint)
+        let broker = self.broker().is_some_and(|b| b.is_accepting() && b.has_address(endpoint));
+        broker || self.controller().is_some_and(|controller| controller.listener() == endpoint)
     }
 
     /// Takes an input. True when the process has stopped, after [`Server::stop`] or by a fatal fault.
@@ -189,20 +180,23 @@ impl Server {
             }
             self.start(ctx, disk);
         }
-        let Some(process) = &mut self.process else { return false };
-        let end = process.raft.replica().log().end_offset();
-        let mut stopped = process.handle(input, ctx, disk);
-        if let Some(dir) = self.metadata_dir.filter(|_| process.raft.replica().log().end_offset() != end) {
-            disk.try_write(dir, 1);
-        }
-        if let Some(reason) = disks::ends_process(disk, self.metadata_dir).filter(|_| !stopped) {
+        let mut ended = match &mut self.process {
+            None => return false,
+            Some(Process::ZooKeeper(server)) => server.handle(input, ctx, disk),
+            Some(Process::Kraft(process)) => {
+                let end = process.raft.replica().log().end_offset();
+                let has_stopped = process.handle(input, ctx, disk);
+                if let Some(dir) = self.metadata_dir.filter(|_| process.raft.replica().log().end_offset() != end) {
+                    disk.try_write(dir, 1);
+                }
+                has_stopped.then(|| process.ended())
+            }
+        };
+        if let Some(reason) = disks::ends_process(disk, self.metadata_dir).filter(|_| ended.is_none()) {
             ctx.fact(Fact::FatalFault { reason: reason.into() });
-            (process.stopping, stopped) = (Stopping::Halted, true);
+            ended = Some(Ended::Halted);
         }
-        if stopped {
-            self.stopped(disk);
-        }
-        stopped
+        self.keep_if_ended(ended, disk)
     }
 
     /// The log directory that holds the metadata log, by its place in `log.dirs`.
@@ -220,298 +214,77 @@ impl Server {
         self.halted
     }
 
-    /// Keeps what the process leaves on its disk.
-    fn stopped(&mut self, disk: &mut Disk) {
-        let Some(process) = self.process.take() else { return };
-        self.halted = process.stopping == Stopping::Halted;
-        self.durable = process.raft.replica().durable();
+    /// Keeps what a process that has ended leaves on its disk; whether it has.
+    fn keep_if_ended(&mut self, ended: Option<Ended>, disk: &mut Disk) -> bool {
+        let Some(ended) = ended else { return false };
+        self.halted = ended == Ended::Halted;
+        self.durable = self.durable();
+        self.process = None;
         if self.halted {
             disk.crash();
         }
+        true
     }
 
     /// When it wants to be woken.
     pub fn next_deadline(&self) -> Option<SimTime> {
-        self.process.as_ref().and_then(Process::next_deadline)
+        match self.process.as_ref()? {
+            Process::Kraft(process) => process.next_deadline(),
+            Process::ZooKeeper(server) => server.next_deadline(),
+        }
     }
 
     /// Begins a graceful stop; true when it is done at once.
     pub fn stop(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        let Some(process) = &mut self.process else { return true };
-        let stopped = process.stop(ctx, disk);
-        if stopped {
-            self.stopped(disk);
-        }
-        stopped
+        let ended = match &mut self.process {
+            None => return true,
+            Some(Process::Kraft(process)) => process.stop(ctx, disk).then(|| process.ended()),
+            Some(Process::ZooKeeper(server)) => server.stop(ctx, disk),
+        };
+        self.keep_if_ended(ended, disk)
     }
 
     /// The process ends without a word.
     pub fn end(&mut self, how: End, disk: &mut Disk, rng: &mut Rng) {
         let Some(process) = self.process.take() else { return };
-        let replica = process.raft.replica();
+        if let Process::Kraft(process) = process {
+            let replica = process.raft.replica();
+            self.durable = if how == End::Crash { replica.durable() } else { replica.durable_after_power_loss() };
+        }
         match how {
-            End::Crash => {
-                self.durable = replica.durable();
-                disk.crash();
-            }
-            End::PowerLoss => {
-                self.durable = replica.durable_after_power_loss();
-                disk.lose_power_by_chance(rng);
-            }
+            End::Crash => disk.crash(),
+            End::PowerLoss => disk.lose_power_by_chance(rng),
         }
     }
 
     fn start(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) {
         self.halted = false;
         let setup = &self.setup;
-        let layers = ConfigLayers::file(&setup.file);
-        let (raft, events) =
-            RaftManager::start(Arc::new(quorum_config(setup, &layers)), std::mem::take(&mut self.durable), ctx);
-        let controller = setup.controller.clone().map(|listener| {
-            QuorumController::new(controller_settings(setup, &layers), controller_config(&layers), listener, ctx)
-        });
-        let broker = setup.broker.clone().map(|listener| {
-            let is_plain = setup.listeners.is_empty();
-            let broker = BrokerSetup {
-                id: setup.id,
-                rack: setup.rack.clone(),
-                listeners: if is_plain { [Listener::plaintext(&listener)].into() } else { setup.listeners[..].into() },
-                cluster_id: setup.cluster_id.clone(),
-                log_dir: setup.directory_id,
-                file: setup.file.clone(),
-                is_combined: setup.controller.is_some(),
-            };
-            Broker::new(broker, disk, ctx)
-        });
-        let interval: u64 = layers.number("metadata.log.max.snapshot.interval.ms");
-        let snapshots = Snapshots {
-            max_bytes: layers.number("metadata.log.max.record.bytes.between.snapshots"),
-            max_interval: (interval > 0).then(|| SimDuration::from_millis(interval)),
-            seen_to: 0,
-            bytes: 0,
-            last: ctx.now(),
-        };
-        let (stopping, leader, raft_deadline) = (Stopping::No, None, None);
-        let mut process = Process { raft, broker, controller, stopping, snapshots, leader, raft_deadline };
-        process.raft_events(events, ctx, disk);
-        self.process = Some(process);
-    }
-}
-
-impl Process {
-    fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        let mut events = Vec::new();
-        let mut stopped = false;
-        let conn = conn_of(&input);
-        if matches!(input, Input::Woken | Input::Started) {
-            let is_due = |at: Option<SimTime>| matches!(input, Input::Started) || at.is_some_and(|at| at <= ctx.now());
-            let controller = self.controller.as_ref().and_then(|controller| controller.next_deadline(&self.leader));
-            if !is_due(self.raft_deadline) && !is_due(controller) {
-                return self.broker_input(Input::Woken, ctx, disk) | (self.stopping == Stopping::Halted);
-            }
-            self.raft.handle(Input::Woken, ctx, &mut events);
-            self.controller_input(Input::Woken, ctx, &mut events);
-            self.look_at_raft();
-            stopped |= self.broker_input(Input::Woken, ctx, disk);
-        } else if conn.is_some_and(|conn| self.raft.owns(conn)) {
-            self.raft.handle(input, ctx, &mut events);
-        } else if self.is_for_controller(&input) {
-            self.controller_input(input, ctx, &mut events);
-        } else {
-            // Most of what comes: the replica of the metadata log, which is woken when something of it is due, has no part
-            // in it.
-            return self.broker_input(input, ctx, disk) | (self.stopping == Stopping::Halted);
-        }
-        // A fault may have come up while the process was being started.
-        stopped | self.raft_events(events, ctx, disk) | (self.stopping == Stopping::Halted)
-    }
-
-    fn is_for_controller(&self, input: &Input) -> bool {
-        let Some(controller) = &self.controller else { return false };
-        match input {
-            Input::Accepted(_, endpoint) => controller.listener() == endpoint,
-            _ => conn_of(input).is_some_and(|conn| controller.owns(conn)),
-        }
-    }
-
-    fn controller_input(&mut self, input: Input, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
-        if let Some(controller) = &mut self.controller {
-            controller.handle(input, &mut Node { ctx, raft: &mut self.raft, events });
-        }
-    }
-
-    /// Lets the broker act; true when the process has stopped.
-    fn broker_input(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        let Some(broker) = &mut self.broker else { return false };
-        let may_stop = broker.handle(input, &mut Serving { ctx, disk, leader: &self.leader });
-        may_stop && self.stopping == Stopping::Broker && self.stop_raft(ctx, disk)
-    }
-
-    /// Carries to broker and controller what the replica of the metadata log has to tell, until it has no more; true
-    /// when the process has stopped.
-    fn raft_events(&mut self, events: Vec<RaftEvent>, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        let mut stopped = false;
-        let mut events = std::collections::VecDeque::from(events);
-        loop {
-            let mut more = Vec::new();
-            // What was appended, or asked for, may be due at once.
-            self.raft.poll(ctx, &mut more);
-            events.extend(more);
-            self.look_at_raft();
-            let Some(event) = events.pop_front() else { return stopped };
-            let mut more = Vec::new();
-            match event {
-                RaftEvent::Respond(pending, body) => {
-                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut more };
-                    if let Some(controller) = &mut self.controller {
-                        controller.respond(&pending, body, &mut node);
-                    }
-                }
-                RaftEvent::Stopped => {
-                    self.raft.close(ctx);
-                    stopped = true;
-                }
-                RaftEvent::Failed(why) => {
-                    ctx.fact(Fact::FatalFault { reason: why.into() });
-                    self.stopping = Stopping::Halted;
-                    return true;
-                }
-                RaftEvent::Changed { .. } | RaftEvent::Committed => {
-                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut more };
-                    if let Some(controller) = &mut self.controller {
-                        controller.raft_event(&mut node);
-                    }
-                    stopped |= self.tell_broker(ctx, disk);
-                    self.maybe_snapshot(ctx.now(), ctx.wall_clock_ms());
-                }
-            }
-            events.extend(more);
-        }
-    }
-
-    /// Notes who leads the metadata log and when its replica wants to be woken.
-    fn look_at_raft(&mut self) {
-        self.leader = self.raft.leader();
-        self.raft_deadline = self.raft.next_deadline();
-    }
-
-    fn tell_broker(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        let leader = self.raft.leader();
-        let Some(broker) = &mut self.broker else { return false };
-        let may_stop = broker.metadata_event(self.raft.replica(), &mut Serving { ctx, disk, leader: &leader });
-        may_stop && self.stopping == Stopping::Broker && self.stop_raft(ctx, disk)
-    }
-
-    /// Begins a graceful stop; true when it is done at once. A broker hands over first, then the controller.
-    fn stop(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        if self.stopping != Stopping::No {
-            return false;
-        }
-        let leader = self.raft.leader();
-        self.stopping = Stopping::Broker;
-        match &mut self.broker {
+        self.process = Some(match broker_setup(setup).filter(|_| !setup.zookeeper.is_empty()) {
             Some(broker) => {
-                let serving = &mut Serving { ctx, disk, leader: &leader };
-                broker.begin_controlled_shutdown(serving) && self.stop_raft(ctx, disk)
+                let server = KafkaServer::start(broker, controller_settings(setup), setup.zookeeper.clone(), disk, ctx);
+                Process::ZooKeeper(Box::new(server))
             }
-            None => self.stop_raft(ctx, disk),
-        }
-    }
-
-    /// The broker is done: closes it, and lets the replica of the metadata log end.
-    fn stop_raft(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
-        self.stopping = Stopping::Raft;
-        let leader = self.raft.leader();
-        if let Some(broker) = &mut self.broker {
-            broker.shut_down(&mut Serving { ctx, disk, leader: &leader });
-        }
-        self.broker = None;
-        let mut events = Vec::new();
-        self.raft.act(ctx, &mut events, |replica, turn| replica.shutdown(RAFT_SHUTDOWN_TIMEOUT, turn));
-        self.raft_events(events, ctx, disk)
-    }
-
-    /// Takes a snapshot of the metadata when enough of the log has passed since the last (KIP-630).
-    fn maybe_snapshot(&mut self, now: SimTime, timestamp_ms: i64) {
-        let Some(high_watermark) = self.raft.replica().high_watermark() else { return };
-        let log = self.raft.replica().log();
-        let seen = log.batches_from(self.snapshots.seen_to.max(log.start_offset()));
-        let new = |batch: &&LogBatch| batch.header.last_offset() < high_watermark;
-        self.snapshots.bytes += seen.take_while(new).map(|batch| batch.bytes.len()).sum::<usize>();
-        self.snapshots.seen_to = self.snapshots.seen_to.max(high_watermark);
-        let by_time = self.snapshots.max_interval.is_some_and(|interval| self.snapshots.last + interval <= now);
-        if self.snapshots.bytes < self.snapshots.max_bytes && !by_time {
-            return;
-        }
-        let Some((metadata, offset)) = self.metadata() else { return };
-        if offset <= log.start_offset() || offset > high_watermark {
-            return;
-        }
-        let voters = log.voters_record_before(offset);
-        let content = metadata.to_snapshot(timestamp_ms, voters.as_ref());
-        self.raft.keep_snapshot(offset, content);
-        self.snapshots.bytes = 0;
-        self.snapshots.last = now;
-    }
-
-    /// The committed metadata with the offset up to which it goes.
-    fn metadata(&self) -> Option<(&Controller, i64)> {
-        match (&self.controller, &self.broker) {
-            (Some(controller), _) => Some((controller.metadata(), controller.metadata_end())),
-            (None, Some(broker)) => Some((broker.metadata_image(), broker.metadata_offset() + 1)),
-            (None, None) => None,
-        }
-    }
-
-    fn next_deadline(&self) -> Option<SimTime> {
-        let mut deadline = self.raft_deadline;
-        if let Some(controller) = &self.controller {
-            deadline = earlier(deadline, controller.next_deadline(&self.leader));
-        }
-        if let Some(broker) = &self.broker {
-            deadline = earlier(deadline, broker.next_deadline(&self.leader));
-        }
-        deadline
+            None => Process::Kraft(KraftProcess::start(setup, std::mem::take(&mut self.durable), ctx, disk)),
+        });
     }
 }
 
-fn conn_of(input: &Input) -> Option<ConnId> {
-    match input {
-        Input::Started | Input::Woken => None,
-        Input::Connected(conn) | Input::Accepted(conn, _) | Input::Disconnected(conn) | Input::Received(conn, _) => {
-            Some(*conn)
-        }
-    }
+fn broker_setup(setup: &ServerSetup) -> Option<BrokerSetup> {
+    let (listener, is_plain) = (setup.broker.as_ref()?, setup.listeners.is_empty());
+    Some(BrokerSetup {
+        id: setup.id,
+        rack: setup.rack.clone(),
+        listeners: if is_plain { [Listener::plaintext(listener)].into() } else { setup.listeners[..].into() },
+        cluster_id: setup.cluster_id.clone(),
+        log_dir: setup.directory_id,
+        file: setup.file.clone(),
+        is_combined: setup.controller.is_some(),
+    })
 }
 
-fn quorum_config(setup: &ServerSetup, layers: &ConfigLayers<'_>) -> QuorumConfig {
-    let known = QuorumConfig::new(setup.id, setup.directory_id, setup.cluster_id.clone(), &setup.voters);
-    QuorumConfig {
-        voters: if setup.is_dynamic { Voters::new() } else { known.voters.clone() },
-        listener: setup.controller.clone(),
-        election_timeout: layers.millis("controller.quorum.election.timeout.ms"),
-        fetch_timeout: layers.millis("controller.quorum.fetch.timeout.ms"),
-        election_backoff_max: layers.millis("controller.quorum.election.backoff.max.ms"),
-        append_linger: layers.millis("controller.quorum.append.linger.ms"),
-        request_timeout: layers.millis("controller.quorum.request.timeout.ms"),
-        retry_backoff: layers.millis("controller.quorum.retry.backoff.ms"),
-        ..known
-    }
-}
-
-fn controller_config(layers: &ConfigLayers<'_>) -> ControllerConfig {
-    ControllerConfig {
-        broker_session_timeout: layers.millis("broker.session.timeout.ms"),
-        metadata_max_idle_interval: layers.millis("metadata.max.idle.interval.ms"),
-        leader_imbalance_check_interval: layers.seconds("leader.imbalance.check.interval.seconds"),
-        auto_leader_rebalance: layers.truth("auto.leader.rebalance.enable"),
-        unclean_leader_election_interval: layers.millis("unclean.leader.election.interval.ms"),
-        min_insync_replicas: layers.number("min.insync.replicas"),
-        mutation_burst: layers.windows("controller.quota").all(),
-    }
-}
-
-fn controller_settings(setup: &ServerSetup, layers: &ConfigLayers<'_>) -> ControllerSettings {
+fn controller_settings(setup: &ServerSetup) -> ControllerSettings {
+    let layers = ConfigLayers::file(&setup.file);
     ControllerSettings {
         num_partitions: layers.number("num.partitions"),
         default_replication_factor: layers.number("default.replication.factor"),

@@ -14,6 +14,7 @@ use crate::server::Server;
 use crate::storage::Log;
 use crate::streams::Instance;
 use crate::tools::ToolOutput;
+use crate::zk_mode::KafkaController;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -207,7 +208,15 @@ impl World {
     /// The same of either cluster.
     pub fn active_controller_of(&self, cluster: Cluster) -> Option<i32> {
         let active = self.controllers().into_iter().filter(|it| it.is_active && self.cluster_of(it.host) == cluster);
-        active.max_by_key(|controller| controller.epoch).map(|controller| controller.id)
+        let active = active.max_by_key(|controller| controller.epoch).map(|controller| controller.id);
+        active.or_else(|| Some(self.zookeeper_controller(cluster)?.0))
+    }
+
+    /// The same in ZooKeeper mode, with the id of its broker.
+    fn zookeeper_controller(&self, cluster: Cluster) -> Option<(i32, &KafkaController)> {
+        let all =
+            self.servers_of(cluster).filter_map(|(_, server)| Some((server.id(), server.zookeeper_controller()?)));
+        all.max_by_key(|(_, controller)| controller.epoch())
     }
 
     /// The cluster's metadata as far as it is committed: what the controller says that has applied most of it, or when
@@ -222,7 +231,8 @@ impl World {
         let controller = controllers.max_by_key(|controller| controller.metadata_end());
         let brokers = || self.servers_of(cluster).filter_map(|(_, server)| server.broker());
         let broker = || brokers().max_by_key(|broker| broker.metadata_offset()).map(Broker::metadata_image);
-        controller.map(crate::controller::QuorumController::metadata).or_else(broker)
+        let on_zookeeper = || self.zookeeper_controller(cluster)?.1.metadata();
+        controller.map(crate::controller::QuorumController::metadata).or_else(on_zookeeper).or_else(broker)
     }
 
     /// Every producer that runs, those of tools included.

@@ -206,6 +206,7 @@ fn node_setup(spec: &ClusterSpec, seed: u64, id: i32, own: &[(String, String)]) 
         broker: None,
         listeners: Vec::new(),
         controller: voters.iter().find(|(voter, _)| *voter == id).map(|(_, endpoint)| endpoint.clone()),
+        zookeeper: spec.zookeeper_servers(),
         is_dynamic: spec.has_dynamic_quorum,
         formatted: (spec.has_dynamic_quorum && is_first).then(|| first_voters(&voters, directory)),
         voters,

@@ -16,7 +16,7 @@ use crate::base::{
     ConnId, Endpoint, EventId, HostId, OrdSet, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, TraceHasher,
     Vector,
 };
-use crate::broker::BrokerProcess;
+use crate::broker::{Broker, BrokerProcess};
 use crate::check::{Allowance, Laws};
 use crate::machine::{Ctx, Effect, Fact, Input, Mutant, qualified_partition};
 use crate::server::Server;
@@ -87,6 +87,7 @@ pub(super) enum Happening {
 impl World {
     /// The world of a spec, at its start: every broker's process has just started.
     pub fn new(spec: ClusterSpec, seed: u64) -> Self {
+        let told = Told::new(spec.has_zookeeper());
         let mut world = Self {
             spec: Arc::new(spec),
             seed,
@@ -111,7 +112,7 @@ impl World {
             laws: Laws::default(),
             permissions: Vector::new(),
             requests: Requests::default(),
-            told: Default::default(),
+            told: [told.clone(), told],
             in_second: OrdSet::default(),
             mutant: None,
             nodes: Arc::default(),
@@ -161,6 +162,13 @@ impl World {
         self.brokers()
             .all(|(_, server)| server.broker().is_some_and(|broker| broker.process() == BrokerProcess::Running))
             && self.zookeeper_servers().all(|(_, server)| server.is_serving())
+            && (!self.spec.has_zookeeper() || self.brokers_know_each_other())
+    }
+
+    /// In ZooKeeper mode a broker serves before the controller has told it of the others.
+    fn brokers_know_each_other(&self) -> bool {
+        let knows_all = |broker: &Broker| broker.metadata_image().brokers().iter().count() == self.brokers().count();
+        self.brokers().all(|(_, server)| server.broker().is_some_and(knows_all))
     }
 
     /// What it was made of.
@@ -651,6 +659,7 @@ fn describe(message: &Message, conn: ConnId, from: HostId, to: HostId, arrives: 
         },
         Message::HttpRequest(_) => (HTTP_API, HTTP_API, 0, false),
         Message::HttpResponse(_) => (HTTP_API, HTTP_API, 0, true),
+        Message::Control(it) => (it.api(), it.version(), it.correlation_id, it.is_response()),
         Message::ZooKeeper(it) => (it.kind(), ZOOKEEPER_API, it.xid(), it.is_response()),
     };
     Packet { conn, from, to, api, version, correlation_id, response, arrives }

@@ -3,7 +3,7 @@
 use crate::base::EventId;
 use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::inspect::{self, Field, Value};
-use crate::wire::{ApiKey, ErrorCode, Message, records};
+use crate::wire::{ErrorCode, Message, records};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
@@ -80,6 +80,11 @@ impl Dissection {
                 let whole = [&(bytes.len() as u32).to_be_bytes()[..], bytes].concat();
                 let parts = inspect::request(bytes);
                 (whole.into(), parts)
+            }
+            Message::Control(message) => {
+                let frame = message.frame();
+                let parts = inspect::control(&frame[PREFIX..], message);
+                (frame, parts)
             }
             Message::ZooKeeper(message) => return Self::of_zookeeper(&message.frame(), message.summary()),
             Message::HttpRequest(request) => return Self::of_http(&request.bytes(), request.body.len()),
@@ -340,8 +345,7 @@ fn plain(name: &str, value: &Value) -> String {
         Value::Bool(value) => value.to_string(),
         Value::Int(number) if name == "ErrorCode" => format!("{number} {}", ErrorCode(*number as i16).name()),
         Value::Int(number) if name == "RequestApiKey" => {
-            let api = ApiKey::try_from(*number as i16).ok();
-            format!("{number} {}", api.map_or("unknown".into(), crate::wire::api_name))
+            format!("{number} {}", crate::wire::api_key_name(*number as i16).unwrap_or("unknown".into()))
         }
         Value::Int(-1) if name == "Acks" => "-1 all".into(),
         Value::Int(number) => number.to_string(),

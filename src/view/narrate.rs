@@ -193,6 +193,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
         Fact::Registry(fact) => super::scene::registry::registry_text(fact, who),
         Fact::ZooKeeper(fact) => zookeeper::zookeeper_text(fact, who),
+        Fact::ZkMode(fact) => zookeeper::zk_mode_text(fact, who),
         Fact::Mirror(fact) => super::mirroring::fact_text(fact, who),
         Fact::Connect(fact) => return super::scene::connect::sentence(who, fact),
         Fact::Unreachable { address, reason } => (Alarm, format!("{who} cannot reach {address}: {reason}.")),

@@ -3,8 +3,10 @@
 use super::bodies::ResponseKind;
 use super::error::ErrorCode;
 use super::message::Response;
+use crate::base::Sort;
 use kafka_protocol::messages::api_versions_response::ApiVersion;
 use kafka_protocol::messages::{ApiKey, ApiVersionsResponse};
+use std::sync::OnceLock;
 
 /// An API with the versions that a broker advertises for it, both ends included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,6 +129,38 @@ pub const CONTROLLER_APIS: &[ApiRange] = &[
     range(ApiKey::UpdateRaftVoter, 0, 0),
 ];
 
+/// What a broker in ZooKeeper mode advertises: the APIs of [`BROKER_APIS`] that Kafka 3.9 has in that mode, up to its
+/// versions, and two that its controller answers.
+pub fn zookeeper_broker_apis() -> &'static [ApiRange] {
+    static APIS: OnceLock<Vec<ApiRange>> = OnceLock::new();
+    let older = |it: &ApiRange| {
+        let max = match it.api {
+            ApiKey::DescribeQuorum
+            | ApiKey::UnregisterBroker
+            | ApiKey::ListConfigResources
+            | ApiKey::DescribeTopicPartitions
+            | ApiKey::AddRaftVoter
+            | ApiKey::RemoveRaftVoter => return None,
+            ApiKey::Produce => 11,
+            ApiKey::Fetch => 17,
+            ApiKey::ListOffsets => 9,
+            ApiKey::Metadata => 12,
+            ApiKey::DescribeGroups => 5,
+            ApiKey::EndTxn | ApiKey::TxnOffsetCommit => 4,
+            ApiKey::UpdateFeatures | ApiKey::DescribeCluster | ApiKey::ListTransactions => 1,
+            ApiKey::AlterPartitionReassignments | ApiKey::ConsumerGroupHeartbeat | ApiKey::ConsumerGroupDescribe => 0,
+            _ => it.max,
+        };
+        Some(ApiRange { max, ..*it })
+    };
+    APIS.get_or_init(|| {
+        let of_controller = [range(ApiKey::AlterPartition, 2, 3), range(ApiKey::AllocateProducerIds, 0, 0)];
+        let mut apis: Vec<ApiRange> = BROKER_APIS.iter().filter_map(older).chain(of_controller).collect();
+        apis.order_by_key(|it| it.api as i16);
+        apis
+    })
+}
+
 /// The advertised range of an API, if a broker serves it.
 pub fn api_range(api: ApiKey) -> Option<ApiRange> {
     range_in(BROKER_APIS, api)
@@ -164,6 +198,14 @@ pub fn api_versions_refusal(correlation_id: i32, apis: &[ApiRange]) -> Response 
 /// The API's name as Kafka writes it: `ListOffsets`.
 pub fn api_name(api: ApiKey) -> String {
     format!("{api:?}")
+}
+
+/// The name of the API with this key, also of one that only ZooKeeper mode has.
+pub fn api_key_name(key: i16) -> Option<String> {
+    ApiKey::try_from(key)
+        .ok()
+        .map(api_name)
+        .or_else(|| super::controller_requests::control_api_name(key).map(str::to_owned))
 }
 
 /// Every API of Kafka's.

@@ -30,6 +30,8 @@ macro_rules! fields {
     };
 }
 
+pub(super) use fields;
+
 macro_rules! structures {
     ($($module:ident { $($name:ident { $($field:ident),* })* })*) => {
         $($(impl Structure for messages::$module::$name {

@@ -3,6 +3,7 @@
 //! The tree follows Kafka's own message definitions (`schema.txt`), not the crate's types. It serves whoever wants to see
 //! a message: the inspector, and the wire log.
 
+use super::controller_requests::{ControlMessage, HEADER_VERSIONS};
 use super::message::FrameError;
 use super::schema::{Definition, Direction, Kind, REQUEST_HEADER, RESPONSE_HEADER, schema};
 use kafka_protocol::messages::ApiKey;
@@ -62,6 +63,20 @@ pub fn response(frame: &[u8], api: ApiKey, version: i16) -> Result<(Vec<Field>, 
     let header = reader.message((RESPONSE_HEADER, Direction::Header), api.response_header_version(version))?;
     let body = reader.message((api as i16, Direction::Response), version)?;
     Ok((header, body))
+}
+
+/// The frame (without its length prefix) of a message between controller and broker in ZooKeeper mode, as header and body.
+///
+/// # Errors
+/// Where and why it does not parse.
+pub fn control(frame: &[u8], message: &ControlMessage) -> Result<(Vec<Field>, Vec<Field>), FrameError> {
+    let (header, header_version, direction) = match message.is_response() {
+        true => (RESPONSE_HEADER, HEADER_VERSIONS.1, Direction::Response),
+        false => (REQUEST_HEADER, HEADER_VERSIONS.0, Direction::Request),
+    };
+    let mut reader = Reader { frame, at: 0 };
+    let header = reader.message((header, Direction::Header), header_version)?;
+    Ok((header, reader.message((message.api(), direction), message.version())?))
 }
 
 /// The body of a request of an API, without its header: as many bytes as it takes.

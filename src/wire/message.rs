@@ -3,6 +3,7 @@
 use super::api::{ApiRange, BROKER_APIS, range_in};
 use super::bodies::{RequestKind, ResponseKind};
 use super::codec::{Reader, Writer};
+use super::controller_requests::ControlMessage;
 use super::http::{HttpRequest, HttpResponse};
 use super::schema::{Direction, REQUEST_HEADER, RESPONSE_HEADER};
 use super::zookeeper::ZkMessage;
@@ -27,6 +28,8 @@ pub enum Message {
     HttpResponse(Arc<HttpResponse>),
     /// ZooKeeper's protocol, between a client and a server or between two servers.
     ZooKeeper(Arc<ZkMessage>),
+    /// A request or response between controller and broker that only ZooKeeper mode has.
+    Control(Arc<ControlMessage>),
 }
 
 /// A request at a version.
@@ -184,6 +187,7 @@ impl Message {
             Self::HttpRequest(request) => request.bytes(),
             Self::HttpResponse(response) => response.bytes(),
             Self::ZooKeeper(message) => message.frame(),
+            Self::Control(message) => message.frame(),
         }
     }
 
@@ -193,6 +197,7 @@ impl Message {
             Self::Request(request) => request.size(),
             Self::Response(response) => response.size(),
             Self::Frame(bytes) => bytes.len() + 4,
+            Self::Control(message) => message.size(),
             Self::HttpRequest(_) | Self::HttpResponse(_) | Self::ZooKeeper(_) => self.frame().len(),
         }
     }

@@ -19,6 +19,7 @@ mod codec;
 mod compression;
 pub mod consumer_protocol;
 pub mod control;
+pub mod controller_requests;
 mod error;
 mod error_codes;
 mod error_response;
@@ -44,8 +45,8 @@ pub mod transaction_records;
 pub mod zookeeper;
 
 pub use api::{
-    ApiRange, BROKER_APIS, CONTROLLER_APIS, all_apis, api_name, api_range, api_versions, api_versions_refusal,
-    negotiate, range_in,
+    ApiRange, BROKER_APIS, CONTROLLER_APIS, all_apis, api_key_name, api_name, api_range, api_versions,
+    api_versions_refusal, negotiate, range_in, zookeeper_broker_apis,
 };
 pub use bodies::{RequestKind, ResponseKind};
 pub use compression::{CODECS, Compression, MAX_DECOMPRESSED};

@@ -17,7 +17,7 @@ enum May {
 }
 
 /// The modules under src/ in their order, and last the three programs.
-const LAYERS: [(&str, May); 32] = [
+const LAYERS: [(&str, May); 33] = [
     ("base", May::Above),
     ("wire", May::Above),
     // The contract of the machines (input, context, effect, fact), which knows none of them.
@@ -33,6 +33,8 @@ const LAYERS: [(&str, May); 32] = [
     ("controller", May::Above),
     // A broker knows a controller by its answers and by the metadata log.
     ("broker", May::AboveBut(&["controller"])),
+    // Kafka on ZooKeeper has no use for Raft.
+    ("zk_mode", May::AboveBut(&["controller", "quorum"])),
     ("server", May::Above),
     // A client knows of a cluster what a real one knows: the protocol.
     ("client", May::AboveBut(&["broker", "cluster", "controller", "quorum", "server", "storage"])),

@@ -16,6 +16,14 @@ pub(super) const AUTHORIZER_CONFIGS: &[BrokerConfigKey] = &[
     key("super.users", String, Some(""), Any, ReadOnly),
 ];
 
+/// What Kafka 3.9 has for ZooKeeper mode, as far as it changes something here.
+pub(super) const ZOOKEEPER_CONFIGS: &[BrokerConfigKey] = &[
+    key("controlled.shutdown.max.retries", Int, Some("3"), Any, ReadOnly),
+    key("controlled.shutdown.retry.backoff.ms", Long, Some("5000"), Any, ReadOnly),
+    key("leader.imbalance.per.broker.percentage", Int, Some("10"), Any, ReadOnly),
+    key("zookeeper.session.timeout.ms", Int, Some("18000"), Any, ReadOnly),
+];
+
 /// The configs of the listener at which clients log in.
 pub(super) const LOGIN_CONFIGS: &[BrokerConfigKey] = &[
     key("listener.name.sasl_plaintext.plain.sasl.jaas.config", Password, None, Any, PerBroker),

@@ -232,7 +232,7 @@ pub fn is_built_quota(key: &str) -> bool {
 
 /// Whether a broker config changes something here.
 pub fn is_built_for_brokers(name: &str) -> bool {
-    broker_config_meaning(name).is_some()
+    broker_config_meaning(name).is_some() || super::zookeeper_config(name).is_some()
 }
 
 /// Whether a topic config changes something here.

@@ -154,6 +154,11 @@ pub fn file_config(name: &str) -> Option<&'static BrokerConfigKey> {
         .or_else(|| broker::AUTHORIZER_CONFIGS.iter().chain(broker::LOGIN_CONFIGS).find(|key| key.name == name))
 }
 
+/// A config that only brokers in ZooKeeper mode have.
+pub fn zookeeper_config(name: &str) -> Option<&'static BrokerConfigKey> {
+    broker::ZOOKEEPER_CONFIGS.iter().find(|key| key.name == name)
+}
+
 /// The topic config with this name.
 pub fn topic_config(name: &str) -> Option<&'static ConfigKey> {
     find(topic::TOPIC_CONFIGS, name, |key| key.name)

@@ -5,6 +5,7 @@ use super::{clusters, listeners, parse_duration};
 use crate::base::{Endpoint, SimDuration};
 use crate::broker::check_broker_config;
 use crate::cluster::config_defs::is_built_for_brokers;
+use crate::cluster::config_defs::zookeeper_config;
 use crate::script::ast::{Stated, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::date;
@@ -54,6 +55,8 @@ struct Given {
     controllers: Option<Controllers>,
     /// How many ZooKeeper servers, and the flag that says it.
     zookeeper: Option<(Word, u16)>,
+    /// A config that only ZooKeeper mode has, and the word that sets it.
+    needs_zookeeper: Option<(Word, String)>,
     racks: Option<(Word, Vec<Arc<str>>)>,
     network: Option<NetworkProfile>,
     start_ms: Option<i64>,
@@ -240,7 +243,9 @@ fn set_up_broker(broker: &mut BrokerSpec, flag: Flag, cursor: &mut Cursor<'_>) -
 /// `KEY=VALUE` that a broker takes.
 fn broker_config(word: &Word) -> Result<(String, String), Error> {
     let (key, value) = flags::pair(word)?;
-    check_broker_config(&key, &value.text).map_err(|message| word.error(message))?;
+    let checked =
+        zookeeper_config(&key).map_or_else(|| check_broker_config(&key, &value.text), |it| it.check(&value.text));
+    checked.map_err(|message| word.error(message))?;
     Ok((key, value.text))
 }
 
@@ -290,6 +295,8 @@ impl Given {
                 let config = broker_config(&word)?;
                 if config.0 == "authorizer.class.name" {
                     self.authorizer = Some(word);
+                } else if zookeeper_config(&config.0).is_some() {
+                    self.needs_zookeeper = Some((word, config.0.clone()));
                 }
                 self.set.push(config);
                 Ok(())
@@ -306,7 +313,14 @@ impl Given {
                 let why = "with ZooKeeper there is no quorum of controllers: one of the brokers is the controller";
                 return Err(flag.error(format!("`--zookeeper` and `{other}` together; {why}")));
             }
+            if let Some(word) = &self.authorizer {
+                return Err(word.error("an authorizer with `--zookeeper`; ACLs are built only for KRaft mode"));
+            }
             spec.controllers = Controllers::ZooKeeper(*count);
+        } else if let Some((word, name)) = &self.needs_zookeeper {
+            return Err(word.error(format!(
+                "Kafka has no broker config {name} in KRaft mode; `--zookeeper 1` gives a cluster that has it"
+            )));
         }
         if let (Some((word, 0)), Controllers::Combined) = (&self.brokers, spec.controllers) {
             return Err(

@@ -1,6 +1,6 @@
 //! Sentences about ZooKeeper's ensemble.
 
-use crate::machine::{SessionName, ZooKeeperFact};
+use crate::machine::{SessionName, ZkModeFact, ZooKeeperFact};
 use crate::view::Weight::{self, Alarm, Notable, Routine};
 use crate::wire::zookeeper::{WatchKind, ZkError};
 
@@ -53,6 +53,28 @@ pub(in crate::view) fn zookeeper_text(fact: &ZooKeeperFact, who: &str) -> (Weigh
                 WatchKind::NodeChildrenChanged => "has other children",
             };
             (Routine, format!("A watch fires: {who} tells {} that {} {what}.", client(session), event.path))
+        }
+    }
+}
+
+/// The sentence for what a broker that runs on ZooKeeper tells.
+pub(in crate::view) fn zk_mode_text(fact: &ZkModeFact, who: &str) -> (Weight, String) {
+    match fact {
+        ZkModeFact::BrokerJoined { broker } => {
+            (Notable, format!("The controller sees the znode of broker {broker}, and tells it of its partitions."))
+        }
+        ZkModeFact::BrokerGone { broker } => {
+            (Alarm, format!("The controller sees that the znode of broker {broker} is gone."))
+        }
+        ZkModeFact::RaceLost { winner } => {
+            (Notable, format!("{who} is too late: broker {winner} has created /controller."))
+        }
+        ZkModeFact::SessionLost => {
+            (Alarm, format!("{who} learns that its session has expired. It opens a new one and registers again."))
+        }
+        ZkModeFact::ControllerReady { partitions } => {
+            let partitions = if *partitions == 1 { "1 partition".into() } else { format!("{partitions} partitions") };
+            (Routine, format!("{who} has read the state of {partitions} from ZooKeeper, and tells the brokers."))
         }
     }
 }

@@ -1,0 +1,227 @@
+//! How a broker in ZooKeeper mode learns of changes: the controller sends them (`KafkaApis`, `ZkMetadataCache`).
+//!
+//! What the metadata log does at once takes three requests here. UpdateMetadata changes what the broker answers to Metadata,
+//! and nothing else. LeaderAndIsr makes it leader or follower, and StopReplica takes replicas away. All three go through
+//! `publish`, as the metadata log does.
+
+use super::publish::Delta;
+use super::{Broker, Serving};
+use crate::base::TopicPartition;
+use crate::cluster::{LeaderRecoveryState, PartitionRegistration, ResourceType};
+use crate::storage::Log;
+use crate::wire::controller_requests::{
+    ControlBody, DURING_DELETE, LeaderAndIsrPartition, LeaderAndIsrRequest, LeaderAndIsrResponse, LeaderAndIsrTopic,
+    LiveBroker, LiveEndpoint, PartitionError, StopReplicaError, StopReplicaPartition, StopReplicaRequest,
+    StopReplicaResponse, TopicErrors, UpdateMetadataRequest, UpdateMetadataResponse, UpdateMetadataTopic,
+};
+use crate::wire::metadata_records::{
+    BrokerEndpoint, RegisterBrokerRecord, RemoveTopicRecord, TopicRecord, UnregisterBrokerRecord,
+};
+use crate::wire::{ErrorCode, MetadataRecord};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// UpdateMetadata does not say in which epoch a broker lives.
+pub(super) const UNKNOWN_BROKER_EPOCH: i64 = -1;
+
+impl Broker {
+    /// The topics of which a request gives it replicas that it does not have.
+    pub fn topics_of_new_replicas(&self, request: &ControlBody) -> Vec<Arc<str>> {
+        let ControlBody::LeaderAndIsr(request) = request else { return Vec::new() };
+        let new = |topic: &LeaderAndIsrTopic| {
+            let name: Arc<str> = (*topic.topic_name).into();
+            let lacks = |it: &LeaderAndIsrPartition| {
+                let known = self.partitions.get(&TopicPartition::new(name.clone(), it.partition_index));
+                known.is_none_or(|known| known.topic_id != topic.topic_id)
+            };
+            topic.partition_states.iter().any(lacks).then_some(name)
+        };
+        request.topic_states.iter().filter_map(new).collect()
+    }
+
+    /// Serves a request of the controller; none for a message that is no such request.
+    pub fn serve_controller(&mut self, request: &ControlBody, serving: &mut Serving<'_, '_>) -> Option<ControlBody> {
+        self.polled = None;
+        Some(match request {
+            ControlBody::LeaderAndIsr(request) => {
+                let ErrorCode(error_code) = self.check_epochs(request.controller_epoch, request.broker_epoch);
+                let topics = if error_code == 0 { self.leader_and_isr(request, serving) } else { Vec::new() };
+                ControlBody::LeaderAndIsrResponse(LeaderAndIsrResponse { error_code, topics })
+            }
+            ControlBody::StopReplica(request) => {
+                let ErrorCode(error_code) = self.check_epochs(request.controller_epoch, request.broker_epoch);
+                let partition_errors = if error_code == 0 { self.stop_replicas(request, serving) } else { Vec::new() };
+                ControlBody::StopReplicaResponse(StopReplicaResponse { error_code, partition_errors })
+            }
+            ControlBody::UpdateMetadata(request) => {
+                let ErrorCode(error_code) = self.check_epochs(request.controller_epoch, request.broker_epoch);
+                if error_code == 0 {
+                    self.update_metadata(request, serving);
+                }
+                ControlBody::UpdateMetadataResponse(UpdateMetadataResponse { error_code })
+            }
+            _ => return None,
+        })
+    }
+
+    /// Refuses what is meant for an earlier run of this broker, and what comes from a controller that has been replaced.
+    fn check_epochs(&mut self, controller_epoch: i32, broker_epoch: i64) -> ErrorCode {
+        let Some(mode) = &mut self.zookeeper else { return ErrorCode::UNSUPPORTED_VERSION };
+        if self.lifecycle.epoch().is_some_and(|own| broker_epoch < own) {
+            return ErrorCode::STALE_BROKER_EPOCH;
+        }
+        if controller_epoch < mode.controller_epoch {
+            return ErrorCode::STALE_CONTROLLER_EPOCH;
+        }
+        mode.controller_epoch = controller_epoch;
+        ErrorCode::NONE
+    }
+
+    fn leader_and_isr(&mut self, request: &LeaderAndIsrRequest, serving: &mut Serving<'_, '_>) -> Vec<TopicErrors> {
+        let mut topics = Vec::new();
+        for topic in &request.topic_states {
+            let name: Arc<str> = (*topic.topic_name).into();
+            let take = |state: &LeaderAndIsrPartition| {
+                let tp = TopicPartition::new(name.clone(), state.partition_index);
+                let error = self.lead_or_follow(&tp, topic.topic_id, state, serving);
+                PartitionError { partition_index: state.partition_index, error_code: error.0 }
+            };
+            topics.push(TopicErrors {
+                topic_id: topic.topic_id,
+                partition_errors: topic.partition_states.iter().map(take).collect(),
+            });
+        }
+        self.look_for_dirt(serving);
+        topics
+    }
+
+    fn lead_or_follow(
+        &mut self,
+        tp: &TopicPartition,
+        topic_id: Uuid,
+        state: &LeaderAndIsrPartition,
+        serving: &mut Serving<'_, '_>,
+    ) -> ErrorCode {
+        let known = self.partitions.get(tp).filter(|known| known.topic_id == topic_id);
+        if known.is_some_and(|known| known.metadata.leader_epoch >= state.leader_epoch) {
+            // Mostly this only says: I know that already.
+            return ErrorCode::STALE_CONTROLLER_EPOCH;
+        }
+        let registration = PartitionRegistration {
+            leader: state.leader,
+            leader_epoch: state.leader_epoch,
+            isr: state.isr.clone(),
+            partition_epoch: state.partition_epoch,
+            adding_replicas: state.adding_replicas.clone(),
+            removing_replicas: state.removing_replicas.clone(),
+            leader_recovery_state: LeaderRecoveryState::from_value(state.leader_recovery_state).unwrap_or_default(),
+            ..PartitionRegistration::new(state.replicas.clone(), Vec::new(), state.replicas.clone())
+        };
+        self.apply_partition(tp.clone(), topic_id, Arc::new(registration), serving);
+        if self.partitions.get(tp).is_some() { ErrorCode::NONE } else { ErrorCode::KAFKA_STORAGE_ERROR }
+    }
+
+    fn stop_replicas(&mut self, request: &StopReplicaRequest, serving: &mut Serving<'_, '_>) -> Vec<StopReplicaError> {
+        let mut errors = Vec::new();
+        for topic in &request.topic_states {
+            for state in &topic.partition_states {
+                let tp = TopicPartition::new(&*topic.topic_name, state.partition_index);
+                let error_code = self.stop_one_replica(&tp, state, serving).0;
+                errors.push(StopReplicaError {
+                    topic_name: topic.topic_name.clone(),
+                    partition_index: tp.partition,
+                    error_code,
+                });
+            }
+        }
+        errors
+    }
+
+    fn stop_one_replica(
+        &mut self,
+        tp: &TopicPartition,
+        state: &StopReplicaPartition,
+        serving: &mut Serving<'_, '_>,
+    ) -> ErrorCode {
+        let known = self.partitions.get(tp).map(|known| known.metadata.leader_epoch);
+        if state.leader_epoch != DURING_DELETE && known.is_some_and(|epoch| state.leader_epoch < epoch) {
+            return ErrorCode::FENCED_LEADER_EPOCH;
+        }
+        match serving.disk.log(tp).and_then(Log::topic_id) {
+            Some(topic_id) if state.delete_partition => self.drop_replica(tp, topic_id, serving),
+            Some(topic_id) => self.stop_fetching(topic_id, tp.partition),
+            None => {}
+        }
+        ErrorCode::NONE
+    }
+
+    fn update_metadata(&mut self, request: &UpdateMetadataRequest, serving: &mut Serving<'_, '_>) {
+        let mut delta = Delta::default();
+        let is_live = |id: &i32| request.live_brokers.iter().any(|live| live.id == *id);
+        let gone = self.metadata.brokers().iter().map(|broker| broker.id).filter(|id| !is_live(id));
+        let unregister = |broker_id| UnregisterBrokerRecord { broker_id, broker_epoch: UNKNOWN_BROKER_EPOCH }.into();
+        let brokers: Vec<MetadataRecord> =
+            gone.map(unregister).chain(request.live_brokers.iter().map(registration)).collect();
+        brokers.iter().for_each(|record| self.take_in(record, self.metadata_offset, &mut delta));
+        for topic in &request.topic_states {
+            self.topic_records(topic).iter().for_each(|record| self.take_in(record, self.metadata_offset, &mut delta));
+        }
+        // There is no log whose offset would say how new the metadata is. The count of updates comes closest.
+        self.metadata_offset += 1;
+        self.zookeeper.as_mut().expect("the epochs were checked").controller = Some(request.controller_id);
+        self.publish(&delta.without_replicas(), serving);
+    }
+
+    /// The records after which the metadata says of a topic what the controller says.
+    fn topic_records(&self, topic: &UpdateMetadataTopic) -> Vec<MetadataRecord> {
+        let (name, topic_id) = (&topic.topic_name, topic.topic_id);
+        let is_deleted = topic.partition_states.iter().any(|it| it.leader == DURING_DELETE);
+        let known = self.metadata.topics().by_name(name).map(|known| known.id);
+        let mut records = Vec::new();
+        if let Some(topic_id) = known.filter(|known| is_deleted || *known != topic_id) {
+            records.push(RemoveTopicRecord { topic_id }.into());
+            // Configs come from ZooKeeper by their own way. They may be those of the next topic of this name already.
+            let set = self.metadata.configs().of(ResourceType::Topic, name).cloned().unwrap_or_default();
+            let mut without = self.metadata.clone();
+            without.replace_configs_of(ResourceType::Topic, name, &Default::default());
+            records.extend(without.records_for_configs(ResourceType::Topic, name, &set));
+        }
+        if is_deleted {
+            return records;
+        }
+        if known != Some(topic_id) {
+            records.push(TopicRecord { name: name.clone(), topic_id }.into());
+        }
+        for state in &topic.partition_states {
+            let partition = PartitionRegistration {
+                leader: state.leader,
+                leader_epoch: state.leader_epoch,
+                isr: state.isr.clone(),
+                partition_epoch: state.zk_version,
+                ..PartitionRegistration::new(state.replicas.clone(), Vec::new(), state.replicas.clone())
+            };
+            records.push(
+                partition.replacing_record(topic_id, state.partition_index, |id| state.offline_replicas.contains(&id)),
+            );
+        }
+        records
+    }
+}
+
+fn registration(broker: &LiveBroker) -> MetadataRecord {
+    let endpoint = |it: &LiveEndpoint| BrokerEndpoint {
+        name: it.listener.clone(),
+        host: it.host.clone(),
+        port: it.port as u16,
+        security_protocol: it.security_protocol,
+    };
+    RegisterBrokerRecord {
+        broker_id: broker.id,
+        broker_epoch: UNKNOWN_BROKER_EPOCH,
+        end_points: broker.endpoints.iter().map(endpoint).collect(),
+        rack: broker.rack.clone(),
+        fenced: false,
+        ..Default::default()
+    }
+    .into()
+}

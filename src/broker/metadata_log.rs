@@ -1,0 +1,90 @@
+//! How a broker in KRaft mode learns of changes: it reads the metadata log (`MetadataLoader`).
+//!
+//! Nobody tells a broker that it leads or follows: it reads it in the metadata log, which it fetches as an observer of
+//! the quorum. So brokers learn of one change at different moments.
+
+use super::publish::{Delta, partitions_of};
+use super::{Broker, Serving};
+use crate::base::TopicPartition;
+use crate::cluster::Controller;
+use crate::machine::Mutant;
+use crate::quorum::{LogBatch, Replica};
+use crate::storage::Log;
+use uuid::Uuid;
+
+impl Broker {
+    /// Takes in what is committed of the metadata log and not taken in yet.
+    pub(super) fn take_in_metadata(&mut self, replica: &Replica, serving: &mut Serving<'_, '_>) {
+        let committed = match serving.ctx.is_mutant(Mutant::MetadataAppliedBeforeCommit) {
+            true => Some(replica.log().end_offset()),
+            false => replica.high_watermark(),
+        };
+        let Some(high_watermark) = committed else { return };
+        let mut delta = Delta::default();
+        self.load_snapshot(replica, &mut delta);
+        let batches: Vec<LogBatch> = replica
+            .log()
+            .batches_from(self.metadata_offset)
+            .take_while(|batch| batch.header.last_offset() < high_watermark)
+            .cloned()
+            .collect();
+        for batch in &batches {
+            if !self.is_combined {
+                serving.ctx.fact(batch.committed_fact());
+            }
+            for (offset, record) in batch.metadata_records() {
+                self.take_in(&record.record, offset, &mut delta);
+            }
+            self.metadata_offset = batch.header.next_offset();
+        }
+        self.publish(&delta, serving);
+    }
+
+    /// Begins again from the log's snapshot, when the log before it is gone.
+    fn load_snapshot(&mut self, replica: &Replica, delta: &mut Delta) {
+        let log = replica.log();
+        let Some(id) = log.latest_snapshot().filter(|id| id.offset > self.metadata_offset) else { return };
+        let content = log.snapshot(id).expect("the latest one is there");
+        let loaded = Controller::from_snapshot(self.metadata.settings.clone(), content);
+        let before = std::mem::replace(&mut self.metadata, loaded);
+        self.metadata_offset = id.offset;
+        for topic in before.topics().iter().filter(|topic| self.metadata.topics().by_id(topic.id).is_none()) {
+            delta.deleted.insert(topic.id, partitions_of(topic));
+        }
+        for topic in self.metadata.topics().iter() {
+            delta.partitions.extend(topic.partitions.keys().map(|index| (topic.id, *index)));
+            delta.configs.insert(topic.name.clone());
+            delta.topics.insert(topic.name.clone());
+        }
+        delta.topics.extend(before.topics().iter().map(|topic| topic.name.clone()));
+        delta.has_new_topics = true;
+        delta.broker_configs = true;
+        delta.features = true;
+    }
+
+    /// Opens the logs and takes up the replicas for the first time, when the broker has caught up.
+    pub(super) fn publish_first(&mut self, serving: &mut Serving<'_, '_>) {
+        self.recover_logs(serving);
+        // Logs of topics that were deleted while the broker was away (and made again under the same name, perhaps).
+        // The file partition.metadata tells which topic a log is of.
+        let is_stray = |tp: &TopicPartition, log: &Log| !self.is_replica_of(tp, log.topic_id());
+        let strays: Vec<TopicPartition> =
+            serving.disk.logs().filter(|(tp, log)| is_stray(tp, log)).map(|(tp, _)| tp.clone()).collect();
+        for tp in strays {
+            serving.disk.delete(&tp);
+        }
+        let mut delta = Delta::default();
+        for topic in self.metadata.topics().iter() {
+            delta.partitions.extend(topic.partitions.keys().map(|index| (topic.id, *index)));
+        }
+        self.publish(&delta, serving);
+        self.log_dirs.resume_moves(serving.disk, serving.ctx.now());
+        self.look_for_dirt(serving);
+    }
+
+    fn is_replica_of(&self, tp: &TopicPartition, topic_id: Option<Uuid>) -> bool {
+        let topic = self.metadata.topics().by_name(&tp.topic).filter(|topic| Some(topic.id) == topic_id);
+        let partition = topic.and_then(|topic| topic.partitions.get(&tp.partition));
+        partition.is_some_and(|partition| partition.replicas.contains(&self.id))
+    }
+}

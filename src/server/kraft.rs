@@ -1,0 +1,288 @@
+//! A node's process in KRaft mode (`KafkaRaftServer`, `SharedServer`): a broker, a controller, or both in one, over one replica
+//! of the metadata log.
+
+use super::{ServerSetup, broker_setup, controller_settings};
+use crate::base::{SimDuration, SimTime, earlier};
+use crate::broker::{Broker, ConfigLayers, Serving};
+use crate::cluster::Controller;
+use crate::controller::{ControllerConfig, Node, QuorumController};
+use crate::machine::{Ctx, Fact, Input};
+use crate::network::controller_channel::ActiveController;
+use crate::quorum::{Durable, LogBatch, QuorumConfig, RaftEvent, RaftManager, Voters};
+use crate::storage::Disk;
+use crate::zk_mode::Ended;
+use std::sync::Arc;
+
+/// How long a controller that stops waits for another to take over (`KafkaRaftClient.shutdown`).
+const RAFT_SHUTDOWN_TIMEOUT: SimDuration = SimDuration::from_secs(5);
+
+/// A node's process.
+#[derive(Clone, Debug)]
+pub(super) struct KraftProcess {
+    pub(super) raft: RaftManager,
+    pub(super) broker: Option<Broker>,
+    pub(super) controller: Option<QuorumController>,
+    /// How far a graceful stop has come.
+    stopping: Stopping,
+    /// The metadata log's end and time at the last snapshot.
+    snapshots: Snapshots,
+    /// Who leads the metadata log, and when its replica wants to be woken: most inputs are the broker's alone and change
+    /// neither.
+    leader: ActiveController,
+    raft_deadline: Option<SimTime>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stopping {
+    No,
+    /// The broker hands over its leaderships.
+    Broker,
+    /// The replica of the metadata log waits for another leader.
+    Raft,
+    /// A fatal fault ended the process (Kafka's ProcessTerminatingFaultHandler).
+    Halted,
+}
+
+/// When the next snapshot of the metadata is due.
+#[derive(Clone, Copy, Debug)]
+struct Snapshots {
+    /// `metadata.log.max.record.bytes.between.snapshots`.
+    max_bytes: usize,
+    /// `metadata.log.max.snapshot.interval.ms`; none is never.
+    max_interval: Option<SimDuration>,
+    seen_to: i64,
+    bytes: usize,
+    last: SimTime,
+}
+
+impl KraftProcess {
+    /// A process that starts now, with what its disk has of the metadata log.
+    pub(super) fn start(setup: &ServerSetup, durable: Durable, ctx: &mut Ctx<'_>, disk: &mut Disk) -> Self {
+        let layers = ConfigLayers::file(&setup.file);
+        let (raft, events) = RaftManager::start(Arc::new(quorum_config(setup, &layers)), durable, ctx);
+        let controller = setup.controller.clone().map(|listener| {
+            QuorumController::new(controller_settings(setup), controller_config(&layers), listener, ctx)
+        });
+        let broker = broker_setup(setup).map(|broker| Broker::new(broker, disk, ctx));
+        let interval: u64 = layers.number("metadata.log.max.snapshot.interval.ms");
+        let snapshots = Snapshots {
+            max_bytes: layers.number("metadata.log.max.record.bytes.between.snapshots"),
+            max_interval: (interval > 0).then(|| SimDuration::from_millis(interval)),
+            seen_to: 0,
+            bytes: 0,
+            last: ctx.now(),
+        };
+        let (stopping, leader, raft_deadline) = (Stopping::No, None, None);
+        let mut process = Self { raft, broker, controller, stopping, snapshots, leader, raft_deadline };
+        process.raft_events(events, ctx, disk);
+        process
+    }
+
+    /// How it has ended, once it has.
+    pub(super) fn ended(&self) -> Ended {
+        if self.stopping == Stopping::Halted { Ended::Halted } else { Ended::Stopped }
+    }
+
+    /// Takes an input; true when the process has stopped.
+    pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+        let mut events = Vec::new();
+        let mut stopped = false;
+        let conn = input.connection();
+        if matches!(input, Input::Woken | Input::Started) {
+            let is_due = |at: Option<SimTime>| matches!(input, Input::Started) || at.is_some_and(|at| at <= ctx.now());
+            let controller = self.controller.as_ref().and_then(|controller| controller.next_deadline(&self.leader));
+            if !is_due(self.raft_deadline) && !is_due(controller) {
+                return self.broker_input(Input::Woken, ctx, disk) | (self.stopping == Stopping::Halted);
+            }
+            self.raft.handle(Input::Woken, ctx, &mut events);
+            self.controller_input(Input::Woken, ctx, &mut events);
+            self.look_at_raft();
+            stopped |= self.broker_input(Input::Woken, ctx, disk);
+        } else if conn.is_some_and(|conn| self.raft.owns(conn)) {
+            self.raft.handle(input, ctx, &mut events);
+        } else if self.is_for_controller(&input) {
+            self.controller_input(input, ctx, &mut events);
+        } else {
+            // Most of what comes: the replica of the metadata log, which is woken when something of it is due, has no part
+            // in it.
+            return self.broker_input(input, ctx, disk) | (self.stopping == Stopping::Halted);
+        }
+        // A fault may have come up while the process was being started.
+        stopped | self.raft_events(events, ctx, disk) | (self.stopping == Stopping::Halted)
+    }
+
+    fn is_for_controller(&self, input: &Input) -> bool {
+        let Some(controller) = &self.controller else { return false };
+        match input {
+            Input::Accepted(_, endpoint) => controller.listener() == endpoint,
+            _ => input.connection().is_some_and(|conn| controller.owns(conn)),
+        }
+    }
+
+    fn controller_input(&mut self, input: Input, ctx: &mut Ctx<'_>, events: &mut Vec<RaftEvent>) {
+        if let Some(controller) = &mut self.controller {
+            controller.handle(input, &mut Node { ctx, raft: &mut self.raft, events });
+        }
+    }
+
+    /// Lets the broker act; true when the process has stopped.
+    fn broker_input(&mut self, input: Input, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+        let Some(broker) = &mut self.broker else { return false };
+        let may_stop = broker.handle(input, &mut Serving { ctx, disk, leader: &self.leader });
+        may_stop && self.stopping == Stopping::Broker && self.stop_raft(ctx, disk)
+    }
+
+    /// Carries to broker and controller what the replica of the metadata log has to tell, until it has no more; true
+    /// when the process has stopped.
+    fn raft_events(&mut self, events: Vec<RaftEvent>, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+        let mut stopped = false;
+        let mut events = std::collections::VecDeque::from(events);
+        loop {
+            let mut more = Vec::new();
+            // What was appended, or asked for, may be due at once.
+            self.raft.poll(ctx, &mut more);
+            events.extend(more);
+            self.look_at_raft();
+            let Some(event) = events.pop_front() else { return stopped };
+            let mut more = Vec::new();
+            match event {
+                RaftEvent::Respond(pending, body) => {
+                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut more };
+                    if let Some(controller) = &mut self.controller {
+                        controller.respond(&pending, body, &mut node);
+                    }
+                }
+                RaftEvent::Stopped => {
+                    self.raft.close(ctx);
+                    stopped = true;
+                }
+                RaftEvent::Failed(why) => {
+                    ctx.fact(Fact::FatalFault { reason: why.into() });
+                    self.stopping = Stopping::Halted;
+                    return true;
+                }
+                RaftEvent::Changed { .. } | RaftEvent::Committed => {
+                    let mut node = Node { ctx, raft: &mut self.raft, events: &mut more };
+                    if let Some(controller) = &mut self.controller {
+                        controller.raft_event(&mut node);
+                    }
+                    stopped |= self.tell_broker(ctx, disk);
+                    self.maybe_snapshot(ctx.now(), ctx.wall_clock_ms());
+                }
+            }
+            events.extend(more);
+        }
+    }
+
+    /// Notes who leads the metadata log and when its replica wants to be woken.
+    fn look_at_raft(&mut self) {
+        self.leader = self.raft.leader();
+        self.raft_deadline = self.raft.next_deadline();
+    }
+
+    fn tell_broker(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+        let leader = self.raft.leader();
+        let Some(broker) = &mut self.broker else { return false };
+        let may_stop = broker.metadata_event(self.raft.replica(), &mut Serving { ctx, disk, leader: &leader });
+        may_stop && self.stopping == Stopping::Broker && self.stop_raft(ctx, disk)
+    }
+
+    /// Begins a graceful stop; true when it is done at once. A broker hands over first, then the controller.
+    pub(super) fn stop(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+        if self.stopping != Stopping::No {
+            return false;
+        }
+        let leader = self.raft.leader();
+        self.stopping = Stopping::Broker;
+        match &mut self.broker {
+            Some(broker) => {
+                let serving = &mut Serving { ctx, disk, leader: &leader };
+                broker.begin_controlled_shutdown(serving) && self.stop_raft(ctx, disk)
+            }
+            None => self.stop_raft(ctx, disk),
+        }
+    }
+
+    /// The broker is done: closes it, and lets the replica of the metadata log end.
+    fn stop_raft(&mut self, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+        self.stopping = Stopping::Raft;
+        let leader = self.raft.leader();
+        if let Some(broker) = &mut self.broker {
+            broker.shut_down(&mut Serving { ctx, disk, leader: &leader });
+        }
+        self.broker = None;
+        let mut events = Vec::new();
+        self.raft.act(ctx, &mut events, |replica, turn| replica.shutdown(RAFT_SHUTDOWN_TIMEOUT, turn));
+        self.raft_events(events, ctx, disk)
+    }
+
+    /// Takes a snapshot of the metadata when enough of the log has passed since the last (KIP-630).
+    fn maybe_snapshot(&mut self, now: SimTime, timestamp_ms: i64) {
+        let Some(high_watermark) = self.raft.replica().high_watermark() else { return };
+        let log = self.raft.replica().log();
+        let seen = log.batches_from(self.snapshots.seen_to.max(log.start_offset()));
+        let new = |batch: &&LogBatch| batch.header.last_offset() < high_watermark;
+        self.snapshots.bytes += seen.take_while(new).map(|batch| batch.bytes.len()).sum::<usize>();
+        self.snapshots.seen_to = self.snapshots.seen_to.max(high_watermark);
+        let by_time = self.snapshots.max_interval.is_some_and(|interval| self.snapshots.last + interval <= now);
+        if self.snapshots.bytes < self.snapshots.max_bytes && !by_time {
+            return;
+        }
+        let Some((metadata, offset)) = self.metadata() else { return };
+        if offset <= log.start_offset() || offset > high_watermark {
+            return;
+        }
+        let voters = log.voters_record_before(offset);
+        let content = metadata.to_snapshot(timestamp_ms, voters.as_ref());
+        self.raft.keep_snapshot(offset, content);
+        self.snapshots.bytes = 0;
+        self.snapshots.last = now;
+    }
+
+    /// The committed metadata with the offset up to which it goes.
+    fn metadata(&self) -> Option<(&Controller, i64)> {
+        match (&self.controller, &self.broker) {
+            (Some(controller), _) => Some((controller.metadata(), controller.metadata_end())),
+            (None, Some(broker)) => Some((broker.metadata_image(), broker.metadata_offset() + 1)),
+            (None, None) => None,
+        }
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        let mut deadline = self.raft_deadline;
+        if let Some(controller) = &self.controller {
+            deadline = earlier(deadline, controller.next_deadline(&self.leader));
+        }
+        if let Some(broker) = &self.broker {
+            deadline = earlier(deadline, broker.next_deadline(&self.leader));
+        }
+        deadline
+    }
+}
+
+fn quorum_config(setup: &ServerSetup, layers: &ConfigLayers<'_>) -> QuorumConfig {
+    let known = QuorumConfig::new(setup.id, setup.directory_id, setup.cluster_id.clone(), &setup.voters);
+    QuorumConfig {
+        voters: if setup.is_dynamic { Voters::new() } else { known.voters.clone() },
+        listener: setup.controller.clone(),
+        election_timeout: layers.millis("controller.quorum.election.timeout.ms"),
+        fetch_timeout: layers.millis("controller.quorum.fetch.timeout.ms"),
+        election_backoff_max: layers.millis("controller.quorum.election.backoff.max.ms"),
+        append_linger: layers.millis("controller.quorum.append.linger.ms"),
+        request_timeout: layers.millis("controller.quorum.request.timeout.ms"),
+        retry_backoff: layers.millis("controller.quorum.retry.backoff.ms"),
+        ..known
+    }
+}
+
+fn controller_config(layers: &ConfigLayers<'_>) -> ControllerConfig {
+    ControllerConfig {
+        broker_session_timeout: layers.millis("broker.session.timeout.ms"),
+        metadata_max_idle_interval: layers.millis("metadata.max.idle.interval.ms"),
+        leader_imbalance_check_interval: layers.seconds("leader.imbalance.check.interval.seconds"),
+        auto_leader_rebalance: layers.truth("auto.leader.rebalance.enable"),
+        unclean_leader_election_interval: layers.millis("unclean.leader.election.interval.ms"),
+        min_insync_replicas: layers.number("min.insync.replicas"),
+        mutation_burst: layers.windows("controller.quota").all(),
+    }
+}

@@ -1,0 +1,224 @@
+//! The four APIs of ZooKeeper mode that Kafka 4 has dropped: LeaderAndIsr, StopReplica and UpdateMetadata, by which the
+//! controller tells brokers what has changed, and ControlledShutdown, by which a broker asks to be let go.
+//!
+//! The `kafka-protocol` crate has dropped them too, with their API keys. So they are structures of our own, at the one
+//! version that Kafka 3.9 sends, and the codec writes them by their definitions in `schema.txt` like all others.
+
+use super::codec::{Item, Structure, Writer};
+use super::fields::fields;
+use super::schema::{Direction, REQUEST_HEADER, RESPONSE_HEADER};
+use bytes::{BufMut, Bytes, BytesMut};
+use kafka_protocol::messages::{RequestHeader, ResponseHeader};
+use kafka_protocol::protocol::StrBytes;
+use uuid::Uuid;
+
+/// In UpdateMetadata, the leader of a partition that is being deleted; in StopReplica, its leader epoch.
+pub const DURING_DELETE: i32 = -2;
+
+/// Name and version of each API, from key 4 on.
+const APIS: [(&str, i16); 4] =
+    [("LeaderAndIsr", 7), ("StopReplica", 4), ("UpdateMetadata", 8), ("ControlledShutdown", 3)];
+const FIRST_KEY: i16 = 4;
+
+/// The versions of the headers that go with flexible bodies.
+pub(super) const HEADER_VERSIONS: (i16, i16) = (2, 1);
+
+macro_rules! structures {
+    ($($(#[$doc:meta])* $name:ident { $($field:ident: $kind:ty),* $(,)? })*) => {$(
+        $(#[$doc])*
+        #[derive(Clone, Debug, Default, PartialEq, Eq)]
+        #[allow(missing_docs, reason = "the fields have the names that Kafka's definitions give them")]
+        pub struct $name {
+            $(pub $field: $kind,)*
+        }
+
+        impl Structure for $name {
+            fields! { $($field),* }
+        }
+    )*};
+}
+
+structures! {
+    /// Tells the replicas of partitions who leads them.
+    LeaderAndIsrRequest {
+        controller_id: i32,
+        is_kraft_controller: bool,
+        controller_epoch: i32,
+        broker_epoch: i64,
+        kind: i8,
+        topic_states: Vec<LeaderAndIsrTopic>,
+        live_leaders: Vec<LiveLeader>,
+    }
+    /// A topic in it.
+    LeaderAndIsrTopic { topic_name: StrBytes, topic_id: Uuid, partition_states: Vec<LeaderAndIsrPartition> }
+    /// A partition in it.
+    LeaderAndIsrPartition {
+        partition_index: i32,
+        controller_epoch: i32,
+        leader: i32,
+        leader_epoch: i32,
+        isr: Vec<i32>,
+        partition_epoch: i32,
+        replicas: Vec<i32>,
+        adding_replicas: Vec<i32>,
+        removing_replicas: Vec<i32>,
+        is_new: bool,
+        leader_recovery_state: i8,
+    }
+    /// Where a leader listens.
+    LiveLeader { broker_id: i32, host_name: StrBytes, port: i32 }
+    /// The answer to LeaderAndIsr.
+    LeaderAndIsrResponse { error_code: i16, topics: Vec<TopicErrors> }
+    /// A topic in it.
+    TopicErrors { topic_id: Uuid, partition_errors: Vec<PartitionError> }
+    /// A partition in it.
+    PartitionError { partition_index: i32, error_code: i16 }
+
+    /// Tells a broker to stop following partitions, or to delete its replicas of them.
+    StopReplicaRequest {
+        controller_id: i32,
+        is_kraft_controller: bool,
+        controller_epoch: i32,
+        broker_epoch: i64,
+        topic_states: Vec<StopReplicaTopic>,
+    }
+    /// A topic in it.
+    StopReplicaTopic { topic_name: StrBytes, partition_states: Vec<StopReplicaPartition> }
+    /// A partition in it.
+    StopReplicaPartition { partition_index: i32, leader_epoch: i32, delete_partition: bool }
+    /// The answer to StopReplica.
+    StopReplicaResponse { error_code: i16, partition_errors: Vec<StopReplicaError> }
+    /// A partition in it.
+    StopReplicaError { topic_name: StrBytes, partition_index: i32, error_code: i16 }
+
+    /// Tells a broker what to answer to Metadata: all live brokers, and the partitions that have changed.
+    UpdateMetadataRequest {
+        controller_id: i32,
+        is_kraft_controller: bool,
+        kind: i8,
+        controller_epoch: i32,
+        broker_epoch: i64,
+        topic_states: Vec<UpdateMetadataTopic>,
+        live_brokers: Vec<LiveBroker>,
+    }
+    /// A topic in it.
+    UpdateMetadataTopic { topic_name: StrBytes, topic_id: Uuid, partition_states: Vec<UpdateMetadataPartition> }
+    /// A partition in it.
+    UpdateMetadataPartition {
+        partition_index: i32,
+        controller_epoch: i32,
+        leader: i32,
+        leader_epoch: i32,
+        isr: Vec<i32>,
+        zk_version: i32,
+        replicas: Vec<i32>,
+        offline_replicas: Vec<i32>,
+    }
+    /// A broker in it.
+    LiveBroker { id: i32, endpoints: Vec<LiveEndpoint>, rack: Option<StrBytes> }
+    /// One of its listeners.
+    LiveEndpoint { port: i32, host: StrBytes, listener: StrBytes, security_protocol: i16 }
+    /// The answer to UpdateMetadata.
+    UpdateMetadataResponse { error_code: i16 }
+
+    /// Asks the controller to move a broker's leaderships away.
+    ControlledShutdownRequest { broker_id: i32, broker_epoch: i64 }
+    /// The answer to ControlledShutdown.
+    ControlledShutdownResponse { error_code: i16, remaining_partitions: Vec<RemainingPartition> }
+    /// A partition that the broker still leads.
+    RemainingPartition { topic_name: StrBytes, partition_index: i32 }
+}
+
+/// The body of a request or a response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(missing_docs, reason = "each is named after its message")]
+pub enum ControlBody {
+    LeaderAndIsr(LeaderAndIsrRequest),
+    LeaderAndIsrResponse(LeaderAndIsrResponse),
+    StopReplica(StopReplicaRequest),
+    StopReplicaResponse(StopReplicaResponse),
+    UpdateMetadata(UpdateMetadataRequest),
+    UpdateMetadataResponse(UpdateMetadataResponse),
+    ControlledShutdown(ControlledShutdownRequest),
+    ControlledShutdownResponse(ControlledShutdownResponse),
+}
+
+/// A request or a response of one of the four APIs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ControlMessage {
+    /// The number by which a response is matched to its request.
+    pub correlation_id: i32,
+    /// The broker that asks. Its id is the request's client id.
+    pub asker: i32,
+    /// The body.
+    pub body: ControlBody,
+}
+
+/// The name of one of the four APIs.
+pub fn control_api_name(key: i16) -> Option<&'static str> {
+    APIS.get(usize::try_from(key.checked_sub(FIRST_KEY)?).ok()?).map(|(name, _)| *name)
+}
+
+impl ControlMessage {
+    fn parts(&self) -> (i16, Direction, &dyn Structure) {
+        match &self.body {
+            ControlBody::LeaderAndIsr(body) => (4, Direction::Request, body),
+            ControlBody::LeaderAndIsrResponse(body) => (4, Direction::Response, body),
+            ControlBody::StopReplica(body) => (5, Direction::Request, body),
+            ControlBody::StopReplicaResponse(body) => (5, Direction::Response, body),
+            ControlBody::UpdateMetadata(body) => (6, Direction::Request, body),
+            ControlBody::UpdateMetadataResponse(body) => (6, Direction::Response, body),
+            ControlBody::ControlledShutdown(body) => (7, Direction::Request, body),
+            ControlBody::ControlledShutdownResponse(body) => (7, Direction::Response, body),
+        }
+    }
+
+    /// Its API key.
+    pub fn api(&self) -> i16 {
+        self.parts().0
+    }
+
+    /// Its version.
+    pub fn version(&self) -> i16 {
+        APIS[(self.api() - FIRST_KEY) as usize].1
+    }
+
+    /// Whether it answers a request.
+    pub fn is_response(&self) -> bool {
+        self.parts().1 == Direction::Response
+    }
+
+    /// The response to it that has this body.
+    pub fn answer(&self, body: ControlBody) -> Self {
+        Self { correlation_id: self.correlation_id, asker: self.asker, body }
+    }
+
+    /// The message as it goes over a socket, length prefix included.
+    pub fn frame(&self) -> Bytes {
+        let mut out = BytesMut::new();
+        out.put_i32(self.size() as i32 - 4);
+        self.write(Some(&mut out));
+        out.freeze()
+    }
+
+    /// The length in bytes of [`ControlMessage::frame`].
+    pub fn size(&self) -> usize {
+        4 + self.write(None)
+    }
+
+    fn write(&self, mut out: Option<&mut BytesMut>) -> usize {
+        let (api, direction, body) = self.parts();
+        let header = if self.is_response() {
+            let header = ResponseHeader::default().with_correlation_id(self.correlation_id);
+            Writer::message((RESPONSE_HEADER, Direction::Header), HEADER_VERSIONS.1, &header, out.as_deref_mut())
+        } else {
+            let header = RequestHeader::default()
+                .with_request_api_key(api)
+                .with_request_api_version(self.version())
+                .with_correlation_id(self.correlation_id)
+                .with_client_id(Some(StrBytes::from_string(self.asker.to_string())));
+            Writer::message((REQUEST_HEADER, Direction::Header), HEADER_VERSIONS.0, &header, out.as_deref_mut())
+        };
+        header + Writer::message((api, direction), self.version(), body, out)
+    }
+}

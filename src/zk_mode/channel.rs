@@ -1,0 +1,120 @@
+//! A connection for the requests between controller and brokers (`RequestSendThread`).
+//!
+//! One request is under way at a time, so they arrive in order. One that fails is sent again every 100 ms, until the owner
+//! closes the channel.
+
+use crate::base::{ConnId, Endpoint, SimDuration, SimTime};
+use crate::machine::{Ctx, Input};
+use crate::wire::Message;
+use crate::wire::controller_requests::{ControlBody, ControlMessage};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+const RETRY_BACKOFF: SimDuration = SimDuration::from_millis(100);
+/// The default of `controller.socket.timeout.ms`: how long a handshake or an answer may take.
+const SOCKET_TIMEOUT: SimDuration = SimDuration::from_secs(30);
+
+#[derive(Clone, Copy, Debug)]
+enum Link {
+    Down { not_before: SimTime },
+    Connecting { conn: ConnId, until: SimTime },
+    Idle { conn: ConnId },
+    Waiting { conn: ConnId, until: SimTime },
+}
+
+/// What an input has come to.
+pub(super) enum Outcome {
+    /// A request, and the response to it.
+    Answered(Arc<ControlMessage>, Arc<ControlMessage>),
+    /// The connection could not be opened, or is gone.
+    Failed,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Channel {
+    own_id: i32,
+    to: Endpoint,
+    link: Link,
+    /// The first one may be under way.
+    queue: VecDeque<Arc<ControlMessage>>,
+    next_correlation_id: i32,
+}
+
+impl Channel {
+    pub(super) fn new(own_id: i32, to: Endpoint) -> Self {
+        let link = Link::Down { not_before: SimTime::ZERO };
+        Self { own_id, to, link, queue: VecDeque::new(), next_correlation_id: 0 }
+    }
+
+    fn conn(&self) -> Option<ConnId> {
+        match self.link {
+            Link::Down { .. } => None,
+            Link::Connecting { conn, .. } | Link::Idle { conn } | Link::Waiting { conn, .. } => Some(conn),
+        }
+    }
+
+    pub(super) fn owns(&self, conn: ConnId) -> bool {
+        self.conn() == Some(conn)
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        match self.link {
+            Link::Down { not_before } => (!self.queue.is_empty()).then_some(not_before),
+            Link::Connecting { until, .. } | Link::Waiting { until, .. } => Some(until),
+            Link::Idle { .. } => None,
+        }
+    }
+
+    pub(super) fn send(&mut self, body: ControlBody, ctx: &mut Ctx<'_>) {
+        let correlation_id = self.next_correlation_id;
+        self.next_correlation_id += 1;
+        self.queue.push_back(Arc::new(ControlMessage { correlation_id, asker: self.own_id, body }));
+        self.poll(ctx);
+    }
+
+    /// Takes an input of its connection, or the alarm.
+    pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) -> Option<Outcome> {
+        let outcome = match (input, self.link) {
+            (Input::Connected(conn), _) => {
+                self.link = Link::Idle { conn };
+                None
+            }
+            (Input::Received(conn, Message::Control(response)), Link::Waiting { .. }) => {
+                self.link = Link::Idle { conn };
+                self.queue.pop_front().map(|request| Outcome::Answered(request, response))
+            }
+            (Input::Disconnected(_), _) => self.fail(ctx),
+            (Input::Woken, Link::Connecting { until, .. } | Link::Waiting { until, .. }) if until <= ctx.now() => {
+                self.fail(ctx)
+            }
+            _ => None,
+        };
+        self.poll(ctx);
+        outcome
+    }
+
+    pub(super) fn close(&self, ctx: &mut Ctx<'_>) {
+        self.conn().into_iter().for_each(|conn| ctx.close(conn));
+    }
+
+    fn fail(&mut self, ctx: &mut Ctx<'_>) -> Option<Outcome> {
+        self.close(ctx);
+        self.link = Link::Down { not_before: ctx.after(RETRY_BACKOFF) };
+        Some(Outcome::Failed)
+    }
+
+    fn poll(&mut self, ctx: &mut Ctx<'_>) {
+        let Some(first) = self.queue.front() else { return };
+        let until = ctx.after(SOCKET_TIMEOUT);
+        match self.link {
+            Link::Down { not_before } if not_before <= ctx.now() => {
+                self.link = Link::Connecting { conn: ctx.connect(self.to.clone()), until };
+            }
+            Link::Idle { conn } => {
+                ctx.send(conn, Message::Control(first.clone()));
+                self.link = Link::Waiting { conn, until };
+            }
+            _ => {}
+        }
+    }
+}

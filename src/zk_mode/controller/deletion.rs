@@ -1,0 +1,107 @@
+//! How a topic is deleted (`TopicDeletionManager`).
+//!
+//! A mark under `/admin/delete_topics` begins it. Clients lose the topic at once. Its znodes stay until every replica has
+//! said that it is deleted, so one broker that is down keeps the topic "marked for deletion", and its name taken.
+
+use super::super::calls::delete;
+use super::super::znodes::{self, Assignment};
+use super::sending::text;
+use super::{Asked, Io, KafkaController, Task};
+use crate::base::{SortedSet, TopicPartition};
+use crate::machine::{Ctx, Fact};
+use crate::wire::controller_requests::{
+    DURING_DELETE, StopReplicaRequest, UpdateMetadataPartition, UpdateMetadataTopic,
+};
+use crate::wire::metadata_records::RemoveTopicRecord;
+use std::sync::Arc;
+
+/// A topic that is being deleted.
+#[derive(Clone, Debug)]
+pub(super) struct Deletion {
+    assignment: Assignment,
+    /// The brokers that still have replicas of it.
+    waits_for: SortedSet<i32>,
+}
+
+impl Deletion {
+    fn partitions(&self, topic: &Arc<str>) -> impl Iterator<Item = (TopicPartition, &[i32])> {
+        (0..)
+            .zip(&self.assignment.partitions)
+            .map(|(index, it)| (TopicPartition::new(topic.clone(), index), &it.replicas[..]))
+    }
+}
+
+impl KafkaController {
+    pub(super) fn take_in_deletions(&mut self, marked: &[String], ctx: &mut Ctx<'_>) {
+        let mut in_vain = Vec::new();
+        for topic in marked.iter().map(|name| Arc::<str>::from(name.as_str())) {
+            if self.deleting.contains_key(&topic) {
+                continue;
+            }
+            let Some(assignment) = self.image.settings.delete_topic_enable.then(|| self.take_topic(&topic)).flatten()
+            else {
+                in_vain.push(znodes::child(znodes::DELETIONS, topic));
+                continue;
+            };
+            let waits_for = assignment.partitions.iter().flat_map(|it| it.replicas.iter().copied()).collect();
+            self.deleting.insert(topic.clone(), Deletion { assignment, waits_for });
+            if self.is_ready {
+                self.send_deletion(&topic, &self.live_brokers(), ctx);
+                ctx.fact(Fact::TopicDeleted { topic });
+            }
+        }
+        self.next([Task::Delete(in_vain)]);
+    }
+
+    /// Takes a topic out of all that the controller looks after.
+    fn take_topic(&mut self, topic: &str) -> Option<Assignment> {
+        let known = self.image.topics().by_name(topic).map(|it| Assignment {
+            topic_id: it.id,
+            partitions: it.partitions.values().map(|partition| (**partition).clone()).collect(),
+        });
+        if let Some(Assignment { topic_id, .. }) = known {
+            self.image.replay(&RemoveTopicRecord { topic_id }.into(), 0);
+        }
+        self.offline.retain(|(tp, _)| *tp.topic != *topic);
+        self.growing.remove(topic).or(known)
+    }
+
+    /// Tells brokers that a topic is gone, and those with replicas to delete them.
+    pub(super) fn send_deletion(&mut self, topic: &Arc<str>, brokers: &[i32], ctx: &mut Ctx<'_>) {
+        let deletion = self.deleting[topic].clone();
+        let state = |(index, it)| UpdateMetadataPartition { leader: DURING_DELETE, ..self.metadata_state(index, it) };
+        let partition_states = (0..).zip(&deletion.assignment.partitions).map(state).collect();
+        let gone =
+            UpdateMetadataTopic { topic_name: text(topic), topic_id: deletion.assignment.topic_id, partition_states };
+        self.send_topics(brokers, vec![gone], ctx);
+        for broker in brokers.iter().filter(|broker| deletion.waits_for.contains(broker)) {
+            let own = deletion.partitions(topic).filter(|(_, replicas)| replicas.contains(broker));
+            let own: Vec<_> = own.map(|(tp, _)| (tp, DURING_DELETE)).collect();
+            self.send_stop_replica(*broker, &own, false, ctx);
+            self.send_stop_replica(*broker, &own, true, ctx);
+        }
+    }
+
+    pub(super) fn replicas_stopped(&mut self, broker: i32, request: &StopReplicaRequest) {
+        for topic in &request.topic_states {
+            let is_deleted =
+                topic.partition_states.iter().all(|it| it.delete_partition && it.leader_epoch == DURING_DELETE);
+            let Some(deletion) = self.deleting.get_mut(&*topic.topic_name).filter(|_| is_deleted) else { continue };
+            if deletion.waits_for.remove(&broker) && deletion.waits_for.is_empty() {
+                self.tasks.push_back(Task::RemoveTopic((*topic.topic_name).into()));
+            }
+        }
+    }
+
+    /// Deletes a topic's znodes from the leaves up. The mark goes last, so that the next controller would finish the work.
+    pub(super) fn remove_topic(&mut self, topic: Arc<str>, io: &mut Io<'_, '_>) {
+        let partitions = self.deleting[&topic].partitions(&topic);
+        let mut paths: Vec<String> =
+            partitions.flat_map(|(tp, _)| [znodes::state_path(&tp), znodes::partition_path(&tp)]).collect();
+        paths.push(znodes::partitions_path(&topic));
+        paths.extend(
+            [znodes::TOPICS, znodes::TOPIC_CONFIGS, znodes::DELETIONS].map(|parent| znodes::child(parent, &topic)),
+        );
+        self.write(Asked::TopicRemoval(topic), paths.into_iter().map(delete).collect(), io);
+    }
+}

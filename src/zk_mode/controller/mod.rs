@@ -1,0 +1,314 @@
+//! The controller of a cluster on ZooKeeper (`KafkaController`). It is a part of one of the brokers.
+//!
+//! It does one task at a time, and a task that has asked ZooKeeper holds up all others until the answer comes. Tasks come
+//! from watches (`watching`), from requests (`requests`) and from a timer. A change of a partition is first written to
+//! ZooKeeper (`partitions`) and only then sent to the brokers (`sending`). So a new controller, which begins with nothing
+//! and reads everything, finds all that any broker was ever told.
+
+mod deletion;
+mod partitions;
+mod requests;
+mod sending;
+mod watching;
+
+pub(super) use requests::{refusal, refuse_shutdown};
+
+use super::calls::{self, Call, Calls, create, watch_children, watch_exists};
+use super::channel::{Channel, Outcome};
+use super::election::Epoch;
+use super::znodes::{self, Assignment, Entity};
+use crate::base::{ConnId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, earlier};
+use crate::broker::{ConfigLayers, Delegated};
+use crate::cluster::{ConfigMap, Controller, ControllerSettings, ResourceType};
+use crate::machine::{Ctx, Fact, Input, ZkModeFact};
+use crate::wire::controller_requests::ControlMessage;
+use crate::wire::metadata_records::RegisterBrokerRecord;
+use crate::wire::zookeeper::{Op, ZkError};
+use crate::wire::{ErrorCode, ResponseKind};
+use deletion::Deletion;
+use partitions::{Change, Repair};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// How soon after its start a controller first looks for partitions that their preferred replica does not lead.
+const FIRST_BALANCE: SimDuration = SimDuration::from_secs(5);
+
+/// Something that the controller has to do.
+#[derive(Clone, Debug)]
+enum Task {
+    Begin,
+    /// To read znodes, because a watch has fired or because the controller is new.
+    Read(watching::Watched),
+    /// It has read everything.
+    BecomeReady,
+    Join(Vec<RegisterBrokerRecord>),
+    CreatePartitions,
+    Repair(Repair),
+    /// To tell the replicas of these brokers' partitions how things stand, changed or not.
+    Remind(Vec<i32>),
+    /// To tell the replicas of the reassignments that an earlier controller may have only begun.
+    ResumeReassignments,
+    MoveReassignedLeaders,
+    CompleteReassignments,
+    Balance,
+    RemoveTopic(Arc<str>),
+    Delete(Vec<String>),
+    Request(Box<Delegated>),
+    /// The request's changes are written.
+    Answer(Box<(Delegated, ResponseKind)>),
+    ShutDown(ConnId, Arc<ControlMessage>),
+    AnswerShutdown(ConnId, Arc<ControlMessage>),
+}
+
+/// What the controller has asked ZooKeeper for.
+#[derive(Clone, Debug)]
+pub(super) struct Step(Asked);
+
+#[derive(Clone, Debug)]
+enum Asked {
+    Watches,
+    Read(watching::Reading),
+    Changes(Vec<Change>),
+    TopicRemoval(Arc<str>),
+    ProducerIds,
+    ProducerIdsFrom(i64),
+    /// Writes after which there is nothing to do.
+    Writes,
+}
+
+/// What the controller acts with.
+struct Io<'a, 'c> {
+    calls: &'a mut Calls,
+    ctx: &'a mut Ctx<'c>,
+}
+
+/// The controller, in the broker that has won `/controller`.
+#[derive(Clone, Debug)]
+pub struct KafkaController {
+    epoch: Epoch,
+    /// What ZooKeeper holds. Only live brokers are registered, and topics that are being deleted are left out.
+    image: Controller,
+    is_ready: bool,
+    /// ZooKeeper has refused a write: another is the controller, or somebody has changed a znode by hand.
+    has_failed: bool,
+    tasks: VecDeque<Task>,
+    /// A task waits for ZooKeeper.
+    is_busy: bool,
+    /// To each live broker.
+    channels: SortedMap<i32, Channel>,
+    /// The topics with partitions that have no state yet.
+    growing: SortedMap<Arc<str>, Assignment>,
+    deleting: SortedMap<Arc<str>, Deletion>,
+    /// Replicas of live brokers whose log directory has failed.
+    offline: SortedSet<(TopicPartition, i32)>,
+    /// The partitions that `/admin/reassign_partitions` names, while it is there.
+    reassigned_by_znode: Option<Vec<TopicPartition>>,
+    next_balance: Option<SimTime>,
+    answers: VecDeque<(Delegated, ResponseKind)>,
+}
+
+impl KafkaController {
+    /// A controller that has read nothing yet. It has the configs of brokers from the broker that it lives in.
+    pub(super) fn new(epoch: Epoch, settings: ControllerSettings, of_broker: &Controller) -> Self {
+        let mut image = Controller::on_zookeeper(settings);
+        for ((kind, name), set) in of_broker.configs().iter().filter(|((kind, _), _)| *kind == ResourceType::Broker) {
+            image.replace_configs_of(*kind, name, set);
+        }
+        let reads = watching::EVERYTHING.map(Task::Read);
+        Self {
+            epoch,
+            image,
+            is_ready: false,
+            has_failed: false,
+            tasks: [Task::Begin].into_iter().chain(reads).chain([Task::BecomeReady]).collect(),
+            is_busy: false,
+            channels: SortedMap::new(),
+            growing: SortedMap::new(),
+            deleting: SortedMap::new(),
+            offline: SortedSet::new(),
+            reassigned_by_znode: None,
+            next_balance: None,
+            answers: VecDeque::new(),
+        }
+    }
+
+    /// Its controller epoch.
+    pub fn epoch(&self) -> i32 {
+        self.epoch.number
+    }
+
+    /// The cluster's metadata, once it has read it all.
+    pub fn metadata(&self) -> Option<&Controller> {
+        self.is_ready.then_some(&self.image)
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.has_failed
+    }
+
+    pub(super) fn owns(&self, conn: ConnId) -> bool {
+        self.channels.values().any(|channel| channel.owns(conn))
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        self.channels.values().map(Channel::next_deadline).fold(self.next_balance, earlier)
+    }
+
+    /// An answer that the broker is to send.
+    pub(super) fn take_answer(&mut self) -> Option<(Delegated, ResponseKind)> {
+        self.answers.pop_front()
+    }
+
+    /// Takes an input of one of its connections to brokers, or the alarm.
+    pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
+        if self.next_balance.take_if(|at| *at <= ctx.now()).is_some() {
+            self.tasks.push_back(Task::Balance);
+        }
+        let is_meant = |channel: &Channel| input.connection().is_none_or(|conn| channel.owns(conn));
+        let meant = self.channels.iter_mut().filter(|(_, channel)| is_meant(channel));
+        let outcomes: Vec<_> = meant.map(|(broker, channel)| (*broker, channel.handle(input.clone(), ctx))).collect();
+        for (broker, outcome) in outcomes {
+            if let Some(Outcome::Answered(request, response)) = outcome {
+                self.broker_answered(broker, &request.body, &response.body);
+            }
+        }
+    }
+
+    pub(super) fn take_in_configs(&mut self, (kind, name): &Entity, set: &ConfigMap) {
+        let is_new = !self.image.records_for_configs(*kind, name, set).is_empty();
+        self.image.replace_configs_of(*kind, name, set);
+        if is_new {
+            // To allow unclean elections is to hold them.
+            self.tasks.push_back(Task::Repair(Repair::Leaders));
+        }
+    }
+
+    /// Closes its connections; gives the answers to the requests that it still had.
+    pub(super) fn resign(self, ctx: &mut Ctx<'_>) -> Vec<(Delegated, ResponseKind)> {
+        ctx.fact(Fact::ControllerInactive { epoch: self.epoch.number });
+        self.channels.values().for_each(|channel| channel.close(ctx));
+        let mut answers = Vec::from(self.answers);
+        for task in self.tasks {
+            let delegated = match task {
+                Task::Request(delegated) => *delegated,
+                Task::Answer(both) => both.0,
+                Task::ShutDown(conn, request) | Task::AnswerShutdown(conn, request) => {
+                    refuse_shutdown(conn, &request, ctx);
+                    continue;
+                }
+                _ => continue,
+            };
+            let answer = refusal(&delegated.request, &ErrorCode::NOT_CONTROLLER.into());
+            answers.push((delegated, answer));
+        }
+        answers
+    }
+
+    /// Begins the next task; false if there is none, or one still waits for ZooKeeper.
+    pub(super) fn run_task(&mut self, calls: &mut Calls, ctx: &mut Ctx<'_>) -> bool {
+        let Some(task) = self.tasks.pop_front_if(|_| !self.is_busy) else { return false };
+        let io = &mut Io { calls, ctx };
+        match task {
+            Task::Begin => {
+                self.ask(Asked::Watches, vec![watch_exists(znodes::FEATURE), watch_children(znodes::ISR_CHANGES)], io)
+            }
+            Task::Read(watched) => self.read(watched, io),
+            Task::BecomeReady => self.become_ready(io.ctx),
+            Task::Join(brokers) => self.join(brokers, io.ctx),
+            Task::CreatePartitions => self.create_partitions(io),
+            Task::Repair(repair) => self.repair(repair, io),
+            Task::Remind(brokers) => self.remind(&brokers, io.ctx),
+            Task::ResumeReassignments => self.resume_reassignments(io),
+            Task::MoveReassignedLeaders => self.move_reassigned_leaders(io),
+            Task::CompleteReassignments => self.complete_reassignments(io),
+            Task::Balance => self.balance(io),
+            Task::RemoveTopic(topic) => self.remove_topic(topic, io),
+            Task::Delete(paths) => self.write(Asked::Writes, paths.into_iter().map(calls::delete).collect(), io),
+            Task::Request(delegated) => self.serve(*delegated, io),
+            Task::Answer(both) => self.answers.push_back(*both),
+            Task::ShutDown(conn, request) => self.shut_down(conn, request, io),
+            Task::AnswerShutdown(conn, request) => self.answer_shutdown(conn, &request, io.ctx),
+        }
+        true
+    }
+
+    /// Goes on with the task that has waited for ZooKeeper.
+    pub(super) fn step(&mut self, Step(asked): Step, answers: &[Call], calls: &mut Calls, ctx: &mut Ctx<'_>) {
+        self.is_busy = false;
+        let io = &mut Io { calls, ctx };
+        if answers.iter().any(has_failed) {
+            self.has_failed = true;
+            return;
+        }
+        match asked {
+            Asked::Watches if answers[0].error().is_some() => {
+                self.ask(Asked::Writes, vec![create(znodes::FEATURE, Some(znodes::NO_FEATURES.into()))], io);
+            }
+            Asked::Watches | Asked::Writes => {}
+            Asked::Read(reading) => self.take_in(reading, answers, io),
+            Asked::Changes(changes) => self.changes_written(&changes, io.ctx),
+            Asked::TopicRemoval(topic) => drop(self.deleting.remove(&topic)),
+            Asked::ProducerIds => self.take_producer_ids(&answers[0], io),
+            Asked::ProducerIdsFrom(first) => self.give_producer_ids(first, &answers[0]),
+        }
+    }
+
+    /// The brokers may have missed anything, so it tells them everything. Only then it deals with those that are dead.
+    fn become_ready(&mut self, ctx: &mut Ctx<'_>) {
+        self.is_ready = true;
+        let all = self.partitions_where(|_| true);
+        ctx.fact(Fact::ZkMode(ZkModeFact::ControllerReady { partitions: all.len() as u32 }));
+        // The controller before may have ended between a write and its fact. The world keeps only what is new.
+        for topic in self.image.topics().iter() {
+            ctx.fact(Fact::TopicCreated { topic: topic.name.clone(), id: topic.id });
+        }
+        all.iter().for_each(|tp| ctx.fact(self.partition(tp).changed_fact(tp.clone())));
+        self.deleting.keys().for_each(|topic| ctx.fact(Fact::TopicDeleted { topic: topic.clone() }));
+        let brokers = self.live_brokers();
+        self.send_update_metadata(&brokers, &[], ctx);
+        self.announce(&all, ctx);
+        for topic in self.deleting.keys().cloned().collect::<Vec<_>>() {
+            self.send_deletion(&topic, &brokers, ctx);
+        }
+        let first = [Repair::AfterFailover, Repair::Leaders].map(Task::Repair);
+        let reads = watching::REQUESTS.map(Task::Read);
+        self.next(first.into_iter().chain([Task::CreatePartitions, Task::ResumeReassignments]).chain(reads));
+        self.next_balance = self.layers().truth("auto.leader.rebalance.enable").then(|| ctx.after(FIRST_BALANCE));
+    }
+
+    /// These tasks come before all that wait, in this order.
+    fn next(&mut self, tasks: impl IntoIterator<Item = Task, IntoIter: DoubleEndedIterator>) {
+        tasks.into_iter().rev().for_each(|task| self.tasks.push_front(task));
+    }
+
+    fn ask(&mut self, asked: Asked, ops: Vec<Op>, io: &mut Io<'_, '_>) {
+        self.is_busy = true;
+        io.calls.ask(calls::Step::Controller(Step(asked)), ops, io.ctx);
+    }
+
+    /// Asks for writes, each on condition that it is still the controller.
+    fn write(&mut self, asked: Asked, ops: Vec<Op>, io: &mut Io<'_, '_>) {
+        let check = Op::Check { path: znodes::CONTROLLER_EPOCH.into(), version: self.epoch.version };
+        self.ask(asked, ops.into_iter().map(|op| Op::Multi(vec![check.clone(), op])).collect(), io);
+    }
+
+    fn live_brokers(&self) -> Vec<i32> {
+        self.channels.keys().copied().collect()
+    }
+
+    fn layers(&self) -> ConfigLayers<'_> {
+        ConfigLayers::file(&self.image.settings.static_configs)
+    }
+}
+
+/// Whether a write of the controller was refused, and the znode is not as it should be all the same.
+fn has_failed(call: &Call) -> bool {
+    let (Op::Multi(ops), Err(refusal)) = (&call.op, &call.reply) else { return false };
+    match (&ops[refusal.at], refusal.error) {
+        (Op::Check { .. }, _) => true,
+        (Op::Delete { .. }, _) | (Op::Create { data: None, .. }, ZkError::NodeExists) => false,
+        // Only the controller writes these znodes, so this is what the first try has done.
+        (_, ZkError::NodeExists | ZkError::BadVersion) => !call.was_repeated,
+        _ => true,
+    }
+}

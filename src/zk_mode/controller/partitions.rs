@@ -1,0 +1,308 @@
+//! How the controller changes partitions (`PartitionStateMachine`, `ReplicaStateMachine`).
+//!
+//! `cluster` decides what a partition becomes. Two rules are ZooKeeper mode's own. The partition epoch is the version of
+//! the state's znode. And each change that the controller makes raises the leader epoch, also when the leader stays,
+//! because a broker ignores a LeaderAndIsr whose leader epoch it has already.
+
+use super::super::calls::{Call, create, set_data};
+use super::super::znodes::{self, Assignment};
+use super::{Asked, Io, KafkaController, Task};
+use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
+use crate::cluster::{LEADER_NONE, PartitionRegistration, TopicInfo};
+use crate::machine::{Ctx, Fact};
+use crate::wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
+use crate::wire::messages::elect_leaders_request::TopicPartitions;
+use crate::wire::messages::{AlterPartitionReassignmentsRequest, ElectLeadersRequest};
+use crate::wire::metadata_records::TopicRecord;
+use crate::wire::zookeeper::{ANY_VERSION, Op};
+use crate::wire::{BrokerId, MetadataRecord, StrBytes, TopicName, VersionedRecord};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// What a partition is to become.
+#[derive(Clone, Debug)]
+pub(super) struct Change {
+    pub(super) tp: TopicPartition,
+    pub(super) topic_id: Uuid,
+    /// None for a new partition.
+    pub(super) from: Option<Arc<PartitionRegistration>>,
+    pub(super) to: PartitionRegistration,
+}
+
+/// Which partitions to put right, now that replicas have gone or come.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Repair {
+    /// Those without a live leader.
+    Leaders,
+    /// Those with a follower in the ISR that is gone.
+    Isrs,
+    /// A new controller first takes the dead out of the ISRs, dead leaders too, and elects in a second step.
+    AfterFailover,
+}
+
+impl Change {
+    /// A change that the controller makes.
+    pub(super) fn by_controller(topic: &TopicInfo, index: i32, to: PartitionRegistration) -> Self {
+        let mut change = Self::by_leader(topic, index, to);
+        change.to.leader_epoch += 1;
+        change
+    }
+
+    /// A change that the partition's leader has asked for.
+    pub(super) fn by_leader(topic: &TopicInfo, index: i32, to: PartitionRegistration) -> Self {
+        let from = topic.partitions[&index].clone();
+        let to =
+            PartitionRegistration { leader_epoch: from.leader_epoch, partition_epoch: from.partition_epoch + 1, ..to };
+        Self { tp: TopicPartition::new(topic.name.clone(), index), topic_id: topic.id, from: Some(from), to }
+    }
+
+    /// The replicas that it takes away.
+    pub(super) fn removed(&self) -> impl Iterator<Item = i32> {
+        self.from.iter().flat_map(|from| &from.replicas).copied().filter(|id| !self.to.replicas.contains(id))
+    }
+
+    fn is_reassigned(&self) -> bool {
+        let lists =
+            |it: &PartitionRegistration| [&it.replicas, &it.adding_replicas, &it.removing_replicas].map(Vec::clone);
+        self.from.as_deref().is_some_and(|from| lists(from) != lists(&self.to))
+    }
+}
+
+impl KafkaController {
+    pub(super) fn partition(&self, tp: &TopicPartition) -> &PartitionRegistration {
+        &self.image.topics().by_name(&tp.topic).expect("the controller knows the topic").partitions[&tp.partition]
+    }
+
+    pub(super) fn partitions_where(&self, wanted: impl Fn(&PartitionRegistration) -> bool) -> Vec<TopicPartition> {
+        let mut found = Vec::new();
+        for topic in self.image.topics().iter_by_name() {
+            let indexes = topic.partitions.iter().filter(|(_, partition)| wanted(partition)).map(|(index, _)| *index);
+            found.extend(indexes.map(|index| TopicPartition::new(topic.name.clone(), index)));
+        }
+        found
+    }
+
+    /// The controller's changes of all partitions for which `decide` has something.
+    pub(super) fn changes_where(
+        &self,
+        decide: impl Fn(&TopicInfo, &PartitionRegistration) -> Option<PartitionRegistration>,
+    ) -> Vec<Change> {
+        let mut changes = Vec::new();
+        for topic in self.image.topics().iter_by_name() {
+            let change =
+                |(index, from): (&i32, &Arc<_>)| Some(Change::by_controller(topic, *index, decide(topic, from)?));
+            changes.extend(topic.partitions.iter().filter_map(change));
+        }
+        changes
+    }
+
+    /// The changes that an operation of `cluster` has come to, one for each partition.
+    pub(super) fn changes_of(
+        &self,
+        records: &[VersionedRecord],
+        by: fn(&TopicInfo, i32, PartitionRegistration) -> Change,
+    ) -> Vec<Change> {
+        let change = |record: &VersionedRecord| {
+            let MetadataRecord::PartitionChange(it) = &record.record else { return None };
+            let topic = self.image.topics().by_id(it.topic_id)?;
+            let change = by(topic, it.partition_id, topic.partitions[&it.partition_id].merge(it));
+            Some((change.tp.clone(), change))
+        };
+        records.iter().filter_map(change).collect::<SortedMap<_, _>>().into_values().collect()
+    }
+
+    /// Takes a partition into the image, with its topic if that is new.
+    pub(super) fn put_partition(&mut self, tp: &TopicPartition, topic_id: Uuid, partition: &PartitionRegistration) {
+        if self.image.topics().by_id(topic_id).is_none() {
+            self.image.replay(&TopicRecord { name: StrBytes::from_string(tp.topic.to_string()), topic_id }.into(), 0);
+        }
+        let is_offline = |replica| self.offline.contains(&(tp.clone(), replica));
+        self.image.replay(&partition.replacing_record(topic_id, tp.partition, is_offline), 0);
+    }
+
+    /// A broker has said whether it can serve its replica of a partition.
+    pub(super) fn set_offline(&mut self, tp: &TopicPartition, broker: i32, is_offline: bool) {
+        let replica = (tp.clone(), broker);
+        let is_news = if is_offline { self.offline.insert(replica) } else { self.offline.remove(&replica) };
+        let topic = self.image.topics().by_name(&tp.topic).filter(|_| is_news);
+        if let Some((topic_id, partition)) =
+            topic.and_then(|it| Some((it.id, it.partitions.get(&tp.partition)?.clone())))
+        {
+            self.put_partition(tp, topic_id, &partition);
+        }
+    }
+
+    /// When the broker comes back, it will say again which replicas it cannot serve.
+    pub(super) fn forget_offline_replicas(&mut self, broker: i32) {
+        for (tp, _) in self.offline.clone().iter().filter(|(_, of)| *of == broker) {
+            self.set_offline(tp, broker, false);
+        }
+    }
+
+    /// Writes changes. Each broker is told when all are written.
+    pub(super) fn write_changes(&mut self, changes: Vec<Change>, io: &mut Io<'_, '_>) {
+        if changes.is_empty() {
+            return;
+        }
+        let (new, reassigned): (Vec<&Change>, Vec<&Change>) =
+            changes.iter().filter(|it| it.from.is_none() || it.is_reassigned()).partition(|it| it.from.is_none());
+        let topics = by_topic(new.iter().map(|change| &change.tp));
+        let mut ops: Vec<Op> = topics.keys().map(|topic| create(znodes::partitions_path(topic), None)).collect();
+        ops.extend(new.iter().map(|change| create(znodes::partition_path(&change.tp), None)));
+        // At no moment may a state name a replica that the assignment lacks: the controller could end right there.
+        let adding: Vec<&Change> = reassigned.iter().copied().filter(|it| it.removed().next().is_none()).collect();
+        ops.extend(self.assignment_writes(&adding));
+        ops.extend(changes.iter().map(|Change { tp, from, to, .. }| {
+            let (path, state) = (znodes::state_path(tp), znodes::state(to, self.epoch.number));
+            match from {
+                Some(from) => set_data(path, state, from.partition_epoch),
+                None => create(path, Some(state)),
+            }
+        }));
+        if adding.len() < reassigned.len() {
+            ops.extend(self.assignment_writes(&reassigned));
+        }
+        self.write(Asked::Changes(changes), ops, io);
+    }
+
+    fn assignment_writes(&self, changes: &[&Change]) -> Vec<Op> {
+        let topics: SortedSet<Uuid> = changes.iter().map(|change| change.topic_id).collect();
+        let write = |topic: &TopicInfo| {
+            let mut partitions: SortedMap<i32, &PartitionRegistration> =
+                topic.partitions.iter().map(|(index, it)| (*index, &**it)).collect();
+            partitions.extend(changes.iter().filter(|it| it.topic_id == topic.id).map(|it| (it.tp.partition, &it.to)));
+            let assignment = Assignment { topic_id: topic.id, partitions: partitions.into_values().cloned().collect() };
+            set_data(znodes::child(znodes::TOPICS, &topic.name), assignment.write(), ANY_VERSION)
+        };
+        topics.iter().filter_map(|id| self.image.topics().by_id(*id)).map(write).collect()
+    }
+
+    pub(super) fn changes_written(&mut self, changes: &[Change], ctx: &mut Ctx<'_>) {
+        for change @ Change { tp, topic_id, to, .. } in changes {
+            if self.image.topics().by_id(*topic_id).is_none() {
+                ctx.fact(Fact::TopicCreated { topic: tp.topic.clone(), id: *topic_id });
+            }
+            for broker in change.removed() {
+                self.offline.remove(&(tp.clone(), broker));
+            }
+            self.put_partition(tp, *topic_id, to);
+            ctx.fact(to.changed_fact(tp.clone()));
+        }
+        self.send_changes(changes, ctx);
+    }
+
+    /// Gives new partitions their first state. The first live replica leads, and all live ones are in sync.
+    pub(super) fn create_partitions(&mut self, io: &mut Io<'_, '_>) {
+        let mut changes = Vec::new();
+        for (name, Assignment { topic_id, partitions }) in std::mem::take(&mut self.growing) {
+            let known = self.image.topics().by_id(topic_id);
+            for (index, mut to) in
+                (0..).zip(partitions).filter(|(index, _)| known.is_none_or(|it| !it.partitions.contains_key(index)))
+            {
+                let live: Vec<i32> =
+                    to.replicas.iter().copied().filter(|id| self.image.brokers().is_active(*id)).collect();
+                match live.first() {
+                    Some(first) => (to.leader, to.isr) = (*first, live),
+                    None => to.leader = LEADER_NONE,
+                }
+                changes.push(Change { tp: TopicPartition::new(name.clone(), index), topic_id, from: None, to });
+            }
+        }
+        self.write_changes(changes, io);
+    }
+
+    pub(super) fn repair(&mut self, repair: Repair, io: &mut Io<'_, '_>) {
+        let changes = self.changes_where(|topic, from| {
+            let gone = self.image.brokers().offline_replicas(from);
+            let is_led = from.has_leader() && !gone.contains(&from.leader);
+            let rest: Vec<i32> = from.isr.iter().copied().filter(|id| !gone.contains(id)).collect();
+            let to = match repair {
+                Repair::Leaders if !is_led => self.image.without_replicas(topic, from, |id| gone.contains(&id)),
+                Repair::Isrs | Repair::AfterFailover if is_led => PartitionRegistration { isr: rest, ..from.clone() },
+                Repair::AfterFailover => {
+                    let isr = if rest.is_empty() { from.isr.clone() } else { rest };
+                    PartitionRegistration { leader: LEADER_NONE, isr, ..from.clone() }
+                }
+                Repair::Leaders | Repair::Isrs => return None,
+            };
+            Some(to).filter(|to| (to.leader, &to.isr) != (from.leader, &from.isr))
+        });
+        self.write_changes(changes, io);
+    }
+
+    /// Gives partitions back to a broker that does not lead more than `leader.imbalance.per.broker.percentage` of its own.
+    pub(super) fn balance(&mut self, io: &mut Io<'_, '_>) {
+        let percentage: usize = self.layers().number("leader.imbalance.per.broker.percentage");
+        let is_imbalanced = |broker: &i32| {
+            let own = self.partitions_where(|it| it.replicas[0] == *broker);
+            own.iter().filter(|tp| !self.partition(tp).has_preferred_leader()).count() * 100 > own.len() * percentage
+        };
+        let imbalanced: Vec<i32> = self.live_brokers().into_iter().filter(is_imbalanced).collect();
+        let mut changes = self.changes_of(&self.image.maybe_balance_partition_leaders().records, Change::by_controller);
+        changes.retain(|Change { to, .. }| {
+            to.has_preferred_leader() && imbalanced.contains(&to.leader) && !to.is_reassigning()
+        });
+        self.next_balance = Some(io.ctx.after(self.layers().seconds("leader.imbalance.check.interval.seconds")));
+        self.write_changes(changes, io);
+    }
+
+    pub(super) fn resume_reassignments(&mut self, io: &mut Io<'_, '_>) {
+        self.next([Task::MoveReassignedLeaders]);
+        self.write_changes(self.changes_where(|_, from| from.is_reassigning().then(|| from.clone())), io);
+    }
+
+    /// The first of two steps that end a reassignment: a replica that stays leads.
+    pub(super) fn move_reassigned_leaders(&mut self, io: &mut Io<'_, '_>) {
+        self.next([Task::CompleteReassignments]);
+        let changes = self.changes_where(|topic, from| {
+            Some(PartitionRegistration { leader: self.image.after_reassignment(topic, from)?.leader, ..from.clone() })
+        });
+        self.write_changes(changes, io);
+    }
+
+    /// The second: the other replicas go.
+    pub(super) fn complete_reassignments(&mut self, io: &mut Io<'_, '_>) {
+        let changes = self.changes_where(|topic, from| self.image.after_reassignment(topic, from));
+        let mut going_on = self.partitions_where(PartitionRegistration::is_reassigning);
+        going_on.retain(|tp| changes.iter().all(|change| change.tp != *tp));
+        if self.reassigned_by_znode.take_if(|named| !named.iter().any(|tp| going_on.contains(tp))).is_some() {
+            self.next([Task::Delete(vec![znodes::REASSIGNMENTS.into()])]);
+        }
+        self.write_changes(changes, io);
+    }
+
+    /// What `kafka-reassign-partitions.sh --zookeeper` once asked for. The znode goes when it is done.
+    pub(super) fn reassign_as_znode_says(&mut self, znode: &Call, io: &mut Io<'_, '_>) {
+        let Some((data, _)) = znode.znode() else { return self.reassigned_by_znode = None };
+        let named = znodes::read_partitions(data);
+        let topic = |(tp, replicas): &(TopicPartition, Option<Vec<i32>>)| {
+            let replicas = replicas.as_ref()?.iter().copied().map(BrokerId).collect();
+            let partition =
+                ReassignablePartition::default().with_partition_index(tp.partition).with_replicas(Some(replicas));
+            Some(ReassignableTopic::default().with_name(topic_name(&tp.topic)).with_partitions(vec![partition]))
+        };
+        let request =
+            AlterPartitionReassignmentsRequest::default().with_topics(named.iter().filter_map(topic).collect());
+        let records = self.image.alter_partition_reassignments(&request).records;
+        self.reassigned_by_znode = Some(named.into_iter().map(|(tp, _)| tp).collect());
+        self.next([Task::MoveReassignedLeaders]);
+        self.write_changes(self.changes_of(&records, Change::by_controller), io);
+    }
+
+    /// What `kafka-preferred-replica-election.sh --zookeeper` once asked for.
+    pub(super) fn elect_as_znode_says(&mut self, znode: &Call, io: &mut Io<'_, '_>) {
+        let Some((data, _)) = znode.znode() else { return };
+        let topic = |(tp, _): (TopicPartition, _)| {
+            TopicPartitions::default().with_topic(topic_name(&tp.topic)).with_partitions(vec![tp.partition])
+        };
+        let topics = znodes::read_partitions(data).into_iter().map(topic).collect();
+        let outcome = self.image.elect_leaders(&ElectLeadersRequest::default().with_topic_partitions(Some(topics)));
+        let records = outcome.map(|outcome| outcome.records).unwrap_or_default();
+        self.next([Task::Delete(vec![znodes::PREFERRED_ELECTION.into()])]);
+        self.write_changes(self.changes_of(&records, Change::by_controller), io);
+    }
+}
+
+fn topic_name(name: &str) -> TopicName {
+    TopicName(StrBytes::from_string(name.to_owned()))
+}

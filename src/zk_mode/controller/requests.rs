@@ -1,0 +1,190 @@
+//! The requests that only the controller can answer. They come to the listener of its broker, like any other.
+
+use super::super::calls::{Call, get_data, set_data};
+use super::super::znodes;
+use super::sending::text;
+use super::{Asked, Change, Io, KafkaController, Task};
+use crate::base::{ConnId, TopicPartition};
+use crate::broker::Delegated;
+use crate::cluster::{ApiError, Controller, Outcome, PRODUCER_ID_BLOCK_SIZE, PartitionRegistration};
+use crate::machine::{Ctx, Fact};
+use crate::wire::controller_requests::{ControlBody, ControlMessage, ControlledShutdownResponse, RemainingPartition};
+use crate::wire::messages::{AllocateProducerIdsResponse, AlterPartitionRequest};
+use crate::wire::metadata_records::BrokerRegistrationChangeRecord;
+use crate::wire::{ErrorCode, Message, Request, RequestKind, ResponseKind, error_response};
+use std::sync::Arc;
+
+/// The answer that refuses a whole request.
+pub(in super::super) fn refusal(request: &Request, why: &ApiError) -> ResponseKind {
+    error_response(&request.body, request.version, why.error, why.message.as_deref())
+}
+
+/// Answers ControlledShutdown for a broker that is not the controller.
+pub(in super::super) fn refuse_shutdown(conn: ConnId, request: &ControlMessage, ctx: &mut Ctx<'_>) {
+    answer_shutdown(conn, request, ErrorCode::NOT_CONTROLLER, &[], ctx);
+}
+
+fn answer_shutdown(
+    conn: ConnId,
+    request: &ControlMessage,
+    error: ErrorCode,
+    led: &[TopicPartition],
+    ctx: &mut Ctx<'_>,
+) {
+    let remaining =
+        |tp: &TopicPartition| RemainingPartition { topic_name: text(&tp.topic), partition_index: tp.partition };
+    let answer =
+        ControlledShutdownResponse { error_code: error.0, remaining_partitions: led.iter().map(remaining).collect() };
+    ctx.send(conn, Message::Control(Arc::new(request.answer(ControlBody::ControlledShutdownResponse(answer)))));
+}
+
+/// A partition with one replica has nowhere to go, and holds up no shutdown.
+fn can_move_from(broker: i32, partition: &PartitionRegistration) -> bool {
+    partition.replicas.len() > 1 && partition.replicas.contains(&broker)
+}
+
+impl KafkaController {
+    pub(in super::super) fn request(&mut self, delegated: Delegated) {
+        self.tasks.push_back(Task::Request(Box::new(delegated)));
+    }
+
+    pub(in super::super) fn shut_down_broker(&mut self, conn: ConnId, request: Arc<ControlMessage>) {
+        self.tasks.push_back(Task::ShutDown(conn, request));
+    }
+
+    pub(super) fn serve(&mut self, delegated: Delegated, io: &mut Io<'_, '_>) {
+        let (request, image) = (delegated.request.clone(), &self.image);
+        let done = match &request.body {
+            RequestKind::AllocateProducerIds(body) => {
+                match image.brokers().check_epoch(body.broker_id.0, body.broker_epoch) {
+                    Ok(_) => {
+                        // It stays the first task until it has its block.
+                        self.next([Task::Request(Box::new(delegated))]);
+                        return self.ask(Asked::ProducerIds, vec![get_data(znodes::PRODUCER_IDS)], io);
+                    }
+                    Err(stale) => Err(stale),
+                }
+            }
+            RequestKind::AlterPartition(body) => alter_partition(image, body),
+            RequestKind::ElectLeaders(body) => image.elect_leaders(body).map(|outcome| outcome.map(Into::into)),
+            RequestKind::AlterPartitionReassignments(body) => {
+                Ok(image.alter_partition_reassignments(body).map(Into::into))
+            }
+            RequestKind::ListPartitionReassignments(body) => {
+                Ok(Outcome::unchanged(image.list_partition_reassignments(body).into()))
+            }
+            _ => Err(ErrorCode::UNSUPPORTED_VERSION.into()),
+        };
+        let outcome = done.unwrap_or_else(|why| Outcome::unchanged(refusal(&request, &why)));
+        let by = if matches!(request.body, RequestKind::AlterPartition(_)) {
+            Change::by_leader
+        } else {
+            Change::by_controller
+        };
+        let changes = self.changes_of(&outcome.records, by);
+        if changes.iter().any(|change| change.to.is_reassigning()) || self.reassigned_by_znode.is_some() {
+            self.next([Task::MoveReassignedLeaders]);
+        }
+        self.next([Task::Answer(Box::new((delegated, outcome.response)))]);
+        self.write_changes(changes, io);
+    }
+
+    pub(super) fn take_producer_ids(&mut self, block: &Call, io: &mut Io<'_, '_>) {
+        let Some(Task::Request(delegated)) = self.tasks.front() else {
+            unreachable!("the request stays the first task")
+        };
+        let RequestKind::AllocateProducerIds(asked) = &delegated.request.body else {
+            unreachable!("no other asks for a block")
+        };
+        match block.znode().and_then(|(data, stat)| Some((znodes::read_next_producer_id(data)?, stat.version))) {
+            Some((first, version)) => {
+                let taken = set_data(znodes::PRODUCER_IDS, znodes::producer_ids(asked.broker_id.0, first), version);
+                self.ask(Asked::ProducerIdsFrom(first), vec![taken], io);
+            }
+            None => self.answer_first(
+                AllocateProducerIdsResponse::default().with_error_code(ErrorCode::UNKNOWN_SERVER_ERROR.0),
+            ),
+        }
+    }
+
+    /// If the write was refused, the request is served again, with the next block.
+    pub(super) fn give_producer_ids(&mut self, first: i64, write: &Call) {
+        if write.error().is_none() {
+            let answer = AllocateProducerIdsResponse::default().with_producer_id_start(first.into());
+            self.answer_first(answer.with_producer_id_len(PRODUCER_ID_BLOCK_SIZE));
+        }
+    }
+
+    fn answer_first(&mut self, answer: AllocateProducerIdsResponse) {
+        let Some(Task::Request(delegated)) = self.tasks.pop_front() else {
+            unreachable!("the request stays the first task")
+        };
+        self.answers.push_back((*delegated, answer.into()));
+    }
+
+    /// Moves a broker's leaderships to others of the ISR, and takes it out of the ISRs in which it follows.
+    pub(super) fn shut_down(&mut self, conn: ConnId, request: Arc<ControlMessage>, io: &mut Io<'_, '_>) {
+        let ControlBody::ControlledShutdown(asked) = &request.body else { return };
+        let (broker_id, broker_epoch) = (asked.broker_id, asked.broker_epoch);
+        let error = match self.image.brokers().registration(broker_id) {
+            None => ErrorCode::BROKER_NOT_AVAILABLE,
+            Some(known) if known.epoch != broker_epoch => ErrorCode::STALE_BROKER_EPOCH,
+            Some(_) => ErrorCode::NONE,
+        };
+        if error != ErrorCode::NONE {
+            return answer_shutdown(conn, &request, error, &[], io.ctx);
+        }
+        if self.image.brokers().is_active(broker_id) {
+            let record = BrokerRegistrationChangeRecord {
+                broker_id,
+                broker_epoch,
+                in_controlled_shutdown: 1,
+                ..Default::default()
+            };
+            self.image.replay(&record.into(), 0);
+            io.ctx.fact(Fact::ControlledShutdown { broker: broker_id });
+        }
+        let followed = self.partitions_where(|it| can_move_from(broker_id, it) && it.leader != broker_id);
+        let followed: Vec<_> = followed.into_iter().map(|tp| (tp.clone(), self.partition(&tp).leader_epoch)).collect();
+        self.send_stop_replica(broker_id, &followed, false, io.ctx);
+        let changes = self.changes_where(|topic, from| {
+            let is_in_sync = can_move_from(broker_id, from) && from.isr.contains(&broker_id);
+            let to = is_in_sync.then(|| self.image.without_replicas(topic, from, |id| id == broker_id))?;
+            // Nobody is elected uncleanly while the leader still runs.
+            from.isr.contains(&to.leader).then_some(to)
+        });
+        self.next([Task::AnswerShutdown(conn, request)]);
+        self.write_changes(changes, io);
+    }
+
+    pub(super) fn answer_shutdown(&self, conn: ConnId, request: &ControlMessage, ctx: &mut Ctx<'_>) {
+        let led = self.partitions_where(|it| can_move_from(request.asker, it) && it.leader == request.asker);
+        answer_shutdown(conn, request, ErrorCode::NONE, &led, ctx);
+    }
+}
+
+/// AlterPartition by the rules of `cluster`, with two differences.
+fn alter_partition(image: &Controller, request: &AlterPartitionRequest) -> Result<Outcome<ResponseKind>, ApiError> {
+    let (mut image, mut request) = (image.clone(), request.clone());
+    for topic in &mut request.topics {
+        for asked in &mut topic.partitions {
+            let known = image.topics().by_id(topic.topic_id).and_then(|it| it.partitions.get(&asked.partition_index));
+            let Some(known) = known.cloned() else { continue };
+            // A leader whose answer was lost asks again. No LeaderAndIsr would ever tell it that it has what it wants.
+            let isr = asked.new_isr.iter().chain(asked.new_isr_with_epochs.iter().map(|it| &it.broker_id));
+            if asked.partition_epoch < known.partition_epoch && isr.map(|id| id.0).eq(known.isr.iter().copied()) {
+                asked.partition_epoch = known.partition_epoch;
+            }
+            // The controller ends a reassignment in steps of its own.
+            if known.is_reassigning() {
+                let offline = image.brokers().offline_replicas(&known);
+                let settled = known.without_reassignment();
+                image.replay(
+                    &settled.replacing_record(topic.topic_id, asked.partition_index, |id| offline.contains(&id)),
+                    0,
+                );
+            }
+        }
+    }
+    Ok(image.alter_partition(&request)?.map(Into::into))
+}

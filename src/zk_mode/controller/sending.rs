@@ -1,0 +1,233 @@
+//! The requests that the controller sends to brokers (`ControllerBrokerRequestBatch`), and what it makes of the answers.
+//!
+//! LeaderAndIsr goes to a partition's live replicas, UpdateMetadata to all live brokers, StopReplica to replicas that are
+//! to stop. One broker gets them in this order.
+
+use super::{Change, KafkaController, Repair, Task};
+use crate::base::{SortedMap, SortedSet, TopicPartition, by_topic};
+use crate::cluster::{BrokerRegistration, PartitionRegistration, TopicInfo};
+use crate::machine::Ctx;
+use crate::wire::controller_requests::{
+    ControlBody, LeaderAndIsrPartition, LeaderAndIsrRequest, LeaderAndIsrResponse, LeaderAndIsrTopic, LiveBroker,
+    LiveEndpoint, LiveLeader, StopReplicaPartition, StopReplicaRequest, StopReplicaTopic, UpdateMetadataPartition,
+    UpdateMetadataRequest, UpdateMetadataTopic,
+};
+use crate::wire::metadata_records::BrokerEndpoint;
+use crate::wire::{ErrorCode, StrBytes};
+use std::sync::Arc;
+
+pub(super) fn text(text: &str) -> StrBytes {
+    StrBytes::from_string(text.to_owned())
+}
+
+impl KafkaController {
+    /// Tells the brokers of changes that are written. A leader that has asked for one hears of it by the answer.
+    pub(super) fn send_changes(&mut self, changes: &[Change], ctx: &mut Ctx<'_>) {
+        let brokers = self.live_brokers();
+        let elected =
+            || changes.iter().filter(|it| it.from.as_ref().is_none_or(|from| from.leader_epoch < it.to.leader_epoch));
+        for &broker in &brokers {
+            // A broker that is shutting down was told to stop following. It must still hear that it leads no more.
+            let is_active = self.image.brokers().is_active(broker);
+            let leads =
+                |it: &Change| it.to.leader == broker || it.from.as_ref().is_some_and(|from| from.leader == broker);
+            let told: Vec<TopicPartition> =
+                elected().filter(|it| is_active || leads(it)).map(|it| it.tp.clone()).collect();
+            let is_new = |it: &&Change| it.from.as_ref().is_none_or(|from| !from.replicas.contains(&broker));
+            let new: SortedSet<&TopicPartition> = elected().filter(is_new).map(|it| &it.tp).collect();
+            self.send_leader_and_isr(broker, &told, |tp| new.contains(tp), ctx);
+        }
+        self.send_update_metadata(&brokers, &changes.iter().map(|it| it.tp.clone()).collect::<Vec<_>>(), ctx);
+        for broker in brokers {
+            let removed = changes.iter().filter(|it| it.removed().any(|id| id == broker));
+            let removed: Vec<_> = removed.map(|it| (it.tp.clone(), it.to.leader_epoch)).collect();
+            self.send_stop_replica(broker, &removed, false, ctx);
+            self.send_stop_replica(broker, &removed, true, ctx);
+        }
+    }
+
+    /// Tells the brokers how partitions stand. One that knows it already answers STALE_CONTROLLER_EPOCH, which is no error.
+    pub(super) fn announce(&mut self, partitions: &[TopicPartition], ctx: &mut Ctx<'_>) {
+        let brokers = self.live_brokers();
+        brokers.iter().for_each(|broker| self.send_leader_and_isr(*broker, partitions, |_| false, ctx));
+        self.send_update_metadata(&brokers, partitions, ctx);
+    }
+
+    pub(super) fn remind(&mut self, brokers: &[i32], ctx: &mut Ctx<'_>) {
+        self.announce(&self.partitions_where(|it| it.replicas.iter().any(|id| brokers.contains(id))), ctx);
+    }
+
+    /// The topics of partitions, each with the indexes of those.
+    fn by_topic<'a>(
+        &self,
+        partitions: impl IntoIterator<Item = &'a TopicPartition>,
+    ) -> impl Iterator<Item = (&TopicInfo, Vec<i32>)> {
+        let known = |(name, indexes): (Arc<str>, Vec<i32>)| Some((self.image.topics().by_name(&name)?, indexes));
+        by_topic(partitions).into_iter().filter_map(known)
+    }
+
+    /// Sends a broker those of the partitions that it has a replica of.
+    pub(super) fn send_leader_and_isr(
+        &mut self,
+        broker: i32,
+        partitions: &[TopicPartition],
+        is_new: impl Fn(&TopicPartition) -> bool,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let own: Vec<&TopicPartition> =
+            partitions.iter().filter(|tp| self.partition(tp).replicas.contains(&broker)).collect();
+        if own.is_empty() {
+            return;
+        }
+        let topic = |(topic, indexes): (&TopicInfo, Vec<i32>)| {
+            let state = |partition_index: i32| {
+                let it = &topic.partitions[&partition_index];
+                LeaderAndIsrPartition {
+                    partition_index,
+                    controller_epoch: self.epoch.number,
+                    leader: it.leader,
+                    leader_epoch: it.leader_epoch,
+                    isr: it.isr.clone(),
+                    partition_epoch: it.partition_epoch,
+                    replicas: it.replicas.clone(),
+                    adding_replicas: it.adding_replicas.clone(),
+                    removing_replicas: it.removing_replicas.clone(),
+                    is_new: is_new(&TopicPartition::new(topic.name.clone(), partition_index)),
+                    leader_recovery_state: it.leader_recovery_state.value(),
+                }
+            };
+            LeaderAndIsrTopic {
+                topic_name: text(&topic.name),
+                topic_id: topic.id,
+                partition_states: indexes.into_iter().map(state).collect(),
+            }
+        };
+        let live = |broker_id: i32| {
+            let at = self.image.brokers().endpoint(broker_id)?;
+            Some(LiveLeader { broker_id, host_name: text(&at.host), port: at.port.into() })
+        };
+        let leaders: SortedSet<i32> = own.iter().map(|tp| self.partition(tp).leader).collect();
+        let request = LeaderAndIsrRequest {
+            controller_id: self.image.settings.node_id,
+            controller_epoch: self.epoch.number,
+            broker_epoch: self.broker_epoch(broker),
+            topic_states: self.by_topic(own).map(topic).collect(),
+            live_leaders: leaders.into_iter().filter_map(live).collect(),
+            ..Default::default()
+        };
+        self.send(broker, ControlBody::LeaderAndIsr(request), ctx);
+    }
+
+    pub(super) fn send_update_metadata(&mut self, brokers: &[i32], partitions: &[TopicPartition], ctx: &mut Ctx<'_>) {
+        let topic = |(topic, indexes): (&TopicInfo, Vec<i32>)| {
+            let states = indexes.into_iter().map(|index| self.metadata_state(index, &topic.partitions[&index]));
+            UpdateMetadataTopic {
+                topic_name: text(&topic.name),
+                topic_id: topic.id,
+                partition_states: states.collect(),
+            }
+        };
+        let topics: Vec<UpdateMetadataTopic> = self.by_topic(partitions).map(topic).collect();
+        self.send_topics(brokers, topics, ctx);
+    }
+
+    pub(super) fn metadata_state(&self, partition_index: i32, it: &PartitionRegistration) -> UpdateMetadataPartition {
+        UpdateMetadataPartition {
+            partition_index,
+            controller_epoch: self.epoch.number,
+            leader: it.leader,
+            leader_epoch: it.leader_epoch,
+            isr: it.isr.clone(),
+            zk_version: it.partition_epoch,
+            replicas: it.replicas.clone(),
+            offline_replicas: self.image.brokers().offline_replicas(it),
+        }
+    }
+
+    /// Sends UpdateMetadata with these topics.
+    pub(super) fn send_topics(&mut self, brokers: &[i32], topic_states: Vec<UpdateMetadataTopic>, ctx: &mut Ctx<'_>) {
+        let endpoint = |it: &BrokerEndpoint| LiveEndpoint {
+            port: it.port.into(),
+            host: it.host.clone(),
+            listener: it.name.clone(),
+            security_protocol: it.security_protocol,
+        };
+        let live = |it: &BrokerRegistration| LiveBroker {
+            id: it.id,
+            endpoints: it.endpoints.iter().map(endpoint).collect(),
+            rack: it.rack.as_deref().map(text),
+        };
+        let request = UpdateMetadataRequest {
+            controller_id: self.image.settings.node_id,
+            controller_epoch: self.epoch.number,
+            topic_states,
+            live_brokers: self.image.brokers().iter().map(live).collect(),
+            ..Default::default()
+        };
+        for &broker in brokers {
+            let request = UpdateMetadataRequest { broker_epoch: self.broker_epoch(broker), ..request.clone() };
+            self.send(broker, ControlBody::UpdateMetadata(request), ctx);
+        }
+    }
+
+    /// Sends a broker partitions to stop, each with its leader epoch.
+    pub(super) fn send_stop_replica(
+        &mut self,
+        broker: i32,
+        partitions: &[(TopicPartition, i32)],
+        delete_partition: bool,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let mut topics: SortedMap<&str, Vec<StopReplicaPartition>> = SortedMap::new();
+        for (tp, leader_epoch) in partitions {
+            let state =
+                StopReplicaPartition { partition_index: tp.partition, leader_epoch: *leader_epoch, delete_partition };
+            topics.entry(&tp.topic).or_default().push(state);
+        }
+        let topic = |(name, partition_states)| StopReplicaTopic { topic_name: text(name), partition_states };
+        let request = StopReplicaRequest {
+            controller_id: self.image.settings.node_id,
+            controller_epoch: self.epoch.number,
+            broker_epoch: self.broker_epoch(broker),
+            topic_states: topics.into_iter().map(topic).collect(),
+            ..Default::default()
+        };
+        if !partitions.is_empty() {
+            self.send(broker, ControlBody::StopReplica(request), ctx);
+        }
+    }
+
+    fn broker_epoch(&self, broker: i32) -> i64 {
+        self.image.brokers().registration(broker).map_or(-1, |it| it.epoch)
+    }
+
+    fn send(&mut self, broker: i32, request: ControlBody, ctx: &mut Ctx<'_>) {
+        if let Some(channel) = self.channels.get_mut(&broker) {
+            channel.send(request, ctx);
+        }
+    }
+
+    /// A broker that refuses a whole request has registered again, and will be told everything when the controller sees that.
+    pub(super) fn broker_answered(&mut self, broker: i32, request: &ControlBody, response: &ControlBody) {
+        match (request, response) {
+            (_, ControlBody::LeaderAndIsrResponse(answer)) => self.note_offline_replicas(broker, answer),
+            (ControlBody::StopReplica(request), ControlBody::StopReplicaResponse(answer)) if answer.error_code == 0 => {
+                self.replicas_stopped(broker, request);
+            }
+            _ => {}
+        }
+    }
+
+    fn note_offline_replicas(&mut self, broker: i32, answer: &LeaderAndIsrResponse) {
+        let before = self.offline.len();
+        for topic in &answer.topics {
+            let Some(name) = self.image.topics().by_id(topic.topic_id).map(|it| it.name.clone()) else { continue };
+            for failed in topic.partition_errors.iter().filter(|it| it.error_code == ErrorCode::KAFKA_STORAGE_ERROR.0) {
+                self.set_offline(&TopicPartition::new(name.clone(), failed.partition_index), broker, true);
+            }
+        }
+        if self.offline.len() > before {
+            self.tasks.extend([Task::Repair(Repair::Leaders), Task::Repair(Repair::Isrs), Task::Remind(vec![broker])]);
+        }
+    }
+}

@@ -1,0 +1,213 @@
+//! What the controller reads when a watch fires.
+//!
+//! A watch fires once and carries no data. So the controller reads the znode again, which sets the next watch, and compares
+//! what it finds with what it knows. It learns even of a topic that its own broker has created in this way.
+
+use super::super::calls::{Call, get_data, watch_children, watch_data, watch_exists};
+use super::super::channel::Channel;
+use super::super::znodes::{self, Assignment};
+use super::{Asked, Io, KafkaController, Repair, Task};
+use crate::base::TopicPartition;
+use crate::cluster::{LEADER_NONE, PartitionRegistration, ResourceType, check_topic_name};
+use crate::machine::{Ctx, Fact, ZkModeFact};
+use crate::wire::metadata_records::{RegisterBrokerRecord, RemoveTopicRecord, UnregisterBrokerRecord};
+use std::sync::Arc;
+
+/// What the controller watches.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Watched {
+    Brokers,
+    Topics,
+    /// A topic's assignment, to which partitions are added.
+    Topic(Arc<str>),
+    Deletions,
+    Reassignments,
+    PreferredElection,
+    LogDirEvents,
+}
+
+/// What a new controller reads before it acts, and after.
+pub(super) const EVERYTHING: [Watched; 3] = [Watched::Brokers, Watched::Topics, Watched::Deletions];
+pub(super) const REQUESTS: [Watched; 3] = [Watched::Reassignments, Watched::PreferredElection, Watched::LogDirEvents];
+
+/// What it is reading.
+#[derive(Clone, Debug)]
+pub(super) enum Reading {
+    First(Watched),
+    Brokers,
+    /// Assignments and configs.
+    Topics,
+    States(Vec<TopicPartition>),
+    LogDirEvents,
+}
+
+impl KafkaController {
+    pub(in super::super) fn watch_fired(&mut self, path: &str) {
+        let watched = match (path, znodes::child_name(znodes::TOPICS, path)) {
+            (_, Some(topic)) => Watched::Topic(topic.into()),
+            (znodes::TOPICS, _) => Watched::Topics,
+            (znodes::DELETIONS, _) => Watched::Deletions,
+            (znodes::REASSIGNMENTS, _) => Watched::Reassignments,
+            (znodes::PREFERRED_ELECTION, _) => Watched::PreferredElection,
+            (znodes::LOG_DIR_EVENTS, _) => Watched::LogDirEvents,
+            _ if path.starts_with(znodes::BROKERS) => Watched::Brokers,
+            _ => return,
+        };
+        if !self.tasks.iter().any(|task| matches!(task, Task::Read(queued) if *queued == watched)) {
+            self.tasks.push_back(Task::Read(watched));
+        }
+    }
+
+    pub(super) fn read(&mut self, watched: Watched, io: &mut Io<'_, '_>) {
+        let ops = match &watched {
+            Watched::Brokers => vec![watch_children(znodes::BROKERS)],
+            Watched::Topics => vec![watch_children(znodes::TOPICS)],
+            Watched::Topic(topic) if self.image.topics().by_name(topic).is_none() => return,
+            Watched::Topic(topic) => vec![watch_data(znodes::child(znodes::TOPICS, topic))],
+            Watched::Deletions => vec![watch_children(znodes::DELETIONS)],
+            Watched::Reassignments => vec![watch_exists(znodes::REASSIGNMENTS), get_data(znodes::REASSIGNMENTS)],
+            Watched::PreferredElection => {
+                vec![watch_exists(znodes::PREFERRED_ELECTION), get_data(znodes::PREFERRED_ELECTION)]
+            }
+            Watched::LogDirEvents => vec![watch_children(znodes::LOG_DIR_EVENTS)],
+        };
+        self.ask(Asked::Read(Reading::First(watched)), ops, io);
+    }
+
+    pub(super) fn take_in(&mut self, reading: Reading, calls: &[Call], io: &mut Io<'_, '_>) {
+        let children = |read: fn(String) -> _| {
+            calls[0].children().iter().map(|name| read(znodes::child(calls[0].path(), name))).collect()
+        };
+        match reading {
+            Reading::First(Watched::Brokers) => self.ask(Asked::Read(Reading::Brokers), children(watch_data), io),
+            Reading::Brokers => self.take_in_brokers(calls, io.ctx),
+            Reading::First(Watched::Topics) => self.read_new_topics(calls[0].children(), io),
+            Reading::First(Watched::Topic(_)) | Reading::Topics => self.take_in_topics(calls, io),
+            Reading::States(partitions) => self.take_in_states(&partitions, calls),
+            Reading::First(Watched::Deletions) => self.take_in_deletions(calls[0].children(), io.ctx),
+            Reading::First(Watched::Reassignments) => self.reassign_as_znode_says(&calls[1], io),
+            Reading::First(Watched::PreferredElection) => self.elect_as_znode_says(&calls[1], io),
+            Reading::First(Watched::LogDirEvents) => {
+                self.ask(Asked::Read(Reading::LogDirEvents), children(get_data), io)
+            }
+            // A note does not say which replicas are lost. The broker's answer to LeaderAndIsr does.
+            Reading::LogDirEvents if !calls.is_empty() => {
+                let brokers = calls.iter().filter_map(|note| znodes::read_log_dir_event(note.data())).collect();
+                self.next([Task::Remind(brokers), Task::Delete(calls.iter().map(|note| note.path().into()).collect())]);
+            }
+            Reading::LogDirEvents => {}
+        }
+    }
+
+    /// A broker whose znode was created again has been gone in between, and is treated so.
+    fn take_in_brokers(&mut self, calls: &[Call], ctx: &mut Ctx<'_>) {
+        let read = |call: &Call| {
+            let (data, stat) = call.znode()?;
+            znodes::read_broker(znodes::child_name(znodes::BROKERS, call.path())?, stat.czxid, data)
+        };
+        let mut live: Vec<RegisterBrokerRecord> = calls.iter().filter_map(read).collect();
+        let known: Vec<(i32, i64)> = self.image.brokers().iter().map(|broker| (broker.id, broker.epoch)).collect();
+        let is_live = |known: &&(i32, i64)| live.iter().any(|it| (it.broker_id, it.broker_epoch) == **known);
+        let gone: Vec<(i32, i64)> = known.iter().filter(|known| !is_live(known)).copied().collect();
+        for &(broker_id, broker_epoch) in &gone {
+            ctx.fact(Fact::ZkMode(ZkModeFact::BrokerGone { broker: broker_id }));
+            self.image.replay(&UnregisterBrokerRecord { broker_id, broker_epoch }.into(), 0);
+            self.channels.remove(&broker_id).inspect(|channel| channel.close(ctx));
+            self.forget_offline_replicas(broker_id);
+        }
+        live.retain(|it| !known.contains(&(it.broker_id, it.broker_epoch)));
+        if !live.is_empty() {
+            self.next([Task::Join(live)]);
+        }
+        if !gone.is_empty() {
+            let gone = gone.into_iter().map(|(id, _)| id).collect();
+            self.next([Task::Repair(Repair::Leaders), Task::Repair(Repair::Isrs), Task::Remind(gone)]);
+        }
+    }
+
+    /// The others hear of the new brokers, and the new ones of everything.
+    pub(super) fn join(&mut self, brokers: Vec<RegisterBrokerRecord>, ctx: &mut Ctx<'_>) {
+        let (others, new) = (self.live_brokers(), brokers.iter().map(|it| it.broker_id).collect::<Vec<_>>());
+        for broker in brokers {
+            let id = broker.broker_id;
+            self.image.replay(&broker.into(), 0);
+            let endpoint = self.image.brokers().endpoint(id).expect("a broker that was read has a listener");
+            self.channels.insert(id, Channel::new(self.image.settings.node_id, endpoint));
+        }
+        if !self.is_ready {
+            return;
+        }
+        new.iter().for_each(|broker| ctx.fact(Fact::ZkMode(ZkModeFact::BrokerJoined { broker: *broker })));
+        self.send_update_metadata(&others, &[], ctx);
+        self.send_update_metadata(&new, &self.partitions_where(|_| true), ctx);
+        let theirs = self.partitions_where(|partition| partition.replicas.iter().any(|id| new.contains(id)));
+        for broker in &new {
+            self.send_leader_and_isr(*broker, &theirs, |_| false, ctx);
+        }
+        if !theirs.is_empty() {
+            self.send_update_metadata(&self.live_brokers(), &theirs, ctx);
+        }
+        for topic in self.deleting.keys().cloned().collect::<Vec<_>>() {
+            self.send_deletion(&topic, &new, ctx);
+        }
+        self.next([Task::Repair(Repair::Leaders), Task::MoveReassignedLeaders]);
+    }
+
+    fn read_new_topics(&mut self, names: &[String], io: &mut Io<'_, '_>) {
+        // Somebody has deleted their znodes by hand. Nobody tells the brokers, which go on serving them.
+        let is_gone = |name: &str| names.binary_search_by(|known| known.as_str().cmp(name)).is_err();
+        let gone: Vec<_> =
+            self.image.topics().iter().filter(|it| is_gone(&it.name)).map(|it| (it.id, it.name.clone())).collect();
+        for (topic_id, topic) in gone {
+            self.image.replay(&RemoveTopicRecord { topic_id }.into(), 0);
+            io.ctx.fact(Fact::TopicDeleted { topic });
+        }
+        let is_known = |name: &str| self.image.topics().by_name(name).is_some() || self.deleting.contains_key(name);
+        let new = names.iter().filter(|name| !is_known(name) && check_topic_name(name).is_ok());
+        let ops = new.flat_map(|name| {
+            [watch_data(znodes::child(znodes::TOPICS, name)), get_data(znodes::child(znodes::TOPIC_CONFIGS, name))]
+        });
+        self.ask(Asked::Read(Reading::Topics), ops.collect(), io);
+    }
+
+    fn take_in_topics(&mut self, calls: &[Call], io: &mut Io<'_, '_>) {
+        for call in calls {
+            if let Some(entity @ (_, name)) = &znodes::config_entity(call.path()) {
+                self.image.replace_configs_of(ResourceType::Topic, name, &znodes::read_configs(entity, call.data()));
+            }
+            let Some((name, assignment)) =
+                znodes::child_name(znodes::TOPICS, call.path()).zip(Assignment::read(call.data()))
+            else {
+                continue;
+            };
+            let (named, with_id) = (self.image.topics().by_name(name), self.image.topics().by_id(assignment.topic_id));
+            let is_taken =
+                self.growing.iter().any(|(other, it)| **other != *name && it.topic_id == assignment.topic_id);
+            if named.map(|it| it.id) == with_id.map(|it| it.id) && !is_taken {
+                self.growing.insert(name.into(), assignment);
+            }
+        }
+        if self.is_ready {
+            return self.next([Task::CreatePartitions]);
+        }
+        let of_topic = |(name, it): (&Arc<str>, &Assignment)| {
+            (0..it.partitions.len() as i32).map(|index| TopicPartition::new(name.clone(), index)).collect::<Vec<_>>()
+        };
+        let partitions: Vec<TopicPartition> = self.growing.iter().flat_map(of_topic).collect();
+        let ops = partitions.iter().map(|tp| get_data(znodes::state_path(tp))).collect();
+        self.ask(Asked::Read(Reading::States(partitions)), ops, io);
+    }
+
+    fn take_in_states(&mut self, partitions: &[TopicPartition], calls: &[Call]) {
+        for (tp, call) in partitions.iter().zip(calls) {
+            let Some((data, stat)) = call.znode() else { continue };
+            let assignment = &self.growing[&tp.topic];
+            let assigned = &assignment.partitions[tp.partition as usize];
+            // A state that cannot be read is written again with the next election.
+            let unled =
+                || PartitionRegistration { leader: LEADER_NONE, partition_epoch: stat.version, ..assigned.clone() };
+            let partition = znodes::read_state(assigned, stat.version, data).unwrap_or_else(unled);
+            self.put_partition(tp, assignment.topic_id, &partition);
+        }
+    }
+}

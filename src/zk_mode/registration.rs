@@ -1,0 +1,111 @@
+//! How a broker comes into service (`KafkaServer.startup`): it creates Kafka's znodes, reads the configs, opens its logs
+//! and registers under `/brokers/ids`.
+//!
+//! The registration is ephemeral, and belongs to the session and not to the broker. So a broker that starts again before
+//! its old session has expired finds its own old znode, and exits.
+
+use super::calls::{self, Call, create, get_data, set_data, watch_exists};
+use super::{KafkaServer, Turn, znodes};
+use crate::machine::{Ctx, Fact};
+use crate::wire::zookeeper::{Answer, CreateMode, Op, ZkError};
+
+/// What a broker has asked ZooKeeper for.
+#[derive(Clone, Debug)]
+pub(super) enum Step {
+    /// To create the last of these znodes. The others are still to do, and then the cluster's id if that is not among them.
+    Create {
+        left: Vec<(String, Option<String>)>,
+        has_cluster_id: bool,
+    },
+    ClusterId,
+    Register,
+    /// Whose the znode is that was there already.
+    Owner,
+}
+
+impl KafkaServer {
+    /// Does what a new session begins with: the first one, or one after an expiry.
+    pub(super) fn begin_session(&mut self, ctx: &mut Ctx<'_>) {
+        match self.broker.epoch() {
+            None => self.create_paths(ctx),
+            Some(_) => self.read_all_configs(ctx),
+        }
+    }
+
+    pub(super) fn create_paths(&mut self, ctx: &mut Ctx<'_>) {
+        let left = znodes::PERSISTENT.iter().rev().map(|path| ((*path).to_owned(), None)).collect();
+        self.create_last(left, false, ctx);
+    }
+
+    fn create_last(&mut self, left: Vec<(String, Option<String>)>, has_cluster_id: bool, ctx: &mut Ctx<'_>) {
+        match left.last().cloned() {
+            Some((path, data)) => self.ask_as_member(Step::Create { left, has_cluster_id }, create(path, data), ctx),
+            None if has_cluster_id => self.read_all_configs(ctx),
+            None => self.ask_as_member(Step::ClusterId, get_data(znodes::CLUSTER_ID), ctx),
+        }
+    }
+
+    /// It knows the configs: it opens its logs, if they are not open yet, and registers.
+    pub(super) fn register(&mut self, turn: &mut Turn<'_, '_>) {
+        self.with_broker(turn, |broker, serving| broker.open_logs(serving));
+        self.calls.ask(calls::Step::Nothing, vec![watch_exists(znodes::FEATURE)], turn.ctx);
+        let path = self.own_path();
+        let data = znodes::broker(&self.listeners, self.broker.rack(), turn.ctx.wall_clock_ms());
+        // The answer to a create has no zxid, and that to a setData has.
+        let ops =
+            vec![Op::Create { path: path.clone(), data: None, mode: CreateMode::Ephemeral }, set_data(path, data, 0)];
+        self.ask_as_member(Step::Register, Op::Multi(ops), turn.ctx);
+    }
+
+    pub(super) fn registration_step(&mut self, step: Step, calls: &[Call], turn: &mut Turn<'_, '_>) {
+        let call = &calls[0];
+        match step {
+            Step::Create { mut left, has_cluster_id } => {
+                match call.path().rsplit_once('/').filter(|_| call.error() == Some(ZkError::NoNode)) {
+                    Some((parent, _)) => left.push((parent.to_owned(), None)),
+                    None => drop(left.pop()),
+                }
+                self.create_last(left, has_cluster_id, turn.ctx);
+            }
+            Step::ClusterId => {
+                let id = (znodes::CLUSTER_ID.to_owned(), Some(znodes::cluster_id(&self.settings.cluster_id)));
+                self.create_last(call.error().map(|_| id).into_iter().collect(), true, turn.ctx);
+            }
+            Step::Register => match &call.reply {
+                Ok(Answer::Multi(answers)) if let [_, Answer::Stat(stat)] = &answers[..] => {
+                    self.registered(stat.czxid, turn)
+                }
+                Err(refusal) if refusal.error == ZkError::NodeExists => {
+                    self.ask_as_member(Step::Owner, get_data(self.own_path()), turn.ctx);
+                }
+                _ => self.create_paths(turn.ctx),
+            },
+            Step::Owner => match call.znode() {
+                Some((_, stat)) if self.calls.owns_znode(stat) => self.registered(stat.czxid, turn),
+                Some((_, stat)) => {
+                    let (path, owner) = (self.own_path(), stat.ephemeral_owner);
+                    let reason = format!(
+                        "NodeExistsException: {path} still belongs to session {owner:#x}. The broker can start when that \
+                         session has expired"
+                    );
+                    self.halt(reason, turn.ctx);
+                }
+                None => self.register(turn),
+            },
+        }
+    }
+
+    fn registered(&mut self, epoch: i64, turn: &mut Turn<'_, '_>) {
+        turn.ctx.fact(Fact::BrokerRegistered { broker: self.broker.id(), epoch });
+        self.with_broker(turn, |broker, serving| broker.registered(epoch, serving));
+        self.look_for_controller(turn.ctx);
+    }
+
+    fn own_path(&self) -> String {
+        znodes::child(znodes::BROKERS, self.broker.id())
+    }
+
+    fn ask_as_member(&mut self, step: Step, op: Op, ctx: &mut Ctx<'_>) {
+        self.calls.ask(calls::Step::Registration(step), vec![op], ctx);
+    }
+}

@@ -1,0 +1,372 @@
+//! Where Kafka 3.9 keeps what in ZooKeeper, and in which JSON (`ZkData`).
+//!
+//! Anybody can write a znode with `zookeeper-shell.sh`. So every reader here gives `None` for what it cannot use.
+
+use crate::base::{Json, SortedMap, SortedSet, TopicPartition, uuid_from_text, uuid_text};
+use crate::broker::Listener;
+use crate::cluster::{
+    ConfigMap, LEADER_NONE, LeaderRecoveryState, PRODUCER_ID_BLOCK_SIZE, PartitionRegistration, ResourceType,
+    check_dynamic_broker_configs, config_defs,
+};
+use crate::wire::StrBytes;
+use crate::wire::metadata_records::{BrokerEndpoint, RegisterBrokerRecord};
+use std::sync::Arc;
+use uuid::Uuid;
+
+pub(super) const BROKERS: &str = "/brokers/ids";
+pub(super) const TOPICS: &str = "/brokers/topics";
+pub(super) const CLUSTER_ID: &str = "/cluster/id";
+pub(super) const CONTROLLER: &str = "/controller";
+pub(super) const CONTROLLER_EPOCH: &str = "/controller_epoch";
+pub(super) const FEATURE: &str = "/feature";
+pub(super) const CONFIG_CHANGES: &str = "/config/changes";
+pub(super) const TOPIC_CONFIGS: &str = "/config/topics";
+pub(super) const DELETIONS: &str = "/admin/delete_topics";
+pub(super) const REASSIGNMENTS: &str = "/admin/reassign_partitions";
+pub(super) const PREFERRED_ELECTION: &str = "/admin/preferred_replica_election";
+pub(super) const PRODUCER_IDS: &str = "/latest_producer_id_block";
+pub(super) const LOG_DIR_EVENTS: &str = "/log_dir_event_notification";
+pub(super) const ISR_CHANGES: &str = "/isr_change_notification";
+
+/// What every broker creates when it starts, in this order, without looking first.
+pub(super) const PERSISTENT: [&str; 14] = [
+    "/consumers",
+    BROKERS,
+    TOPICS,
+    CONFIG_CHANGES,
+    DELETIONS,
+    "/brokers/seqid",
+    ISR_CHANGES,
+    PRODUCER_IDS,
+    LOG_DIR_EVENTS,
+    TOPIC_CONFIGS,
+    "/config/clients",
+    "/config/users",
+    "/config/brokers",
+    "/config/ips",
+];
+
+/// What `/feature` holds: features are on, and there are none.
+pub(super) const NO_FEATURES: &str = r#"{"features":{},"version":2,"status":1}"#;
+
+/// The name of the configs of all brokers.
+const DEFAULT_ENTITY: &str = "<default>";
+
+/// The path of a child.
+pub(super) fn child(parent: &str, name: impl std::fmt::Display) -> String {
+    format!("{parent}/{name}")
+}
+
+/// The name of the child of `parent` that a path is, if it is one.
+pub(super) fn child_name<'a>(parent: &str, path: &'a str) -> Option<&'a str> {
+    path.strip_prefix(parent)?.strip_prefix('/').filter(|name| !name.contains('/'))
+}
+
+pub(super) fn partitions_path(topic: &str) -> String {
+    format!("{TOPICS}/{topic}/partitions")
+}
+
+pub(super) fn partition_path(tp: &TopicPartition) -> String {
+    child(&partitions_path(&tp.topic), tp.partition)
+}
+
+pub(super) fn state_path(tp: &TopicPartition) -> String {
+    child(&partition_path(tp), "state")
+}
+
+/// What has configs: a topic, a broker, or with an empty name all brokers.
+pub(super) type Entity = (ResourceType, Arc<str>);
+
+/// An entity as notes under `/config/changes` name it: `topics/orders`.
+fn entity_path((kind, name): &Entity) -> String {
+    match kind {
+        ResourceType::Topic => child("topics", name),
+        _ => child("brokers", if name.is_empty() { DEFAULT_ENTITY } else { name }),
+    }
+}
+
+fn entity_of(path: &str) -> Option<Entity> {
+    match path.split_once('/').filter(|(_, name)| !name.is_empty() && !name.contains('/'))? {
+        ("topics", name) => Some((ResourceType::Topic, name.into())),
+        ("brokers", name) => Some((ResourceType::Broker, if name == DEFAULT_ENTITY { "" } else { name }.into())),
+        _ => None,
+    }
+}
+
+pub(super) fn config_path(entity: &Entity) -> String {
+    child("/config", entity_path(entity))
+}
+
+/// Whose configs lie at a path.
+pub(super) fn config_entity(path: &str) -> Option<Entity> {
+    entity_of(path.strip_prefix("/config/")?)
+}
+
+fn parse(data: Option<&str>) -> Option<Json> {
+    Json::parse(data?).ok()
+}
+
+fn int(json: &Json, name: &str) -> Option<i32> {
+    i32::try_from(json.field(name)?.integer()?).ok()
+}
+
+/// A list of brokers, each once.
+fn ids(json: &Json) -> Option<Vec<i32>> {
+    let id = |id: &Json| i32::try_from(id.integer()?).ok().filter(|id| *id >= 0);
+    let ids: Vec<i32> = json.elements()?.iter().map(id).collect::<Option<_>>()?;
+    (ids.iter().collect::<SortedSet<_>>().len() == ids.len()).then_some(ids)
+}
+
+fn entries(json: &Json) -> &[(String, Json)] {
+    match json {
+        Json::Object(fields) => fields,
+        _ => &[],
+    }
+}
+
+fn written<'a>(fields: impl IntoIterator<Item = (&'a str, Json)>) -> String {
+    Json::object(fields).to_string()
+}
+
+pub(super) fn cluster_id(id: &str) -> String {
+    written([("version", "1".into()), ("id", id.into())])
+}
+
+pub(super) fn controller(id: i32, timestamp_ms: i64) -> String {
+    written([
+        ("version", 2.into()),
+        ("brokerid", id.into()),
+        ("timestamp", timestamp_ms.to_string().into()),
+        ("kraftControllerEpoch", (-1).into()),
+    ])
+}
+
+pub(super) fn read_controller(data: Option<&str>) -> Option<i32> {
+    int(&parse(data)?, "brokerid")
+}
+
+pub(super) fn broker(listeners: &[Listener], rack: Option<&str>, timestamp_ms: i64) -> String {
+    let protocols = Json::object(listeners.iter().map(|it| (&*it.name, "PLAINTEXT".into())));
+    let endpoints = Json::array(listeners.iter().map(|it| format!("{}://{}", it.name, it.advertised)));
+    let first = &listeners[0].advertised;
+    let mut fields =
+        vec![("features", Json::object([])), ("listener_security_protocol_map", protocols), ("endpoints", endpoints)];
+    fields.extend(rack.map(|rack| ("rack", rack.into())));
+    fields.extend([
+        ("jmx_port", (-1).into()),
+        ("port", i32::from(first.port).into()),
+        ("host", (*first.host).into()),
+        ("version", 5.into()),
+        ("timestamp", timestamp_ms.to_string().into()),
+    ]);
+    written(fields)
+}
+
+/// A live broker. Its epoch is the zxid that created its znode.
+pub(super) fn read_broker(id: &str, epoch: i64, data: Option<&str>) -> Option<RegisterBrokerRecord> {
+    let json = parse(data)?;
+    let text = |text: &str| StrBytes::from_string(text.to_owned());
+    let endpoint = |entry: &Json| {
+        let (name, address) = entry.text()?.split_once("://")?;
+        let (host, port) = address.rsplit_once(':')?;
+        Some(BrokerEndpoint { name: text(name), host: text(host), port: port.parse().ok()?, security_protocol: 0 })
+    };
+    let end_points: Option<Vec<_>> = json.field("endpoints")?.elements()?.iter().map(endpoint).collect();
+    Some(RegisterBrokerRecord {
+        broker_id: id.parse().ok().filter(|id| *id >= 0)?,
+        broker_epoch: epoch,
+        end_points: end_points.filter(|all| !all.is_empty())?,
+        rack: json.field("rack").and_then(Json::text).map(text),
+        fenced: false,
+        ..Default::default()
+    })
+}
+
+/// What a topic's znode holds: where its replicas are. Who leads is in the partitions' own znodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Assignment {
+    pub(super) topic_id: Uuid,
+    /// By index. Only their replicas count, with those that are being added and removed.
+    pub(super) partitions: Vec<PartitionRegistration>,
+}
+
+impl Assignment {
+    pub(super) fn write(&self) -> String {
+        let map = |list: fn(&PartitionRegistration) -> &[i32]| {
+            let lists = self.partitions.iter().map(list).enumerate().filter(|(_, ids)| !ids.is_empty());
+            Json::Object(lists.map(|(index, ids)| (index.to_string(), Json::array(ids.iter().copied()))).collect())
+        };
+        written([
+            ("partitions", map(|it| &it.replicas)),
+            ("topic_id", uuid_text(self.topic_id).into()),
+            ("adding_replicas", map(|it| &it.adding_replicas)),
+            ("removing_replicas", map(|it| &it.removing_replicas)),
+            ("version", 3.into()),
+        ])
+    }
+
+    pub(super) fn read(data: Option<&str>) -> Option<Self> {
+        let json = parse(data)?;
+        let map = |name: &str| -> Option<SortedMap<usize, Vec<i32>>> {
+            let lists = json.field(name).map_or(&[][..], entries).iter();
+            lists.map(|(index, list)| Some((index.parse().ok()?, ids(list)?))).collect()
+        };
+        let (replicas, adding, removing) = (map("partitions")?, map("adding_replicas")?, map("removing_replicas")?);
+        let partition = |index: usize| {
+            let replicas = replicas.get(&index).filter(|ids| !ids.is_empty())?;
+            let mut partition = PartitionRegistration::new(replicas.clone(), Vec::new(), replicas.clone());
+            partition.adding_replicas = adding.get(&index).cloned().unwrap_or_default();
+            partition.removing_replicas = removing.get(&index).cloned().unwrap_or_default();
+            Some(partition)
+        };
+        let partitions = (0..replicas.len().max(1)).map(partition).collect::<Option<_>>()?;
+        Some(Self { topic_id: uuid_from_text(json.field("topic_id")?.text()?).ok()?, partitions })
+    }
+}
+
+pub(super) fn state(partition: &PartitionRegistration, controller_epoch: i32) -> String {
+    let mut fields = vec![("controller_epoch", controller_epoch.into()), ("leader", partition.leader.into())];
+    if partition.leader_recovery_state == LeaderRecoveryState::Recovering {
+        fields.push(("leader_recovery_state", 1.into()));
+    }
+    fields.extend([
+        ("version", 1.into()),
+        ("leader_epoch", partition.leader_epoch.into()),
+        ("isr", Json::array(partition.isr.iter().copied())),
+    ]);
+    written(fields)
+}
+
+/// A partition that is assigned so, with what its state says. The znode's version is the partition epoch.
+pub(super) fn read_state(
+    assigned: &PartitionRegistration,
+    version: i32,
+    data: Option<&str>,
+) -> Option<PartitionRegistration> {
+    let json = parse(data)?;
+    let isr = ids(json.field("isr")?).filter(|isr| !isr.is_empty())?;
+    let recovery = int(&json, "leader_recovery_state").map_or(Some(0), |state| i8::try_from(state).ok())?;
+    Some(PartitionRegistration {
+        leader: int(&json, "leader").filter(|leader| *leader == LEADER_NONE || isr.contains(leader))?,
+        leader_epoch: int(&json, "leader_epoch").filter(|epoch| (0..i32::MAX / 2).contains(epoch))?,
+        leader_recovery_state: LeaderRecoveryState::from_value(recovery)?,
+        partition_epoch: version,
+        isr,
+        ..assigned.clone()
+    })
+}
+
+pub(super) fn configs(set: &ConfigMap) -> String {
+    let config = Json::object(set.iter().map(|(name, value)| (&**name, (**value).into())));
+    written([("version", 1.into()), ("config", config)])
+}
+
+/// The configs of an entity, without those that a broker would refuse.
+pub(super) fn read_configs((kind, entity): &Entity, data: Option<&str>) -> ConfigMap {
+    let is_valid = |name: &str, value: &str| match kind {
+        ResourceType::Topic => config_defs::topic_config(name).is_some_and(|key| key.check(value).is_ok()),
+        _ => check_dynamic_broker_configs(!entity.is_empty(), [(name, value)].into_iter()).is_ok(),
+    };
+    let json = parse(data);
+    let all = json.as_ref().and_then(|json| json.field("config")).map_or(&[][..], entries).iter();
+    let texts = all.filter_map(|(name, value)| Some((name.as_str(), value.text()?)));
+    texts.filter(|(name, value)| is_valid(name, value)).map(|(name, value)| (name.into(), value.into())).collect()
+}
+
+pub(super) fn config_change(entity: &Entity) -> String {
+    written([("version", 2.into()), ("entity_path", entity_path(entity).into())])
+}
+
+pub(super) fn read_config_change(data: Option<&str>) -> Option<Entity> {
+    entity_of(parse(data)?.field("entity_path")?.text()?)
+}
+
+pub(super) fn producer_ids(broker: i32, start: i64) -> String {
+    let end = start + i64::from(PRODUCER_ID_BLOCK_SIZE) - 1;
+    written([
+        ("version", 1.into()),
+        ("broker", broker.into()),
+        ("block_start", start.to_string().into()),
+        ("block_end", end.to_string().into()),
+    ])
+}
+
+/// The first producer id that nobody has been given.
+pub(super) fn read_next_producer_id(data: Option<&str>) -> Option<i64> {
+    let Some(data) = data else { return Some(0) };
+    let end: i64 = parse(Some(data))?.field("block_end")?.text()?.parse().ok()?;
+    (0..i64::MAX / 2).contains(&end).then(|| end + 1)
+}
+
+pub(super) fn log_dir_event(broker: i32) -> String {
+    written([("version", 1.into()), ("broker", broker.into()), ("event", 1.into())])
+}
+
+pub(super) fn read_log_dir_event(data: Option<&str>) -> Option<i32> {
+    int(&parse(data)?, "broker")
+}
+
+/// The partitions that an old tool's znode under `/admin` names, each with its replicas if it names them.
+pub(super) fn read_partitions(data: Option<&str>) -> Vec<(TopicPartition, Option<Vec<i32>>)> {
+    let entry = |entry: &Json| {
+        let tp = TopicPartition::new(entry.field("topic")?.text()?, int(entry, "partition")?);
+        Some((tp, entry.field("replicas").and_then(ids)))
+    };
+    let json = parse(data);
+    let all = json.as_ref().and_then(|json| json.field("partitions")?.elements());
+    all.unwrap_or_default().iter().filter_map(entry).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Rng;
+
+    const TOPIC: &str = r#"{"partitions":{"0":[3,4,2],"1":[2,3]},"topic_id":"9mVisUbCTEiV58Unvlfw6w","adding_replicas":{"0":[4]},"removing_replicas":{"0":[2]},"version":3}"#;
+    const STATE: &str = r#"{"controller_epoch":1,"leader":3,"version":1,"leader_epoch":2,"isr":[2,3,4]}"#;
+    const BROKER: &str = r#"{"features":{},"listener_security_protocol_map":{"PLAINTEXT":"PLAINTEXT"},"endpoints":["PLAINTEXT://127.0.0.1:18100"],"jmx_port":-1,"port":18100,"host":"127.0.0.1","version":5,"timestamp":"1797613383643"}"#;
+    const CONFIG: &str = r#"{"version":1,"config":{"retention.ms":"3600000"}}"#;
+    const BLOCK: &str = r#"{"version":1,"broker":3,"block_start":"0","block_end":"999"}"#;
+    const PLAN: &str = r#"{"version": 1, "partitions": [{"topic": "t", "partition": 0, "replicas": [2, 3]}]}"#;
+
+    #[test]
+    fn what_a_real_cluster_wrote_is_read_and_written_again_alike() {
+        let assignment = Assignment::read(Some(TOPIC)).unwrap();
+        assert_eq!(assignment.write(), TOPIC);
+        let partition = read_state(&assignment.partitions[0], 3, Some(STATE)).unwrap();
+        assert_eq!((partition.partition_epoch, state(&partition, 1).as_str()), (3, STATE));
+        let at = &read_broker("1", 25, Some(BROKER)).unwrap().end_points[0];
+        let listener = Listener::plaintext(&crate::base::Endpoint { host: (*at.host).into(), port: at.port });
+        assert_eq!(broker(&[listener], None, 1_797_613_383_643), BROKER);
+        assert_eq!(configs(&read_configs(&(ResourceType::Topic, "t".into()), Some(CONFIG))), CONFIG);
+        assert_eq!((producer_ids(3, 0).as_str(), read_next_producer_id(Some(BLOCK))), (BLOCK, Some(1_000)));
+        assert_eq!(read_partitions(Some(PLAN)), [(TopicPartition::new("t", 0), Some(vec![2, 3]))]);
+    }
+
+    #[test]
+    fn damaged_znodes_give_nothing_or_something_sound() {
+        let mut rng = Rng::stream(1, "znodes");
+        let assigned = Assignment::read(Some(TOPIC)).unwrap().partitions.remove(0);
+        let pieces = ["", "-", "0", "7", "99999999999", "[", "]", "{", "}", "\"", ",", ":", "null"];
+        for round in 0..6_000 {
+            let mut text = [TOPIC, STATE, BROKER, CONFIG, BLOCK, PLAN][round % 6].to_owned();
+            for _ in 0..=rng.below(2) {
+                let at = rng.below(text.len() as u64) as usize;
+                text.replace_range(at..=at, pieces[rng.below(pieces.len() as u64) as usize]);
+            }
+            let data = Some(text.as_str());
+            if let Some(assignment) = Assignment::read(data) {
+                assert!(assignment.partitions.iter().all(|it| !it.replicas.is_empty()), "{text}");
+                assert_eq!(Assignment::read(Some(&assignment.write())), Some(assignment), "{text}");
+            }
+            if let Some(it) = read_state(&assigned, 0, data) {
+                assert!(!it.has_leader() || it.isr.contains(&it.leader), "{text}");
+            }
+            assert!(read_broker("1", 1, data).is_none_or(|it| !it.end_points.is_empty()), "{text}");
+            assert!(read_next_producer_id(data).is_none_or(|id| id > 0), "{text}");
+            let set = read_configs(&(ResourceType::Topic, "t".into()), data);
+            assert!(set.values().all(|value| value.trim().parse::<i64>().is_ok()), "{text}");
+            assert!(read_partitions(data).len() <= 1, "{text}");
+        }
+    }
+}
