@@ -1,10 +1,9 @@
 //! `terrarium export`.
 
-use super::arguments::{DEFAULT_SEED, ExportArguments};
-use super::run::{name_of, read_bytes, text_of};
-use super::{Console, Status, import};
+use super::arguments::ExportArguments;
+use super::run::{name_of, session_of};
+use super::{Console, Status};
 use crate::export::{File, export};
-use crate::session::{Session, is_save};
 use std::path::Path;
 
 /// Turns between two times that the trace is dropped.
@@ -22,22 +21,15 @@ pub(super) fn run(arguments: &ExportArguments, console: &mut Console<'_>) -> Sta
 
 fn attempt(arguments: &ExportArguments, console: &mut Console<'_>) -> Result<(), String> {
     let ExportArguments { file, format, folder, seed } = arguments;
-    let (name, bytes) = (name_of(file), read_bytes(file)?);
-    let session = match is_save(&bytes) {
-        true if seed.is_some() => return Err("terrarium: a saved session has its seed; `--seed` is for scripts".into()),
-        true => Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?,
-        false => {
-            let script = import::script_of(file, text_of(file, bytes)?, console)?;
-            let mut session = Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?;
-            while !session.run_lines(SLICE) {
-                session.take_trace();
-            }
-            if let Some(error) = session.stopped() {
-                return Err(error.in_file(&name));
-            }
-            session
+    let (mut session, is_script) = session_of(file, *seed, console)?;
+    if is_script {
+        while !session.run_lines(SLICE) {
+            session.take_trace();
         }
-    };
+        if let Some(error) = session.stopped() {
+            return Err(error.in_file(&name_of(file)));
+        }
+    }
     let files = export(&session, *format);
     write(folder, &files)?;
     let names: Vec<&str> = files.iter().map(|file| file.name.as_str()).collect();

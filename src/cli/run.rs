@@ -247,6 +247,19 @@ pub(super) fn text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
     text.ok_or_else(|| format!("terrarium: {} is not a script: it is not UTF-8 text", name_of(file)))
 }
 
+/// The session of a file: a save where it stood, or a script at its start. Whether it is a script, too.
+pub(super) fn session_of(file: &Path, seed: Option<u64>, console: &mut Console<'_>) -> Result<(Session, bool), String> {
+    let (name, bytes) = (name_of(file), read_bytes(file)?);
+    match is_save(&bytes) {
+        true if seed.is_some() => Err("terrarium: a saved session has its seed; `--seed` is for scripts".into()),
+        true => Ok((Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
+        false => {
+            let script = super::import::script_of(file, text_of(file, bytes)?, console)?;
+            Ok((Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|error| error.in_file(&name))?, true))
+        }
+    }
+}
+
 #[expect(clippy::disallowed_methods, reason = "the command line reads scripts and saves from files")]
 pub(super) fn read_bytes(file: &Path) -> Result<Vec<u8>, String> {
     if let Some(link) = file.to_str().and_then(link_in) {

@@ -1,10 +1,9 @@
 //! `terrarium explore --never EXPRESSION FILE`.
 
-use super::arguments::{DEFAULT_SEED, SearchArguments};
-use super::run::{name_of, read_bytes, text_of};
+use super::arguments::SearchArguments;
+use super::run::session_of;
 use super::{Console, Status, keyboard};
 use crate::explore::{Found, Outcome, Search};
-use crate::session::{Session, is_save};
 use std::io::IsTerminal as _;
 use std::sync::mpsc::channel;
 
@@ -29,15 +28,7 @@ pub(super) fn run(arguments: &SearchArguments, console: &mut Console<'_>) -> Sta
 
 fn open(arguments: &SearchArguments, console: &mut Console<'_>) -> Result<Search, String> {
     let SearchArguments { file, seed, never, options } = arguments;
-    let (name, bytes) = (name_of(file), read_bytes(file)?);
-    let session = match is_save(&bytes) {
-        true if seed.is_some() => return Err("terrarium: a saved session has its seed; `--seed` is for scripts".into()),
-        true => Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?,
-        false => {
-            let script = super::import::script_of(file, text_of(file, bytes)?, console)?;
-            Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?
-        }
-    };
+    let (session, _) = session_of(file, *seed, console)?;
     if session.world().host_named("outside").is_some() {
         console.err("What real clients sent through the gateway is left out: they cannot react to other faults.\n");
     }

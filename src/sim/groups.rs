@@ -84,15 +84,15 @@ fn classic_member(member: &ClassicMember, session: Option<Countdown>) -> MemberI
 impl World {
     /// A group, as its coordinator has it.
     pub fn group(&self, group: &str) -> Option<GroupInfo> {
-        self.group_with(group, usize::MAX)
+        self.group_with(group, true)
     }
 
     /// The same without its members. `run until` asks after every event, and a large group's members take long to list.
     pub fn group_without_members(&self, group: &str) -> Option<GroupInfo> {
-        self.group_with(group, 0)
+        self.group_with(group, false)
     }
 
-    fn group_with(&self, group: &str, most_members: usize) -> Option<GroupInfo> {
+    fn group_with(&self, group: &str, lists_members: bool) -> Option<GroupInfo> {
         let shard = self.group_shard(group)?;
         let (cluster, own) = self.split_name(group);
         let id = StrBytes::from_string(own.to_owned());
@@ -101,8 +101,8 @@ impl World {
         };
         let committed = shard.committed_offsets(&id).map(offset).collect();
         let mut info = match shard.consumer_group(&id) {
-            Some(known) => self.consumer_group((cluster, shard), known, committed, most_members),
-            None => classic_group(shard, shard.group(&id)?, committed, most_members),
+            Some(known) => self.consumer_group((cluster, shard), known, committed, lists_members),
+            None => classic_group(shard, shard.group(&id)?, committed, lists_members),
         };
         if let prefix @ Some(_) = self.prefix(cluster) {
             let targets = |target: &mut (i32, Vec<TopicPartition>)| {
@@ -123,7 +123,7 @@ impl World {
         (cluster, shard): (Cluster, &GroupShard),
         group: &ConsumerGroup,
         committed: Vec<(TopicPartition, i64)>,
-        most_members: usize,
+        lists_members: bool,
     ) -> GroupInfo {
         let member = |member: &ConsumerMember| MemberInfo {
             id: text(&member.member_id),
@@ -145,7 +145,7 @@ impl World {
             leader: None,
             rebalance: None,
             gathers: false,
-            members: group.members().take(most_members).map(member).collect(),
+            members: if lists_members { group.members().map(member).collect() } else { Vec::new() },
             committed,
         }
     }
@@ -175,7 +175,7 @@ fn classic_group(
     shard: &GroupShard,
     group: &ClassicGroup,
     committed: Vec<(TopicPartition, i64)>,
-    most_members: usize,
+    lists_members: bool,
 ) -> GroupInfo {
     let id = group.group_id();
     let rebalance = shard.rebalance(id);
@@ -189,7 +189,7 @@ fn classic_group(
         leader: group.leader().map(text),
         rebalance: rebalance.map(|(countdown, _)| countdown),
         gathers: rebalance.is_some_and(|(_, gathers)| gathers),
-        members: group.members().take(most_members).map(member).collect(),
+        members: if lists_members { group.members().map(member).collect() } else { Vec::new() },
         committed,
     }
 }
