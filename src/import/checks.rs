@@ -11,6 +11,7 @@ use crate::cluster::config_defs::file_config;
 use crate::sim::{BrokerSpec, ClusterSpec, Place, is_loopback};
 
 const ADDRESSES: Option<&str> = Some("11.2");
+const NO_START: &str = "The node does not start so.";
 
 /// The value that a config has on a cluster's first broker.
 pub(super) fn value<'a>(spec: &'a ClusterSpec, name: &str) -> &'a str {
@@ -30,7 +31,8 @@ pub(super) fn check(spec: &ClusterSpec, nodes: &[&Node], described: &Described, 
     replicas(spec, nodes[0], report);
     topics(spec, described, report);
     for node in &described.nodes {
-        quorum(node, described, report);
+        let check = if described.has_zookeeper() { zookeeper } else { quorum };
+        check(node, described, report);
     }
     for (broker, node) in spec.brokers.iter().zip(nodes).filter(|(_, node)| node.port_offset == 0) {
         let names = ["advertised.listeners", "advertised.host.name", "listeners"];
@@ -107,26 +109,30 @@ fn topics(spec: &ClusterSpec, described: &Described, report: &mut Report) {
     }
 }
 
-/// What a node says of its controllers, or of ZooKeeper.
-fn quorum(node: &Node, described: &Described, report: &mut Report) {
-    const NO_START: &str = "The node does not start so.";
-    if let Some(zookeeper) = node.get("zookeeper.connect").filter(|_| node.get("process.roles").is_none()) {
-        let reason = match node.is_kafka_4 {
-            true => {
-                "This image has Kafka 4, which has no ZooKeeper mode, so it does not start. Take an older tag, or KRaft."
-            }
-            false => "Kafka 4.0 removed ZooKeeper mode, so the file works only with older images.",
-        };
-        let message = "zookeeper.connect no longer exists: the file opens as a KRaft cluster here.".into();
-        return report.warn(zookeeper.line, message, reason, Some("8.3"));
+/// What a broker in ZooKeeper mode says of ZooKeeper.
+fn zookeeper(node: &Node, described: &Described, report: &mut Report) {
+    let (servers, line, lesson) = (node.zookeepers(), node.line_of("zookeeper.connect"), Some("8.3"));
+    if node.is_kafka_4 {
+        let reason = "It does not start. Take an older tag, or KRaft. Here it runs as Kafka 3.9.";
+        report.warn(line, "This image has Kafka 4, which has no ZooKeeper mode.".into(), reason, lesson);
+    } else {
+        let reason = "Kafka 4.0 removed that mode, so the file works only with older versions.";
+        report.note(line, "The cluster runs in ZooKeeper mode, as Kafka 3.9.".into(), reason, lesson);
     }
+    let is_own = |server: &&str| is_loopback(server.rsplit_once(':').map_or(server, |(host, _)| host));
+    if servers.is_empty() {
+        report.warn(line, "zookeeper.connect is missing.".into(), NO_START, lesson);
+    } else if node.container.is_some() && described.zookeepers > 0 && servers.iter().all(is_own) {
+        let reason = format!("In a container that is the container itself. Name ZooKeeper's service. {NO_START}");
+        report.warn(line, format!("No ZooKeeper listens at {}.", servers[0]), &reason, ADDRESSES);
+    }
+}
+
+/// What a node in KRaft mode says of its controllers.
+fn quorum(node: &Node, described: &Described, report: &mut Report) {
     if let Some(zookeeper) = node.get("zookeeper.connect") {
-        report.warn(
-            zookeeper.line,
-            "zookeeper.connect no longer exists.".into(),
-            "KRaft needs no ZooKeeper.",
-            Some("8.3"),
-        );
+        let reason = "KRaft needs no ZooKeeper, and process.roles makes this a KRaft cluster.";
+        report.warn(zookeeper.line, "zookeeper.connect no longer exists.".into(), reason, Some("8.3"));
     }
     let needed = ["process.roles", "controller.listener.names"].into_iter().find(|name| node.value(name).is_empty());
     if let Some(name) = needed.or(node.id_setting().is_none().then_some("node.id")) {
@@ -204,6 +210,7 @@ impl Addresses<'_> {
             } else {
                 ("Other brokers", "Replicas fall out of sync")
             };
+            let harm = if self.spec.has_zookeeper() { "The controller cannot tell it what it leads" } else { harm };
             let message = format!(
                 "{who} cannot reach {} at {}, which advertised.listeners gives.",
                 self.name, listener.advertised

@@ -6,7 +6,7 @@ use super::{Imported, Report, checks, count, error, listeners, settings};
 use crate::broker::Listener;
 use crate::cluster::config_defs::file_config;
 use crate::script::{Error, Script, quoted};
-use crate::sim::{ClusterSpec, FIRST_CONTROLLER_ID, Place};
+use crate::sim::{ClusterSpec, Controllers, FIRST_CONTROLLER_ID, Place};
 
 type Configs = Vec<(String, String)>;
 
@@ -20,7 +20,10 @@ struct Broker<'a> {
 
 pub(super) fn import(name: &str, described: &Described, mut report: Report) -> Result<Imported, Error> {
     let mut brokers = brokers(described, &mut report);
-    let controllers = controllers(described, &brokers, &mut report);
+    let controllers = match described.has_zookeeper() {
+        true => ensemble(described, &mut report),
+        false => controllers(described, &brokers, &mut report),
+    };
     // The voters of a combined quorum are the script's first brokers.
     let (voters, others): (Vec<_>, Vec<_>) = brokers.into_iter().partition(|broker| broker.node.is_controller());
     brokers = voters.into_iter().chain(others).collect();
@@ -35,7 +38,11 @@ pub(super) fn import(name: &str, described: &Described, mut report: Report) -> R
     for command in topics.map(|topic| topic.command() + "\n") {
         commands.extend((!commands.contains(&command)).then_some(command));
     }
-    let quorum = controllers.map_or("controllers in the brokers' processes".into(), |n| count(n, "controller"));
+    let quorum = match controllers {
+        Controllers::Combined => "controllers in the brokers' processes".into(),
+        Controllers::Separate(size) => count(size.into(), "controller"),
+        Controllers::ZooKeeper(size) => count(size.into(), "ZooKeeper server"),
+    };
     let topics = if commands.is_empty() { String::new() } else { format!(", {}", count(commands.len(), "topic")) };
     commands.extend(described.registry.as_ref().map(|(_, port)| format!("registry --port {port}\n")));
     let registry = if described.registry.is_some() { ", a schema registry" } else { "" };
@@ -57,7 +64,7 @@ fn brokers<'a>(described: &'a Described, report: &mut Report) -> Vec<Broker<'a>>
             report.warn(given.line, format!("{} cannot have the id `{}`.", node.name, given.value), &reason, None);
         }
         let listeners = listeners::of(node, report);
-        let mut configs = settings::kept(node, &listeners, report);
+        let mut configs = settings::kept(node, &listeners, described.has_zookeeper(), report);
         // A script's small cluster has the settings for one broker unless it says otherwise. This one has Kafka's defaults.
         for name in FOR_ONE_BROKER.into_iter().filter(|_| nodes.len() < 3) {
             let default = file_config(name).and_then(|key| key.default).expect("Kafka has a default for it");
@@ -70,13 +77,37 @@ fn brokers<'a>(described: &'a Described, report: &mut Report) -> Vec<Broker<'a>>
     brokers
 }
 
-/// How many controllers of their own the cluster gets; none if they run in the brokers' processes.
-fn controllers(described: &Described, brokers: &[Broker<'_>], report: &mut Report) -> Option<usize> {
+/// The size of a quorum or an ensemble that stands for so many nodes.
+fn quorum(nodes: usize) -> usize {
+    [5, 3, 1].into_iter().find(|size| *size <= nodes).unwrap_or(1)
+}
+
+/// The ensemble of a file in ZooKeeper mode: its services, or else the servers that a broker names.
+fn ensemble(described: &Described, report: &mut Report) -> Controllers {
+    let node = described.nodes.iter().max_by_key(|node| node.zookeepers().len()).expect("there is a broker");
+    let in_file = if described.zookeepers > 0 { described.zookeepers } else { node.zookeepers().len() };
+    let (line, size) = (node.line_of("zookeeper.connect"), quorum(in_file));
+    if in_file == 2 {
+        let reason = "A majority of two is both, so either of them stops the ensemble. Take one or three.";
+        report.warn(line, "ZooKeeper has 2 servers.".into(), reason, Some("8.3"));
+    }
+    if size != in_file {
+        let message = format!("ZooKeeper has {} here.", count(size, "server"));
+        report.note(line, message, "A simulated ensemble has 1, 3 or 5.", None);
+    }
+    if node.value("zookeeper.connect").trim_end_matches('/').contains('/') {
+        let message = "The path in zookeeper.connect is left out.".into();
+        report.note(line, message, "Kafka's znodes are at the root of the tree here.", None);
+    }
+    Controllers::ZooKeeper(size as u16)
+}
+
+/// Where the controllers of a file in KRaft mode run.
+fn controllers(described: &Described, brokers: &[Broker<'_>], report: &mut Report) -> Controllers {
     let first = brokers[0].node;
     let combined = brokers.iter().filter(|broker| broker.node.is_controller()).count();
     let in_file = described.nodes.iter().filter(|node| node.is_controller()).count();
-    let voters = if in_file > 0 { in_file } else { first.voters().len().max(described.zookeepers) };
-    let quorum = |nodes: usize| [5, 3, 1].into_iter().find(|size| *size <= nodes).unwrap_or(1);
+    let voters = if in_file > 0 { in_file } else { first.voters().len() };
     let clashes = brokers.iter().any(|broker| (FIRST_CONTROLLER_ID..FIRST_CONTROLLER_ID + 5).contains(&broker.id));
     let line = first.get("controller.quorum.voters").map_or(first.line_of("process.roles"), |setting| setting.line);
     if voters == 2 && in_file > 0 {
@@ -89,26 +120,30 @@ fn controllers(described: &Described, brokers: &[Broker<'_>], report: &mut Repor
         true => size == combined,
         false => combined == 0 && first.voters().into_iter().eq((FIRST_CONTROLLER_ID..).take(size)),
     };
-    if first.get("zookeeper.connect").is_none() && !is_as_given {
+    if !is_as_given {
         let message = match is_combined {
             true => format!("The first {} form the quorum here.", count(size, "broker")),
             false => format!("The quorum is {} here, with ids from {FIRST_CONTROLLER_ID}.", count(size, "controller")),
         };
         report.note(line, message, "A simulated quorum has 1, 3 or 5 nodes, and chooses its own addresses.", None);
     }
-    (!is_combined).then_some(size)
+    if is_combined { Controllers::Combined } else { Controllers::Separate(size as u16) }
 }
 
 fn flags(configs: impl Iterator<Item = (String, String)>) -> String {
     configs.map(|(name, value)| format!(" --set {}", quoted(&format!("{name}={value}")))).collect()
 }
 
-fn set_up(described: &Described, brokers: &[Broker<'_>], controllers: Option<usize>, report: &mut Report) -> String {
+fn set_up(described: &Described, brokers: &[Broker<'_>], controllers: Controllers, report: &mut Report) -> String {
     let is_common = |config: &(String, String)| brokers.iter().all(|broker| broker.configs.contains(config));
     let mut text = format!(
-        "cluster --brokers 1 --first-id {} --controllers {}{}\n",
+        "cluster --brokers 1 --first-id {} {}{}\n",
         brokers[0].id,
-        controllers.map_or("combined".into(), |n| n.to_string()),
+        match controllers {
+            Controllers::Combined => "--controllers combined".into(),
+            Controllers::Separate(size) => format!("--controllers {size}"),
+            Controllers::ZooKeeper(size) => format!("--zookeeper {size}"),
+        },
         flags(brokers[0].configs.iter().filter(|config| is_common(config)).cloned())
     );
     let mut on_host: Vec<u16> = Vec::new();
@@ -140,8 +175,8 @@ fn set_up(described: &Described, brokers: &[Broker<'_>], controllers: Option<usi
         text += &format!(" --listeners {sockets} --advertised-listeners {advertised}{own}\n");
     }
     for (nth, node) in described.nodes.iter().filter(|node| !node.is_broker()).enumerate() {
-        let own = flags(settings::kept(node, &[], report).into_iter());
-        if nth < controllers.unwrap_or(0) && !own.is_empty() {
+        let own = flags(settings::kept(node, &[], false, report).into_iter());
+        if matches!(controllers, Controllers::Separate(size) if nth < size.into()) && !own.is_empty() {
             text += &format!("controller {}{own}\n", FIRST_CONTROLLER_ID + nth as i32);
         }
     }

@@ -67,6 +67,14 @@ pub(super) struct Described {
     pub(super) registry: Option<(String, u16)>,
 }
 
+impl Described {
+    /// Whether its brokers run in ZooKeeper mode.
+    pub(super) fn has_zookeeper(&self) -> bool {
+        let any_has = |name: &str| self.nodes.iter().any(|node| !node.value(name).is_empty());
+        any_has("zookeeper.connect") && !any_has("process.roles")
+    }
+}
+
 impl Node {
     /// The setting of a name that counts: the last.
     pub(super) fn get(&self, name: &str) -> Option<&Setting> {
@@ -111,6 +119,12 @@ impl Node {
     /// Its id, if it has one. With ZooKeeper -1 lets the cluster choose.
     pub(super) fn id(&self) -> Option<i32> {
         self.id_setting()?.value.trim().parse().ok().filter(|id| (0..=1_000_000).contains(id))
+    }
+
+    /// The servers in `zookeeper.connect`, without the path that may follow them.
+    pub(super) fn zookeepers(&self) -> Vec<&str> {
+        let servers = self.value("zookeeper.connect").split('/').next().unwrap_or_default();
+        servers.split(',').map(str::trim).filter(|server| !server.is_empty()).collect()
     }
 
     /// The ids in `controller.quorum.voters`.

@@ -5,7 +5,7 @@ use super::node::{Node, Setting};
 use super::{Report, listed};
 use crate::base::nearest;
 use crate::broker::{Listener, check_broker_config};
-use crate::cluster::config_defs::{broker_configs, file_config, is_built_for_brokers, topic_config};
+use crate::cluster::config_defs::{broker_configs, file_config, is_built_for_brokers, topic_config, zookeeper_config};
 
 /// What says who a node is and where: the script has flags for it.
 const OF_THE_SET_UP: &str = "node.id broker.id broker.rack process.roles listeners advertised.listeners \
@@ -44,7 +44,12 @@ pub(super) fn is_of_kafka(name: &str) -> bool {
 }
 
 /// The configs that the simulated node gets.
-pub(super) fn kept(node: &Node, listeners: &[Listener], report: &mut Report) -> Vec<(String, String)> {
+pub(super) fn kept(
+    node: &Node,
+    listeners: &[Listener],
+    has_zookeeper: bool,
+    report: &mut Report,
+) -> Vec<(String, String)> {
     let mut kept = logins(node, listeners, report);
     let has_logins = !kept.is_empty();
     let mut idle: Vec<&Setting> = Vec::new();
@@ -52,6 +57,15 @@ pub(super) fn kept(node: &Node, listeners: &[Listener], report: &mut Report) -> 
         let is_security = ["sasl.", "ssl.", "listener.name."].iter().any(|start| name.starts_with(start));
         if OF_THE_SET_UP.split(' ').any(|known| known == name) || node.get(name) != Some(setting) {
             continue;
+        } else if let Some(key) = zookeeper_config(name).filter(|_| has_zookeeper) {
+            match key.check(value) {
+                Ok(()) => kept.push((name.clone(), value.clone())),
+                Err(why) => refuse(setting, "3.9", &why, report),
+            }
+        } else if has_zookeeper && removed(name).is_some_and(|(version, _)| version == "4.0") {
+            idle.push(setting);
+        } else if has_zookeeper && name == "authorizer.class.name" {
+            report.note(*line, "ACLs are switched off here.".into(), "They are built only for KRaft mode.", None);
         } else if let Some((version, help)) = removed(name) {
             let lesson = help.contains("ZooKeeper").then_some("8.3");
             report.warn(
@@ -69,8 +83,7 @@ pub(super) fn kept(node: &Node, listeners: &[Listener], report: &mut Report) -> 
         } else if file_config(name).is_none() {
             report.warn(*line, format!("Kafka has no broker config {name}."), &instead_of(name), None);
         } else if let Err(why) = check_broker_config(name, value) {
-            let reason = format!("{}. It does not start so. The setting is left out here.", why.trim_end_matches('.'));
-            report.warn(*line, format!("Kafka 4.1 refuses this value of {name}."), &reason, None);
+            refuse(setting, "4.1", &why, report);
         } else if name == "authorizer.class.name" && !node.value("super.users").contains("User:ANONYMOUS") {
             let reason = "Nodes are User:ANONYMOUS to each other here: add that to super.users to try them.";
             report.note(*line, "ACLs are switched off here.".into(), reason, None);
@@ -86,6 +99,11 @@ pub(super) fn kept(node: &Node, listeners: &[Listener], report: &mut Report) -> 
         report.note(first.line, format!("These configs change nothing here: {names}."), reason, None);
     }
     kept
+}
+
+fn refuse(Setting { name, line, .. }: &Setting, version: &str, why: &str, report: &mut Report) {
+    let reason = format!("{}. It does not start so. The setting is left out here.", why.trim_end_matches('.'));
+    report.warn(*line, format!("Kafka {version} refuses this value of {name}."), &reason, None);
 }
 
 /// What somebody may have meant by a name that brokers do not have.

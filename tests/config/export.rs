@@ -56,7 +56,11 @@ fn a_line_that_does_nothing_here_does_nothing_there() {
 
 #[test]
 fn the_compose_file_opens_as_the_same_cluster_without_a_warning() {
-    for cluster in ["--brokers 3 --controllers 3 --racks a,b,c", "--brokers 1 --controllers combined"] {
+    for cluster in [
+        "--brokers 3 --controllers 3 --racks a,b,c",
+        "--brokers 1 --controllers combined",
+        "--brokers 2 --zookeeper 3 --set zookeeper.session.timeout.ms=6000",
+    ] {
         let session = run(&format!("cluster {cluster} --set num.partitions=2\nbroker 1 --set log.retention.ms=5000"));
         let imported = read("docker-compose.yml", &export(&session, Format::Docker)[1].text);
         assert_eq!(imported.report.warnings, []);
@@ -64,7 +68,9 @@ fn the_compose_file_opens_as_the_same_cluster_without_a_warning() {
             let servers = session.world().servers().map(|(_, server)| server);
             servers.map(|it| (it.id(), it.rack().map(str::to_owned), it.file().clone())).collect()
         };
-        assert_eq!(nodes(&run(&imported.script())), nodes(&session));
+        let again = run(&imported.script());
+        assert_eq!(nodes(&again), nodes(&session));
+        assert_eq!(again.world().spec().controllers, session.world().spec().controllers);
     }
 }
 

@@ -8,6 +8,7 @@ use kafka_terrarium::script::Script;
 
 const BITNAMI: &str = include_str!("files/bitnami.yml");
 const WURSTMEISTER: &str = include_str!("files/wurstmeister.yml");
+const ZOOKEEPER: &str = include_str!("files/zookeeper.yml");
 const SERVER: &str = include_str!("files/server.properties");
 
 /// That a report has these warnings and no others: each by its line, how it begins, and its lesson.
@@ -47,9 +48,7 @@ fn each_mistake_is_named_by_its_line() {
         &[
             (2, "offsets.topic.replication.factor is 3 by default, and the cluster has 1 broker.", Some("11.1")),
             (6, "`env_file` is not understood", None),
-            (9, "zookeeper.connect no longer exists: the file opens as a KRaft cluster", Some("8.3")),
             (10, "Clients on the host connect to localhost:9092, and are then told to go to kafka:9092.", Some("11.2")),
-            (11, "log.message.format.version no longer exists.", None),
             (12, "Kafka has no broker config num.partition. A broker ignores it. Did you mean num.partitions?", None),
             (13, "Kafka 4.1 refuses this value of log.retention.hours.", None),
             (19, "shop cannot use Kafka at localhost:9092. It cannot connect: in a container", Some("11.2")),
@@ -82,13 +81,48 @@ fn each_image_has_its_own_ways() {
         &[
             (10, "advertised.host.name no longer exists.", None),
             (10, "The broker itself cannot reach kafka at localhost:9095", Some("11.2")),
-            (11, "zookeeper.connect no longer exists", Some("8.3")),
             (12, "The topic orders has replication factor 3, and the cluster has 1 broker.", Some("11.1")),
         ],
     );
-    run(&format!("{}expect leader(prices-1) = 1001", wurstmeister.script()));
+    // In ZooKeeper mode the controller reaches even its own broker by the advertised address.
+    let set_up: Vec<String> = wurstmeister.script().lines().take(3).map(str::to_owned).collect();
+    assert!(!run(&format!("{}\nrun 1s", set_up.join("\n"))).world().is_up());
+    let mended = read("docker-compose.yml", &WURSTMEISTER.replace("9095:9092", "9092:9092"));
+    run(&format!("{}expect leader(prices-1) = 1001", mended.script()));
     let bare = read("compose.yml", "services:\n  kafka:\n    image: apache/kafka\n    ports: ['9092:9092']\n");
     assert_warns(&bare.report, &[]);
+}
+
+#[test]
+fn a_file_with_zookeeper_opens_in_that_mode_with_its_session_timeout() {
+    let imported = read("compose.yml", ZOOKEEPER);
+    assert_warns(&imported.report, &[]);
+    assert_eq!(imported.summary, "2 brokers, 3 ZooKeeper servers.");
+    for note in ["runs in ZooKeeper mode", "nothing here: zookeeper.connection.timeout.ms.", "ACLs are switched off"] {
+        assert!(imported.report.notes.iter().any(|it| it.message.contains(note)), "{note}");
+    }
+    run(&format!(
+        "{}producer p --topic t --in host\nsend p value=a\nrun until acked(p) = 1 within 5s
+expect children(/brokers/ids) = {{1,2}}\ncrash broker 2\nrun until children(/brokers/ids) = {{1}} within 10s",
+        imported.script()
+    ));
+    let server = read("server.properties", "broker.id=0\nzookeeper.connect=a:2181,b:2181,c:2181/kafka\n");
+    assert!(server.script().contains("--first-id 0 --zookeeper 3"), "{}", server.script());
+}
+
+#[test]
+fn mistakes_with_zookeeper_are_named() {
+    let warns =
+        |from: &str, to: &str, expected| assert_warns(&read("c.yml", &ZOOKEEPER.replace(from, to)).report, expected);
+    warns("cp-kafka:7.6.0", "cp-kafka:latest", &[(2, "This image has Kafka 4, which has no ZooKeeper", Some("8.3"))]);
+    warns("zk-1:2181,zk-2:2181,zk-3:2181", "localhost:2181", &[(2, "No ZooKeeper listens at localhost", Some("11.2"))]);
+    warns("  zk-3:\n    image: confluentinc/cp-zookeeper:7.6.0\n", "", &[(2, "ZooKeeper has 2 servers.", Some("8.3"))]);
+    warns("SESSION_TIMEOUT_MS: 6000", "SESSION_TIMEOUT_MS: 6s", &[(3, "Kafka 3.9 refuses this value", None)]);
+    let kraft =
+        read("server.properties", &format!("{SERVER}zookeeper.connect=a:2181\nlog.message.format.version=2.8\n"));
+    for name in ["zookeeper.connect", "log.message.format.version"] {
+        assert!(kraft.report.warnings.iter().any(|it| it.message == format!("{name} no longer exists.")), "{name}");
+    }
 }
 
 #[test]
