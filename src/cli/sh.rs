@@ -216,7 +216,8 @@ impl<'a, 'b> Shell<'a, 'b> {
         let prompt = if self.prompts && self.session.reads_input(origin) { ">" } else { "" };
         self.console.out(prompt);
         while let Some(tool) = self.session.running(origin) {
-            let (is_watched, reads) = (tool.tool.starts_with("kafka-console-"), self.session.reads_input(origin));
+            let reads = self.session.reads_input(origin);
+            let is_watched = reads || tool.tool.starts_with("kafka-console-");
             let limit = match is_watched {
                 true => from + SimDuration((began.elapsed() * SPEED).as_micros() as u64),
                 false => self.session.world().now() + SimDuration::from_secs(60),

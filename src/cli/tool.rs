@@ -54,7 +54,8 @@ fn attempt(arguments: &ToolArguments, console: &mut Console<'_>) -> Result<Statu
         command = with_text(command.trim_end(), &text);
     }
     socket.write_all(command.as_bytes()).map_err(lost)?;
-    take_keys(&socket, arguments.words[0].contains("kafka-console-producer")).map_err(lost)?;
+    let is_shell = arguments.words[0].contains("zookeeper-shell") && arguments.words.len() == 2;
+    take_keys(&socket, is_shell || arguments.words[0].contains("kafka-console-producer")).map_err(lost)?;
     loop {
         let answer = next()?;
         let text = |part: &Value, name: &str| part[name].as_str().unwrap_or_default().to_owned();

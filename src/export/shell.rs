@@ -215,22 +215,28 @@ impl Writer<'_> {
             Fault::Resume(named) => ("unpause", named),
             _ => return Err("Docker has no command for this fault"),
         };
-        let id = match node {
+        let world = self.session.world();
+        let host = match node {
             Node::Producer(name) | Node::Consumer(name) => {
                 return Ok(format!("docker {verb} {}\n", self.container(name)?));
             }
-            Node::Broker(id) | Node::Controller(id) => Some(*id),
-            Node::Found(_) => self.chosen.iter().position(|it| it.at == at).map(|index| self.chosen.remove(index).node),
+            Node::Broker(id) | Node::Controller(id) => {
+                world.servers().find(|(_, server)| server.id() == *id).map(|(host, _)| host)
+            }
+            Node::ZooKeeper(id) => world.host_named(&format!("zookeeper {id}")),
+            Node::Found(_) => {
+                let index = self.chosen.iter().position(|it| it.at == at);
+                index.and_then(|index| self.chosen.remove(index).host(world))
+            }
             _ => None,
         };
-        let mut servers = self.session.world().servers().map(|(_, server)| server);
-        let server = servers.find(|server| Some(server.id()) == id).ok_or("that has no container here")?;
+        let service = world.host_name(host.ok_or("that has no container here")?).replace(' ', "-");
         let lacks = [
             matches!(node, Node::Found(_))
                 .then_some("the choice of the node, which is the session's and may be another now"),
             matches!(fault, Fault::PowerLoss(_)).then_some("the loss of what was not on the disk"),
         ];
-        Ok(format!("{}docker compose {verb} {}\n", lacking(&lacks), compose::service(server)))
+        Ok(format!("{}docker compose {verb} {service}\n", lacking(&lacks)))
     }
 }
 

@@ -141,6 +141,8 @@ pub enum Node {
     Broker(i32),
     /// `controller 101`.
     Controller(i32),
+    /// `zookeeper 2`.
+    ZooKeeper(i32),
     /// `producer p1`.
     Producer(String),
     /// `consumer c1`.

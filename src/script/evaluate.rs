@@ -1,5 +1,6 @@
 //! What an expression comes to in a world.
 
+use super::ZooKeeperQuery;
 use super::ast::Node;
 use super::error::Position;
 use super::expression::{Comparison, Expression, ExpressionKind, Query, Value};
@@ -8,6 +9,7 @@ use crate::sim::REGISTRY;
 use crate::sim::{GroupInfo, Permission, World};
 use crate::storage::Log;
 use crate::wire::records;
+use crate::zookeeper::NO_ZOOKEEPER;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
@@ -43,6 +45,11 @@ impl Expression {
     /// Whether it is true in this world, now.
     pub fn holds(&self, world: &World) -> bool {
         self.evaluate(world).value == Value::Truth(true)
+    }
+
+    /// Whether its number is the id of a ZooKeeper server.
+    pub(super) fn names_zookeeper(&self) -> bool {
+        self.kind == ExpressionKind::Query(Query::ZooKeeper(ZooKeeperQuery::Leader))
     }
 
     /// Why it does not hold, as a sentence.
@@ -285,6 +292,7 @@ impl<'a> Looker<'a> {
                 None => self.miss(at, no_consumer(self.world, name)),
             },
             Query::Streams(query) => query.value(self.world).unwrap_or_else(|missing| self.miss(at, missing)),
+            Query::ZooKeeper(query) => query.value(self.world).unwrap_or_else(|missing| self.miss(at, missing)),
             Query::Duplicates(group) => count(self.world.duplicates(group)),
             Query::Unprocessed(group) => count(self.world.unprocessed(group)),
             Query::ConnectorTasks(name, state) => count(self.world.connector_tasks(name, state) as u64),
@@ -299,10 +307,10 @@ impl<'a> Looker<'a> {
             Query::Committed(group, tp) => {
                 self.group(group, at, |world, info| committed(world, info, tp).map_or(Value::None, Value::Number))
             }
-            Query::Members(group) => self.group(group, at, |world, _| {
-                let info = world.group(group).expect("it was just found");
-                Value::Set(info.members.iter().map(|member| Value::Name(member.client.to_string())).collect())
-            }),
+            Query::Members(group) => match self.world.group(group) {
+                Some(info) => names(info.members.iter().map(|member| &*member.client)),
+                None => self.miss(at, no_group(self.world, group)),
+            },
             Query::Generation(group) => self.group(group, at, |_, info| number(info.generation)),
             Query::GroupState(group) => self.group(group, at, |_, info| Value::Name(info.state.into())),
             Query::Coordinator(group) => self.world.coordinator(group).map_or(Value::None, number),
@@ -364,7 +372,8 @@ impl<'a> Looker<'a> {
             Some(host) => {
                 let works = self.world.is_running(host) && !self.world.is_paused(host);
                 let own = self.world.instance(host).filter(|_| works).map(|instance| instance.state().name());
-                Value::Name(own.map_or_else(|| self.world.host_state(host).into(), str::to_lowercase))
+                let role = self.world.zookeeper_server(host).filter(|_| works).map(|server| server.role().to_string());
+                Value::Name(own.map(str::to_lowercase).or(role).unwrap_or_else(|| self.world.host_state(host).into()))
             }
             None => Value::None,
         }
@@ -373,6 +382,15 @@ impl<'a> Looker<'a> {
     fn host(&mut self, node: &Node, at: Position) -> Option<HostId> {
         let (name, missing) = match node {
             Node::Broker(id) => (format!("broker {id}"), no_such("broker", &id.to_string(), &broker_ids(self.world))),
+            Node::Controller(id) if self.world.spec().has_zookeeper() => {
+                let why = "with ZooKeeper one of the brokers is the controller, and `controller()` names it";
+                (String::new(), format!("no controller {id}: {why}"))
+            }
+            Node::ZooKeeper(id) => {
+                let known: Vec<_> = self.world.zookeeper_servers().map(|(_, it)| it.id().to_string()).collect();
+                let missing = no_such("ZooKeeper server", &id.to_string(), &known);
+                (format!("zookeeper {id}"), if known.is_empty() { NO_ZOOKEEPER.into() } else { missing })
+            }
             Node::Controller(id) => {
                 let known: Vec<_> = self.world.controllers().iter().map(|c| c.id.to_string()).collect();
                 (controller_host(self.world, *id), no_such("controller", &id.to_string(), &known))
@@ -390,6 +408,9 @@ impl<'a> Looker<'a> {
             Node::Found(function) => match self.value(function) {
                 Value::Number(id) => {
                     let id = i32::try_from(id).ok()?;
+                    if function.names_zookeeper() {
+                        return self.host(&Node::ZooKeeper(id), at);
+                    }
                     let is_broker = self.world.brokers().any(|(_, server)| server.id() == id);
                     return self.host(&if is_broker { Node::Broker(id) } else { Node::Controller(id) }, at);
                 }

@@ -195,6 +195,8 @@ pub enum Query {
     MirrorSkipped(String),
     /// A function of a Kafka Streams application.
     Streams(super::streams::StreamsQuery),
+    /// Something about ZooKeeper.
+    ZooKeeper(super::ZooKeeperQuery),
 }
 
 /// What an expression comes to.
@@ -295,6 +297,7 @@ impl Query {
             Self::NodeState(_) | Self::GroupState(_) | Self::LastError(_) | Self::Record(..) => Kind::Name,
             Self::Time | Self::SlowestAck(_) | Self::Unread(_) => Kind::Duration,
             Self::Streams(query) => query.kind(),
+            Self::ZooKeeper(query) => query.kind(),
             _ => Kind::Number,
         }
     }

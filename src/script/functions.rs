@@ -15,7 +15,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
 }
 
 /// Every function. `tp` is a partition such as `orders-0`.
-pub const FUNCTIONS: [Function; 57] = [
+pub const FUNCTIONS: [Function; 61] = [
     function("leader", "tp", "the broker that leads it"),
     function("isr", "tp", "the brokers whose copies are in sync"),
     function("elr", "tp", "the brokers that may lead although they are out of sync"),
@@ -70,6 +70,10 @@ pub const FUNCTIONS: [Function; 57] = [
     function("standbys", "instance", "the tasks of which it keeps a copy"),
     function("restored", "instance", "how many changelog records its tasks had to read"),
     function("controller", "[cluster]", "the active controller"),
+    function("zookeeper-leader", "", "the server that leads ZooKeeper's ensemble"),
+    function("znode", "path", "a znode's data; none if there is no such znode"),
+    function("znode-version", "path", "how often a znode's data was set"),
+    function("children", "path", "the names of a znode's children"),
     function("state", "NODE or group", "what it is doing"),
     function("time", "", "the time since the start"),
     function("law", "name", "with `holds` behind it: whether a law does"),

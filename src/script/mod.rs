@@ -40,6 +40,7 @@ mod shell;
 mod source;
 mod streams;
 mod tools;
+mod zookeeper;
 
 pub use crate::tools::ToolOutput;
 pub use ast::{Fault, Line, Named, Node, Pattern, Script, Stated, Statement};
@@ -55,3 +56,4 @@ pub use programs::Program;
 pub use runner::{Chosen, Reply, Runner, Seen, Turn};
 pub use shell::Pipeline;
 pub use source::{MAX_SCRIPT_BYTES, goes_on, quoted, text_of_file};
+pub use zookeeper::ZooKeeperQuery;

@@ -7,8 +7,12 @@
 use super::tools::{name_of, without_ending};
 
 /// What is said to a line that installs or starts Kafka.
-pub(super) const RUNS_ALREADY: &str =
+const RUNS_ALREADY: &str =
     "Nothing to do: this cluster is already running. Go on with the next line that calls a Kafka tool.\n";
+
+/// What is said to a line that starts ZooKeeper.
+const STARTS_ZOOKEEPER: &str = "Nothing to do: this cluster is already running. It has ZooKeeper if its script begins \
+    with `cluster --zookeeper 1`. Otherwise it runs in KRaft mode and needs none.\n";
 
 /// Words that begin a line which fetches, unpacks or starts something.
 const SETTING_UP: [&str; 9] = ["tar", "wget", "curl", "unzip", "cd", "brew", "java", "docker", "docker-compose"];
@@ -69,6 +73,12 @@ pub(super) fn sets_up(line: &str) -> bool {
             || matches!(words[..], ["java", "-version"]))
 }
 
+/// The answer to a line that [`sets_up`].
+pub(super) fn nothing_to_do(line: &str) -> &'static str {
+    let first = without_prompt(line).split_whitespace().next().unwrap_or_default();
+    if first.contains("zookeeper-server-start") { STARTS_ZOOKEEPER } else { RUNS_ALREADY }
+}
+
 /// Why a program of Kafka's is not here, if it is one that a cluster does not need.
 pub(super) fn not_here(word: &str) -> Option<&'static str> {
     Some(match without_ending(file_name(word)) {
@@ -78,6 +88,8 @@ pub(super) fn not_here(word: &str) -> Option<&'static str> {
         "connect-mirror-maker" => "MirrorMaker is not started so here; `help` lists the commands",
         "kafka-streams-application-reset" | "kafka-run-class" => "Java programs do not run here",
         "kafka-server-stop" => "`stop broker 1` stops a broker",
+        "zookeeper-server-stop" => "`stop zookeeper 1` stops a ZooKeeper server",
+        "zkCli" => "`zookeeper-shell.sh localhost:2181` is the same shell",
         _ => return None,
     })
 }

@@ -131,7 +131,7 @@ impl Pipeline {
         let rest = cursor.rest();
         if pasted::sets_up(&rest) {
             cursor.skip_command();
-            return Ok(Part::Small(Program::print(pasted::RUNS_ALREADY)));
+            return Ok(Part::Small(Program::print(pasted::nothing_to_do(&rest))));
         }
         cursor.skip(pasted::before_command(&rest));
         let (start, behind_pipe) = (*cursor, !self.parts.is_empty());

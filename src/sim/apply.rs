@@ -87,6 +87,9 @@ impl World {
             Command::Clusters(command) => self.carry_out_on_clusters(line, command),
             Command::Streams(command) => self.streams(line, command),
             Command::Broker(broker) => self.join(line, broker),
+            Command::Controller(_) if self.spec().has_zookeeper() => Err(CommandError(
+                "with ZooKeeper a controller is no node of its own: one of the brokers is the controller".into(),
+            )),
             Command::Controller(controller) => self.join_controller(line, controller),
             Command::Program(deployment) => self.deploy(line, deployment),
         }
@@ -103,7 +106,8 @@ impl World {
         let cause = self.commanded(line);
         let mut invocation = invocation.clone();
         invocation.files.extend(self.controller_files(&invocation.args));
-        let tool = Tool::new(invocation, self.bootstrap()).on_disk(|path| self.segment(path));
+        let tool = Tool::new(invocation, self.bootstrap()).with_zookeeper(self.spec().zookeeper_servers());
+        let tool = tool.on_disk(|path| self.segment(path));
         let (name, tool) = match tool.client() {
             Some((kind, first)) => {
                 let first = first.to_owned();

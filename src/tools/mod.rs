@@ -41,6 +41,7 @@ mod servers;
 mod topics;
 mod transactions;
 mod verifiable;
+mod zookeeper_shell;
 
 pub use java::numbered_properties;
 pub use out::ToolOutput;
@@ -60,6 +61,7 @@ use producing::{Producing, Writer};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::sync::Arc;
+use zookeeper_shell::Shell;
 
 /// A tool with its arguments, as it is typed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,7 +90,7 @@ pub enum ToolInput {
 }
 
 /// The tools that Kafka has, without `.sh`, with what reads the arguments of those that are built.
-const ALL: [(&str, Arguments); 31] = [
+const ALL: [(&str, Arguments); 32] = [
     ("kafka-topics", Arguments::Admin(topics::read)),
     ("kafka-configs", Arguments::Admin(configs::read)),
     ("kafka-consumer-groups", Arguments::Admin(consumer_groups::read)),
@@ -120,6 +122,7 @@ const ALL: [(&str, Arguments); 31] = [
     ("kafka-metadata-shell", Arguments::Nothing),
     ("kafka-replica-verification", Arguments::Nothing),
     ("kafka-e2e-latency", Arguments::Nothing),
+    ("zookeeper-shell", Arguments::Shell),
 ];
 
 /// The tools that are not Kafka's own. Their names have no `.sh`.
@@ -152,6 +155,7 @@ enum Arguments {
     Reader(ReadsClient<dyn Reader>),
     Disk(fn(&[String]) -> Read<DumpLog>),
     Curl,
+    Shell,
     /// This build lacks the tool.
     Nothing,
 }
@@ -163,6 +167,7 @@ enum Job {
     Reads(Box<dyn Reader>),
     Dumps(DumpLog),
     Curls(Curl),
+    Shell(zookeeper_shell::Arguments),
 }
 
 /// The names of the tools that Kafka has, without `.sh`.
@@ -228,7 +233,7 @@ impl Invocation {
 
     /// Whether it is a tool that reads its standard input by itself.
     pub fn reads_input(&self) -> bool {
-        self.tool.ends_with("console-producer")
+        self.tool.ends_with("console-producer") || (self.tool == "zookeeper-shell" && self.args.len() == 1)
     }
 
     /// The configs that it sets and that change nothing here: they are kept, and whoever sets them is to know.
@@ -261,6 +266,7 @@ impl Invocation {
             }
             Arguments::Disk(read) => read(&self.args).map(Job::Dumps),
             Arguments::Curl => curl::read(&self.args, &files).map(Job::Curls),
+            Arguments::Shell => zookeeper_shell::read(&self.args).map(Job::Shell),
             Arguments::Nothing => {
                 Err(Refusal::NotBuilt(NotBuilt { argument: None, what: format!("`{}.sh`", self.tool) }))
             }
@@ -318,6 +324,8 @@ pub struct Tool {
     name: String,
     /// Where the cluster can be reached.
     brokers: Vec<Endpoint>,
+    /// Where its ZooKeeper servers can; none in KRaft mode.
+    zookeeper: Vec<Endpoint>,
     /// The files of a broker's disk that it names, with their batches.
     segments: Vec<(String, Vec<Bytes>)>,
     process: Process,
@@ -334,6 +342,7 @@ enum Process {
     Writes(Box<Producing>),
     Reads(Box<Consuming>),
     Curls(Box<Curling>),
+    Shell(Box<Shell>),
 }
 
 /// The exit status of a process that Ctrl+C has ended.
@@ -344,7 +353,21 @@ impl Tool {
     pub fn new(invocation: Invocation, brokers: Vec<Endpoint>) -> Self {
         let name = invocation.tool.trim_start_matches("kafka-").to_owned();
         let (process, printed) = (Process::None, ToolOutput::default());
-        Self { invocation, name, brokers, segments: Vec::new(), process, printed, has_ended: false }
+        Self {
+            invocation,
+            name,
+            brokers,
+            zookeeper: Vec::new(),
+            segments: Vec::new(),
+            process,
+            printed,
+            has_ended: false,
+        }
+    }
+
+    /// The same in a cluster whose ZooKeeper servers can be reached at `zookeeper`.
+    pub fn with_zookeeper(self, zookeeper: Vec<Endpoint>) -> Self {
+        Self { zookeeper, ..self }
     }
 
     /// The same on a broker's machine, of whose disk `segment` gives the batches of a file.
@@ -412,6 +435,7 @@ impl Tool {
             Process::Writes(producing) => producing.handle(input, ctx, &mut out),
             Process::Reads(consuming) => consuming.handle(input, ctx, &mut out),
             Process::Curls(curling) => curling.handle(&input, ctx, &mut out),
+            Process::Shell(shell) => shell.handle(input, ctx, &mut out),
         };
         self.go_on(exit, out, ctx);
     }
@@ -426,7 +450,9 @@ impl Tool {
                 asking.close(ctx);
                 Some(INTERRUPTED)
             }
-            (Process::Curls(_), ToolInput::Interrupt) => Some(INTERRUPTED),
+            (Process::Curls(_) | Process::Shell(_), ToolInput::Interrupt) => Some(INTERRUPTED),
+            (Process::Shell(shell), ToolInput::Line(line)) => shell.typed(Some(line), ctx, &mut out),
+            (Process::Shell(shell), ToolInput::End) => shell.typed(None, ctx, &mut out),
             (Process::Writes(producing), ToolInput::Line(line)) => producing.typed(Some(line), ctx, &mut out),
             (Process::Writes(producing), ToolInput::End) => producing.typed(None, ctx, &mut out),
             // The others read nothing that is typed.
@@ -455,6 +481,16 @@ impl Tool {
                 None => return Some(1),
             },
             Ok(Job::Curls(curl)) => Process::Curls(Box::new(Curling::start(curl, ctx))),
+            Ok(Job::Shell(arguments)) => {
+                let input = (self.invocation.stdin.as_deref(), self.invocation.typed);
+                match Shell::start(arguments, input, &self.zookeeper, ctx, out) {
+                    Ok(shell) => Process::Shell(Box::new(shell)),
+                    Err(why) => {
+                        out.error_line(why);
+                        return Some(1);
+                    }
+                }
+            }
             Ok(Job::Dumps(dump)) => return Some(dump.run(&self.segments, out)),
             Err(Refusal::Ends(output)) => {
                 *out = Out { stdout: output.stdout, stderr: output.stderr };
@@ -476,7 +512,7 @@ impl Tool {
             self.printed.exit = exit;
             self.has_ended = true;
             // The client's own end is the process's.
-            if matches!(self.process, Process::None | Process::Asks(_) | Process::Curls(_)) {
+            if matches!(self.process, Process::None | Process::Asks(_) | Process::Curls(_) | Process::Shell(_)) {
                 ctx.exit();
             }
         }
@@ -491,6 +527,7 @@ impl Tool {
             Process::Writes(producing) => producing.next_deadline(),
             Process::Reads(consuming) => consuming.next_deadline(),
             Process::Curls(curling) => Some(curling.deadline()),
+            Process::Shell(shell) => shell.next_deadline(),
         }
     }
 }

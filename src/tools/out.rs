@@ -1,6 +1,7 @@
 //! What a tool prints.
 
 use super::java::{log_time, padded};
+use super::zookeeper_shell::EXITING;
 use std::fmt::{Display, Write};
 
 /// What a tool printed, and how it ended.
@@ -24,7 +25,10 @@ impl ToolOutput {
     /// may be help and stack traces.
     pub fn reason(&self) -> &str {
         let is_text = |line: &&str| !line.trim().is_empty();
-        let printed = self.stdout.lines().rfind(is_text);
+        // ZooKeeper's shell says it last, before it logs its exit.
+        let mut errors = self.stderr.lines().rev();
+        let of_shell = errors.next().filter(|last| last.contains(EXITING)).and_then(|_| errors.next());
+        let printed = of_shell.or_else(|| self.stdout.lines().rfind(is_text));
         printed.or_else(|| self.stderr.lines().find(is_text)).unwrap_or("it said nothing")
     }
 }

@@ -40,7 +40,7 @@ pub(super) fn check(servers: &str) -> Result<(), &'static str> {
 ///
 /// # Errors
 /// None of them is the address of any machine.
-fn resolved(given: &[Endpoint], brokers: &[Endpoint]) -> Result<Vec<Endpoint>, ConfigError> {
+pub(super) fn resolved(given: &[Endpoint], brokers: &[Endpoint]) -> Result<Vec<Endpoint>, ConfigError> {
     let mut found: Vec<Endpoint> = Vec::new();
     for endpoint in given {
         let host = &*endpoint.host;

@@ -212,6 +212,12 @@ pub fn tool_called(line: &str) -> Option<&'static str> {
     line.split_whitespace().find_map(tool_of)
 }
 
+/// Whether a line calls a tool that reads the lines which are typed after it.
+pub fn reads_lines(line: &str) -> bool {
+    let mut words = line.split_whitespace();
+    words.find_map(tool_of).is_some_and(|tool| Invocation::new(tool, words).reads_input())
+}
+
 /// Whether a line that is typed while a tool reads lines is a command all the same: it calls another tool, or says so by `$`.
 pub fn is_command(line: &str) -> bool {
     let first = line.split_whitespace().next().unwrap_or_default();
@@ -324,6 +330,9 @@ const REPEATED: [&str; 4] = ["--config", "--property", "--producer-property", "-
 fn after_tool(tool: &str, words: &[&str], word: &str, scene: &Scene) -> Vec<Completion> {
     let Some(mut help) = Help::of(tool, None) else { return Vec::new() };
     let command = help.commands.iter().find(|command| words.contains(&command.text.as_str()));
+    if tool == "zookeeper-shell" && (words.is_empty() || command.is_some()) {
+        return fitting(if words.is_empty() { vec![item("localhost:2181", "ZooKeeper")] } else { znodes() }, word);
+    }
     if let Some(own) = command.and_then(|command| Help::of(tool, Some(&command.text))) {
         help.commands.clear();
         help.flags.extend(own.flags);
@@ -399,6 +408,18 @@ fn values(tool: &str, flag: &str, words: &[&str], scene: &Scene) -> Vec<Completi
         }
         _ => Vec::new(),
     }
+}
+
+/// The znodes that people look at first.
+fn znodes() -> Vec<Completion> {
+    vec![
+        item("/controller", "which broker is the controller"),
+        item("/controller_epoch", "how many controllers there have been"),
+        item("/brokers/ids", "the brokers that are alive"),
+        item("/brokers/topics", "the topics, with their replicas and each partition's state"),
+        item("/config/topics", "the topics' configs"),
+        item("/admin", "what the controller is asked to do"),
+    ]
 }
 
 fn configs(of: &str) -> Vec<Completion> {
@@ -574,6 +595,7 @@ fn questions(scene: &Scene) -> Vec<Completion> {
         "group" | "NODE or group" => scene.groups.keys().next().map(|name| quoted(name)),
         "API" => Some("Produce".into()),
         "offset" => Some("0".into()),
+        "path" => Some("/controller".into()),
         _ => None,
     };
     let question = |Function { name, takes, about }: &Function| {
@@ -583,7 +605,12 @@ fn questions(scene: &Scene) -> Vec<Completion> {
         let arguments = needed.map(argument).collect::<Option<Vec<String>>>()?;
         Some(item(format!("{name}({})", arguments.join(", ")), *about))
     };
-    FUNCTIONS.iter().filter_map(question).collect()
+    let needs_zookeeper = |function: &Function| function.takes == "path" || function.name == "zookeeper-leader";
+    FUNCTIONS
+        .iter()
+        .filter(|function| scene.ensemble.is_some() || !needs_zookeeper(function))
+        .filter_map(question)
+        .collect()
 }
 
 #[cfg(test)]

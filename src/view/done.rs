@@ -19,20 +19,22 @@ pub fn done(line: &str, session: &Session) -> Option<String> {
 
 /// A host that the last command named, or chose by an expression.
 fn name(named: &Named, session: &Session) -> String {
-    let id = match &named.node {
+    let world = session.world();
+    let host = match &named.node {
         Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => return name.clone(),
         Node::Registry => return "the registry".into(),
         Node::Process(kind, name) => return format!("{} {name}", kind.process_word()),
         Node::Outside => return "outside".into(),
-        Node::Broker(id) | Node::Controller(id) => Some(*id),
+        Node::ZooKeeper(id) => return format!("zookeeper {id}"),
+        Node::Broker(id) | Node::Controller(id) => {
+            world.servers().find(|(_, server)| server.id() == *id).map(|(host, _)| host)
+        }
         Node::Found(_) => {
             let place = (named.at.line, named.at.column);
             let mut chosen = session.chosen().iter().rev();
-            chosen.find(|it| it.typed.is_some() && (it.line, it.column) == place).map(|chosen| chosen.node)
+            chosen.find(|it| it.typed.is_some() && (it.line, it.column) == place).and_then(|it| it.host(world))
         }
     };
-    let world = session.world();
-    let host = world.servers().find(|(_, server)| Some(server.id()) == id).map(|(host, _)| host);
     host.map_or_else(|| "a node".into(), |host| world.host_name(host).to_owned())
 }
 

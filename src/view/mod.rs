@@ -68,7 +68,7 @@ pub use changes::changes;
 pub use chronicle::{Assignment, Chapter, Chronicle, Leadership, Mark, MarkKind, Outage, ProcessChange};
 pub use client_configs::{consumer_configs, producer_configs};
 pub use compare::{Comparison, Contrast, Pair, PairLane, PairNews, PairPlayer, PairSpeed, PairWish, Side, Sides};
-pub use complete::{Completion, Completions, complete, help, is_command, tool_called};
+pub use complete::{Completion, Completions, complete, help, is_command, reads_lines, tool_called};
 pub use cues::Cues;
 pub use delta::{Delta, MapDelta};
 pub use dissect::{Dissection, Row};

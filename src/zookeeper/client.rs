@@ -120,6 +120,11 @@ impl ZooKeeperClient {
         matches!(self.state, State::Connected { .. })
     }
 
+    /// Whether it is in the middle of a try to connect.
+    pub fn is_connecting(&self) -> bool {
+        matches!(self.state, State::Connecting { .. })
+    }
+
     /// When it wants to be woken.
     pub fn next_deadline(&self) -> Option<SimTime> {
         match self.state {

@@ -28,6 +28,10 @@ use crate::wire::Message;
 use crate::wire::zookeeper::{Peer, ZkMessage};
 use std::sync::Arc;
 
+/// What is said to whoever looks for ZooKeeper in a world without it.
+pub const NO_ZOOKEEPER: &str = "this cluster runs in KRaft mode and has no ZooKeeper; a script that begins with \
+                                `cluster --brokers 3 --zookeeper 3` has one";
+
 /// `tickTime`. A session lasts 2 to 20 ticks, and ends on a tick.
 pub const TICK: SimDuration = SimDuration::from_secs(2);
 /// `initLimit`, 10 ticks: how long a leader and a follower may take to find each other.

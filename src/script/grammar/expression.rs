@@ -3,6 +3,7 @@
 use crate::base::{SimDuration, TopicPartition};
 use crate::check::LAWS;
 use crate::client::ApplicationKind;
+use crate::script::ZooKeeperQuery;
 use crate::script::ast::{Named, Node};
 use crate::script::cursor::{Cursor, Token};
 use crate::script::error::{Error, Position, nearest};
@@ -347,6 +348,10 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "mirror-duplicates" => Query::MirrorDuplicates(group(cursor)?),
         "mirror-skipped" => Query::MirrorSkipped(group(cursor)?),
         "coordinator" => Query::Coordinator(group(cursor)?),
+        "zookeeper-leader" => Query::ZooKeeper(ZooKeeperQuery::Leader),
+        "znode" => Query::ZooKeeper(ZooKeeperQuery::Data(path(cursor)?)),
+        "znode-version" => Query::ZooKeeper(ZooKeeperQuery::Version(path(cursor)?)),
+        "children" => Query::ZooKeeper(ZooKeeperQuery::Children(path(cursor)?)),
         other => Query::Streams(streams_query(cursor, other, at)?),
     })
 }
@@ -387,6 +392,15 @@ fn argument(cursor: &mut Cursor<'_>, what: &str) -> Result<(String, Position), E
 
 fn group(cursor: &mut Cursor<'_>) -> Result<String, Error> {
     argument(cursor, "a group's name").map(|(name, _)| name)
+}
+
+/// A znode's path.
+fn path(cursor: &mut Cursor<'_>) -> Result<String, Error> {
+    let (path, at) = argument(cursor, "a path such as `/controller`")?;
+    match crate::zookeeper::check_path(&path) {
+        Ok(()) => Ok(path),
+        Err(why) => Err(Error::new(at, format!("`{path}` is no znode's path: {why}"))),
+    }
 }
 
 /// An API by Kafka's name.
@@ -434,7 +448,8 @@ fn replica(cursor: &mut Cursor<'_>) -> Result<Option<i32>, Error> {
 fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
     let mut ahead = *cursor;
     if let (Token::Word(word), _) = ahead.token()? {
-        let is_kind = ["broker", "controller", "producer", "consumer", "copier", "program"].contains(&word.as_str());
+        let is_kind =
+            ["broker", "controller", "zookeeper", "producer", "consumer", "copier", "program"].contains(&word.as_str());
         let is_kind = is_kind || ApplicationKind::of_process_word(&word).is_some();
         let follows = ahead.peek_token()?.0;
         if word == REGISTRY
@@ -447,8 +462,9 @@ fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
     group(cursor).map(Query::GroupState)
 }
 
-const NODES: &str = "a host is `broker 2`, `controller 101`, `producer p1`, `consumer c1`, `copier c1`, \
-                     `program app`, `registry`, `outside`, `leader(orders-0)`, `coordinator(g)` or `controller()`";
+const NODES: &str = "a host is `broker 2`, `controller 101`, `zookeeper 1`, `producer p1`, `consumer c1`, `copier c1`, \
+                     `program app`, `registry`, `outside`, `leader(orders-0)`, `coordinator(g)`, `controller()` or \
+                     `zookeeper-leader()`";
 
 /// Reads a host: its kind and its name, or a function that names one.
 pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
@@ -457,7 +473,7 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
     let Token::Word(word) = token else { return Err(Error::new(at, format!("{token} where a host belongs; {NODES}"))) };
     if cursor.peek_token()?.0 == Token::Sign("(") {
         // Looked at before it is read: only these take no host themselves, so that hosts do not nest.
-        if !["leader", "coordinator", "controller"].contains(&word.as_str()) {
+        if !["leader", "coordinator", "controller", "zookeeper-leader"].contains(&word.as_str()) {
             return Err(Error::new(at, format!("`{word}` names no host; {NODES}")));
         }
         *cursor = start;
@@ -466,6 +482,7 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<Named, Error> {
     let (node, at) = match word.as_str() {
         "broker" => with_place(node_id(cursor, "broker")?, Node::Broker),
         "controller" => with_place(node_id(cursor, "controller")?, Node::Controller),
+        "zookeeper" => with_place(node_id(cursor, "ZooKeeper server")?, Node::ZooKeeper),
         "producer" => with_place(argument(cursor, "a producer's name")?, Node::Producer),
         "consumer" => with_place(argument(cursor, "a consumer's name")?, Node::Consumer),
         "copier" => with_place(argument(cursor, "a copier's name")?, Node::Copier),

@@ -2,11 +2,12 @@
 //! far as it had come.
 
 use super::{By, Next, Runner, Scheduled, Wait};
-use crate::base::{OrdMap, SimTime, Vector};
+use crate::base::{HostId, OrdMap, SimTime, Vector};
 use crate::script::ast::{Fault, Named, Node};
 use crate::script::error::Error;
 use crate::script::expression::{Expression, ExpressionKind, Value};
 use crate::script::output::{Origin, Said};
+use crate::sim::World;
 use serde::{Deserialize, Serialize};
 
 /// The node that an expression of a command chose: broker 2, when somebody typed `crash leader(orders-0)`.
@@ -20,7 +21,7 @@ pub struct Chosen {
     pub column: u32,
     /// When it chose.
     pub at: SimTime,
-    /// The node's id.
+    /// The node's id. That of a ZooKeeper server is negative, because a broker may have the same.
     pub node: i32,
 }
 
@@ -37,6 +38,12 @@ pub(super) struct Stopped {
 }
 
 impl Chosen {
+    /// The host that was chosen.
+    pub fn host(&self, world: &World) -> Option<HostId> {
+        let zookeeper = world.zookeeper_servers().find(|(_, server)| -server.id() == self.node).map(|(host, _)| host);
+        zookeeper.or_else(|| world.servers().find(|(_, server)| server.id() == self.node).map(|(host, _)| host))
+    }
+
     fn place(&self) -> Place {
         (self.typed, self.line, self.column)
     }
@@ -65,6 +72,13 @@ impl Runner {
             let (line, column) = (at.line, at.column);
             let before = self.choices.get(&(typed, line, column)).map(|id| Value::Number(i64::from(*id)));
             let now = expression.evaluate(&self.world).value;
+            if expression.names_zookeeper() {
+                let now = self.world.zookeeper_leader().map(|(_, server)| -server.id());
+                let Some(id) = self.choices.get(&(typed, line, column)).copied().or(now) else { continue };
+                *node = Node::ZooKeeper(id.saturating_neg());
+                self.chosen.push_back(Chosen { typed, line, column, at: self.world.now(), node: id });
+                continue;
+            }
             let is_there = |value: &Value| {
                 let expression = Expression { kind: ExpressionKind::Literal(value.clone()), ..expression.clone() };
                 Node::Found(expression).host(&self.world).is_ok()

@@ -144,11 +144,13 @@ impl Runner {
 
     /// A script before its first line, in a world that is made as it says.
     pub fn in_world(script: Script, world: World) -> Self {
+        // One ZooKeeper server without brokers is up before anything has happened.
+        let wait = if world.next_at().is_none() { Wait::Nothing } else { Wait::Cluster(SimTime::ZERO + BOOT_LIMIT) };
         Self {
             script: Arc::new(script),
             world,
             next_line: 0,
-            wait: Wait::Cluster(SimTime::ZERO + BOOT_LIMIT),
+            wait,
             scheduled: OrdMap::new(),
             next_scheduled: 0,
             tools: Vector::new(),

@@ -12,6 +12,7 @@ impl Runner {
         let world = &self.world;
         let mut text = format!("time {}\n", world.now());
         self.clusters_status(&mut text);
+        self.zookeeper_status(&mut text);
         for controller in world.controllers() {
             let (id, role) = (controller.id, controller.role.as_deref().unwrap_or("down"));
             let active = if controller.is_active { " · active" } else { "" };
@@ -67,6 +68,21 @@ impl Runner {
             push(&mut text, format_args!("law {} {verdict}", law.name));
         }
         text
+    }
+
+    /// ZooKeeper's servers, and which broker is the controller.
+    fn zookeeper_status(&self, text: &mut String) {
+        let world = &self.world;
+        for (host, server) in world.zookeeper_servers() {
+            let (id, address, role) = (server.id(), server.address(), server.role());
+            let paused = if world.is_paused(host) { " · paused" } else { "" };
+            let (epoch, zxid) = (server.epoch(), server.last_zxid());
+            push(text, format_args!("zookeeper {id} · {address} · {role} · epoch {epoch} · zxid {zxid:#x}{paused}"));
+        }
+        if world.spec().has_zookeeper() {
+            let controller = world.active_controller().map_or("none".into(), |id| format!("broker {id}"));
+            push(text, format_args!("controller · {controller}"));
+        }
     }
 
     /// Which nodes are whose, in a world with two clusters.

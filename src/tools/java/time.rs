@@ -11,6 +11,16 @@ pub(in crate::tools) fn log_time(wall_clock_ms: i64) -> String {
     format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02},{:03}", ms % 1_000)
 }
 
+/// `Date.toString` in UTC: `Thu Jan 01 00:00:00 UTC 1970`.
+pub(in crate::tools) fn date_text(wall_clock_ms: i64) -> String {
+    let days = wall_clock_ms.div_euclid(MS_PER_DAY);
+    let seconds = wall_clock_ms.rem_euclid(MS_PER_DAY) / 1_000;
+    let (year, month, day) = civil(days);
+    let weekday = &"ThuFriSatSunMonTueWed"[days.rem_euclid(7) as usize * 3..][..3];
+    let month = &"JanFebMarAprMayJunJulAugSepOctNovDec"[(month - 1) as usize * 3..][..3];
+    format!("{weekday} {month} {day:02} {:02}:{:02}:{:02} UTC {year}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
+}
+
 const MS_PER_DAY: i64 = 86_400_000;
 
 /// The civil date of a day since 1970-01-01 (proleptic Gregorian).

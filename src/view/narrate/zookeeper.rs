@@ -29,7 +29,7 @@ pub(in crate::view) fn zookeeper_text(fact: &ZooKeeperFact, who: &str) -> (Weigh
         ZooKeeperFact::SessionExpired { session, silent, deleted, .. } => {
             let (client, tenths) = (client(session), silent.as_millis() / 100);
             let silent = format!("{}.{} s", tenths / 10, tenths % 10);
-            let weight = if deleted.is_empty() { Notable } else { Alarm };
+            let weight = if deleted.is_empty() { Routine } else { Alarm };
             (
                 weight,
                 format!("ZooKeeper has not heard from {client} for {silent}: it ends the session{}.", with_it(deleted)),

@@ -58,6 +58,7 @@ impl Past<'_> {
                 self.host_named(&format!("controller {controller}")).or_else(|| self.broker(*controller))
             }
             Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client(name),
+            Node::ZooKeeper(server) => self.host_named(&format!("zookeeper {server}")),
             Node::Registry => self.host_named(crate::sim::REGISTRY),
             Node::Process(kind, name) => self.host_named(&format!("{} {name}", kind.process_word())),
             Node::Outside => self.host_named("outside"),

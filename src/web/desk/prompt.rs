@@ -2,7 +2,7 @@
 
 use super::{Desk, Event, Typed};
 use crate::base::SimTime;
-use crate::view::{Player, help, is_command, tool_called};
+use crate::view::{Player, help, is_command, reads_lines, tool_called};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -72,7 +72,7 @@ impl Typed {
     /// Whether it is a tool that sends what is typed, and not what a file or another program gives it.
     fn reads(&self) -> bool {
         let is_typed = !self.line.contains(['<', '|']);
-        is_typed && self.runs() && tool_called(&self.line).is_some_and(|tool| tool.ends_with("console-producer"))
+        is_typed && self.runs() && reads_lines(&self.line)
     }
 }
 

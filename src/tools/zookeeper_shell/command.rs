@@ -1,0 +1,200 @@
+//! One command of the shell: its words, the operations that it takes, and what it prints.
+
+use crate::tools::java::date_text;
+use crate::tools::out::Out;
+use crate::wire::zookeeper::{ANY_VERSION, Answer, CreateMode, Op, Reply, Stat, ZkError};
+use crate::zookeeper::check_path;
+
+/// The commands that are built: name, usage, what it does.
+pub(super) const COMMANDS: [(&str, &str, &str); 8] = [
+    ("create", "[-s] [-e] path [data]", "Create a znode; -s is sequential, -e ephemeral"),
+    ("delete", "[-v version] path", "Delete a znode that has no children"),
+    ("deleteall", "path", "Delete a znode and all below it"),
+    ("get", "[-s] [-w] path", "Print a znode's data; -s adds its stat, -w sets a watch"),
+    ("ls", "[-s] [-w] [-R] path", "List a znode's children; -R lists all below it"),
+    ("quit", "", "Close the session and end"),
+    ("set", "[-s] [-v version] path data", "Replace a znode's data"),
+    ("stat", "[-w] path", "Print a znode's versions, zxids and owner"),
+];
+
+/// ZooKeeper's other commands.
+const NOT_BUILT: &str = "addWatch addauth close config connect delquota getAcl getAllChildrenNumber getEphemerals \
+    history listquota printwatches reconfig redo removewatches setAcl setquota sync version whoami";
+
+/// The exit status for a command that does not exist.
+const NOT_FOUND: i32 = 127;
+
+/// What a command prints when it fails, and the exit status.
+pub(super) type Failure = (String, i32);
+
+#[derive(Clone, Debug)]
+pub(super) struct Command {
+    name: &'static str,
+    /// The letters of its options.
+    options: String,
+    version: i32,
+    path: String,
+    data: Option<String>,
+    /// Of `ls -R` and `deleteall`: the znodes whose children it has yet to read, the next one last.
+    unread: Vec<String>,
+    /// Of `deleteall`: the znodes that it has found, each behind its parent.
+    found: Vec<String>,
+}
+
+/// The words of a line. Quotes count only around a whole word, so JSON needs none unless it has blanks.
+pub(super) fn words(line: &str) -> Vec<String> {
+    let (mut words, mut rest) = (Vec::new(), line.trim_start());
+    while let Some(first) = rest.chars().next() {
+        let quoted = matches!(first, '"' | '\'').then(|| rest[1..].split_once(first)).flatten();
+        let (word, behind) = quoted.or_else(|| rest.split_once(char::is_whitespace)).unwrap_or((rest, ""));
+        words.push(word.to_owned());
+        rest = behind.trim_start();
+    }
+    words
+}
+
+fn unknown(name: &str) -> Failure {
+    if NOT_BUILT.split(' ').any(|known| known == name) {
+        return (format!("`{name}` is not built yet"), 1);
+    }
+    let usages: String = COMMANDS.iter().map(|(name, usage, _)| format!("\t{name} {usage}\n")).collect();
+    (format!("ZooKeeper -server host:port cmd args\n{usages}Command not found: Command not found {name}"), NOT_FOUND)
+}
+
+impl Command {
+    /// Reads a command's name and the words behind it.
+    pub(super) fn read(name: &str, words: &[String]) -> Result<Self, Failure> {
+        let (name, usage, _) = COMMANDS.into_iter().find(|(known, ..)| *known == name).ok_or_else(|| unknown(name))?;
+        let misused = || (format!("{name} {usage}"), 1);
+        let (mut options, mut version, mut plain) = (String::new(), ANY_VERSION, Vec::new());
+        let mut words = words.iter();
+        while let Some(word) = words.next() {
+            match word.strip_prefix('-').filter(|letters| letters.starts_with(char::is_alphabetic)) {
+                Some("c" | "t") if name == "create" => return Err((format!("`create {word}` is not built yet"), 1)),
+                Some(letters) if !letters.chars().all(|letter| usage.contains(&format!("[-{letter}"))) => {
+                    let error = "org.apache.commons.cli.UnrecognizedOptionException: Unrecognized option";
+                    return Err((format!("{error}: {word}"), 1));
+                }
+                Some("v") => version = words.next().and_then(|word| word.parse().ok()).ok_or_else(misused)?,
+                Some(letters) => options += letters,
+                None => plain.push(word.clone()),
+            }
+        }
+        let mut plain = plain.into_iter();
+        let (path, data) = (plain.next().ok_or_else(misused)?, plain.next());
+        match name {
+            "set" if data.is_none() => return Err(misused()),
+            "create" if plain.next().is_some() => {
+                return Err(("An ACL is not built yet. Data with blanks needs quotes.".into(), 1));
+            }
+            // The form of older tutorials: `get path watch`.
+            "get" | "ls" | "stat" if data.is_some() => options.push('w'),
+            _ => {}
+        }
+        // A sequential znode's number may be its whole name.
+        let number = if name == "create" && options.contains('s') && path.ends_with('/') { "0" } else { "" };
+        check_path(&format!("{path}{number}")).map_err(|why| (why, 1))?;
+        let unread = if name == "deleteall" || options.contains('R') { vec![path.clone()] } else { Vec::new() };
+        Ok(Self { name, options, version, found: unread.clone(), unread, path, data })
+    }
+
+    fn has(&self, option: char) -> bool {
+        self.options.contains(option)
+    }
+
+    /// The operation that it needs next.
+    pub(super) fn op(&self) -> Op {
+        let (path, data, version, watch) = (self.path.clone(), self.data.clone(), self.version, self.has('w'));
+        match (self.name, self.unread.last()) {
+            (_, Some(path)) => Op::GetChildren { path: path.clone(), watch },
+            ("ls", _) => Op::GetChildren { path, watch },
+            ("get", _) => Op::GetData { path, watch },
+            ("stat", _) => Op::Exists { path, watch },
+            ("set", _) => Op::SetData { path, data, version },
+            ("delete", _) => Op::Delete { path, version },
+            ("deleteall", _) => {
+                Op::Multi(self.found.iter().rev().map(|path| Op::Delete { path: path.clone(), version }).collect())
+            }
+            _ => {
+                let mode = match (self.has('e'), self.has('s')) {
+                    (false, false) => CreateMode::Persistent,
+                    (true, false) => CreateMode::Ephemeral,
+                    (false, true) => CreateMode::PersistentSequential,
+                    (true, true) => CreateMode::EphemeralSequential,
+                };
+                Op::Create { path, data, mode }
+            }
+        }
+    }
+
+    /// Takes the reply to its last operation; whether it is done.
+    pub(super) fn answered(&mut self, reply: Reply, out: &mut Out) -> Result<bool, Failure> {
+        let stat = match (self.unread.pop(), reply) {
+            (Some(parent), Ok(Answer::Children(names, _))) => return Ok(self.walk(&parent, &names, out)),
+            // It has gone since its parent was read.
+            (Some(path), Err(refusal)) if refusal.error == ZkError::NoNode && path != self.path => {
+                self.found.retain(|found| *found != path);
+                return Ok(self.walk(&path, &[], out));
+            }
+            (None, Err(refusal)) if self.name == "deleteall" && refusal.error != ZkError::ConnectionLoss => {
+                out.error_line("Failed to delete some node(s) in the subtree!");
+                None
+            }
+            (_, Err(refusal)) => return Err(self.failure(refusal.error)),
+            (_, Ok(Answer::Created(path))) => {
+                out.error_line(format_args!("Created {path}"));
+                None
+            }
+            (_, Ok(Answer::Children(names, stat))) => {
+                out.line(format_args!("[{}]", names.join(", ")));
+                Some(stat)
+            }
+            (_, Ok(Answer::Data(data, stat))) => {
+                out.line(data.as_deref().unwrap_or("null"));
+                Some(stat)
+            }
+            (_, Ok(Answer::Stat(stat))) => Some(stat),
+            (_, Ok(Answer::Done | Answer::Multi(_))) => None,
+        };
+        if let Some(stat) = stat.filter(|_| self.name == "stat" || self.has('s')) {
+            print_stat(&stat, out);
+        }
+        Ok(true)
+    }
+
+    /// Takes the children of a znode on the way down; whether the command is done.
+    fn walk(&mut self, parent: &str, names: &[String], out: &mut Out) -> bool {
+        let paths: Vec<String> = names.iter().map(|name| format!("{}/{name}", parent.trim_end_matches('/'))).collect();
+        self.unread.extend(paths.iter().rev().cloned());
+        if self.name == "deleteall" {
+            self.found.extend(paths);
+            return false;
+        }
+        (parent == self.path).then_some(&self.path).into_iter().chain(&paths).for_each(|path| out.line(path));
+        self.unread.is_empty()
+    }
+
+    pub(super) fn failure(&self, error: ZkError) -> Failure {
+        let words = match error {
+            ZkError::NoNode => "Node does not exist:",
+            ZkError::NodeExists => "Node already exists:",
+            ZkError::BadVersion => "version No is not valid :",
+            ZkError::NotEmpty => "Node not empty:",
+            ZkError::NoChildrenForEphemerals => "Ephemerals cannot have children:",
+            ZkError::BadArguments => "Arguments are not valid :",
+            ZkError::ConnectionLoss => "KeeperErrorCode = ConnectionLoss for",
+            ZkError::SessionExpired => "KeeperErrorCode = Session expired for",
+        };
+        (format!("{words} {}", self.path), 1)
+    }
+}
+
+fn print_stat(stat: &Stat, out: &mut Out) {
+    let Stat { czxid, mzxid, pzxid, version, cversion, ephemeral_owner, data_length, num_children, .. } = *stat;
+    let (ctime, mtime) = (date_text(stat.ctime), date_text(stat.mtime));
+    out.line(format_args!(
+        "cZxid = {czxid:#x}\nctime = {ctime}\nmZxid = {mzxid:#x}\nmtime = {mtime}\npZxid = {pzxid:#x}\n\
+         cversion = {cversion}\ndataVersion = {version}\naclVersion = 0\nephemeralOwner = {ephemeral_owner:#x}\n\
+         dataLength = {data_length}\nnumChildren = {num_children}"
+    ));
+}

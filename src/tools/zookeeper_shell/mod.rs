@@ -1,0 +1,203 @@
+//! `zookeeper-shell.sh`, as Kafka 3.9 has it: a client of ZooKeeper that runs the command in its arguments, or else the
+//! lines of its standard input.
+//!
+//! Like the real one it closes its session only for `quit`. Otherwise it just ends, and the session expires 30 s later.
+
+mod command;
+
+use super::out::Out;
+use super::{NotBuilt, Read, Refusal, ToolOutput, servers};
+use crate::base::{Endpoint, SimDuration, SimTime};
+use crate::machine::{Ctx, Input};
+use crate::wire::zookeeper::ZkError;
+use crate::zookeeper::{ClientEvent, NO_ZOOKEEPER, ZooKeeperClient};
+use command::{COMMANDS, Command, Failure};
+use std::collections::VecDeque;
+
+const SESSION_TIMEOUT: SimDuration = SimDuration::from_secs(30);
+const DEFAULT_PORT: u16 = 2181;
+const USAGE: &str = "USAGE: zookeeper-shell.sh zookeeper_host:port [args...]\n";
+
+/// How the shell's last line begins when it fails.
+pub(super) const EXITING: &str = "Exiting JVM with code";
+
+/// What the shell is told to do.
+#[derive(Clone, Debug)]
+pub(super) struct Arguments {
+    /// The servers, as they were typed.
+    connect: String,
+    servers: Vec<Endpoint>,
+    /// Empty: it reads its standard input.
+    command: Vec<String>,
+}
+
+pub(super) fn read(args: &[String]) -> Read<Arguments> {
+    let ends = |stdout: String, exit| Refusal::Ends(ToolOutput { stdout, stderr: String::new(), exit });
+    if args.iter().any(|word| word == "--help") {
+        let commands: String = COMMANDS.iter().map(|(name, _, about)| format!("  {name:<11}{about}\n")).collect();
+        let about = "Look at the znodes of a cluster in ZooKeeper mode, and change them.";
+        return Err(ends(format!("{about}\n{USAGE}\npositional arguments:\n{commands}"), 0));
+    }
+    let not_built = |argument, what: &str| Refusal::NotBuilt(NotBuilt { argument: Some(argument), what: what.into() });
+    let (connect, command) = args.split_first().ok_or_else(|| ends(USAGE.into(), 1))?;
+    if command.first().is_some_and(|word| word == "-zk-tls-config-file") {
+        return Err(not_built(1, "`-zk-tls-config-file`"));
+    }
+    if connect.trim_end_matches('/').contains('/') {
+        return Err(not_built(0, "a path behind ZooKeeper's address"));
+    }
+    let endpoint = |server: &str| {
+        let (host, port) =
+            server.rsplit_once(':').map_or((server, Ok(DEFAULT_PORT)), |(host, port)| (host, port.parse()));
+        // Whoever forgets the address has a command here.
+        let is_host = !host.is_empty() && !host.starts_with('-') && COMMANDS.iter().all(|(name, ..)| *name != host);
+        Some(Endpoint { host: host.into(), port: port.ok().filter(|_| is_host)? })
+    };
+    let servers: Option<Vec<Endpoint>> = connect.trim_end_matches('/').split(',').map(endpoint).collect();
+    let servers = servers.ok_or_else(|| ends(USAGE.into(), 1))?;
+    Ok(Arguments { connect: connect.clone(), servers, command: command.to_vec() })
+}
+
+/// The shell while it runs.
+#[derive(Clone, Debug)]
+pub(super) struct Shell {
+    client: ZooKeeperClient,
+    /// The commands that it has yet to begin, as words.
+    lines: VecDeque<Vec<String>>,
+    /// More may be typed.
+    is_open: bool,
+    running: Option<Command>,
+    /// The running command's operation is sent.
+    awaits_reply: bool,
+    quits: bool,
+    has_expired: bool,
+    /// The last command's exit status.
+    exit: i32,
+}
+
+impl Shell {
+    /// Starts it in a world whose ensemble is at `ensemble`, with its standard input and whether that is still being typed.
+    ///
+    /// # Errors
+    /// Why there is nothing to connect to.
+    pub(super) fn start(
+        arguments: Arguments,
+        (stdin, is_typed): (Option<&str>, bool),
+        ensemble: &[Endpoint],
+        ctx: &mut Ctx<'_>,
+        out: &mut Out,
+    ) -> Result<Self, String> {
+        if ensemble.is_empty() {
+            return Err(format!("zookeeper-shell.sh: {NO_ZOOKEEPER}"));
+        }
+        let servers = servers::resolved(&arguments.servers, ensemble);
+        let servers = servers.map_err(|_| format!("Unable to resolve address: {}", arguments.connect))?;
+        out.line(format_args!("Connecting to {}", arguments.connect));
+        let reads = arguments.command.is_empty();
+        let lines = if reads {
+            out.line("Welcome to ZooKeeper!\nJLine support is disabled");
+            stdin.unwrap_or_default().lines().map(command::words).collect()
+        } else {
+            VecDeque::from([arguments.command])
+        };
+        let (client, is_open) = (ZooKeeperClient::new(servers, SESSION_TIMEOUT, ctx), reads && is_typed);
+        Ok(Self {
+            client,
+            lines,
+            is_open,
+            running: None,
+            awaits_reply: false,
+            quits: false,
+            has_expired: false,
+            exit: 0,
+        })
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<SimTime> {
+        self.client.next_deadline()
+    }
+
+    /// Takes a line that is typed, or the end of its input. Gives its exit status if it ends.
+    pub(super) fn typed(&mut self, line: Option<&str>, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
+        self.lines.extend(line.filter(|_| self.is_open).map(command::words));
+        self.is_open &= line.is_some();
+        self.go_on(ctx, out)
+    }
+
+    /// Takes an input. Gives its exit status if it ends.
+    pub(super) fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
+        let was_connecting = self.client.is_connecting();
+        for event in self.client.handle(input, ctx) {
+            let mut tell = |state: &str, kind: &str, path: &str| {
+                out.line(format_args!("\nWATCHER::\n\nWatchedEvent state:{state} type:{kind} path:{path}"));
+            };
+            match event {
+                ClientEvent::Connected => tell("SyncConnected", "None", "null"),
+                ClientEvent::Disconnected => tell("Disconnected", "None", "null"),
+                ClientEvent::Watch(event) => tell("SyncConnected", &format!("{:?}", event.kind), &event.path),
+                ClientEvent::Expired => {
+                    tell("Expired", "None", "null");
+                    self.has_expired = true;
+                }
+                ClientEvent::Closed => {
+                    tell("Closed", "None", "null");
+                    return Some(self.end(ctx, out));
+                }
+                ClientEvent::Answered(_, reply) => {
+                    self.awaits_reply = false;
+                    match self.running.as_mut().map(|command| command.answered(reply, out)) {
+                        Some(Ok(true)) => (self.running, self.exit) = (None, 0),
+                        Some(Err(failure)) => self.fail(failure, out),
+                        Some(Ok(false)) | None => {}
+                    }
+                }
+            }
+        }
+        // Java's client fails what waits whenever a try to connect fails.
+        let try_failed = was_connecting && !self.client.is_connecting() && !self.client.is_connected();
+        if let Some(command) = self.running.as_ref().filter(|_| try_failed && !self.has_expired) {
+            self.fail(command.failure(ZkError::ConnectionLoss), out);
+        }
+        self.go_on(ctx, out)
+    }
+
+    fn fail(&mut self, (text, exit): Failure, out: &mut Out) {
+        out.error_line(text);
+        (self.running, self.exit) = (None, exit);
+    }
+
+    /// Goes on until it has to wait. Gives its exit status if there is nothing left to wait for.
+    fn go_on(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
+        while !self.awaits_reply && !self.quits {
+            match &self.running {
+                Some(command) if self.has_expired => self.fail(command.failure(ZkError::SessionExpired), out),
+                Some(_) if !self.client.is_connected() => break,
+                Some(command) => {
+                    self.client.send(command.op(), ctx);
+                    self.awaits_reply = true;
+                }
+                None => match self.lines.pop_front().as_deref() {
+                    None => return (!self.is_open).then(|| self.end(ctx, out)),
+                    Some([]) => {}
+                    Some([name, ..]) if name == "quit" => {
+                        self.client.close(ctx);
+                        self.quits = true;
+                    }
+                    Some([name, words @ ..]) => match Command::read(name, words) {
+                        Ok(command) => self.running = Some(command),
+                        Err(failure) => self.fail(failure, out),
+                    },
+                },
+            }
+        }
+        None
+    }
+
+    fn end(&self, ctx: &Ctx<'_>, out: &mut Out) -> i32 {
+        if self.exit != 0 {
+            let text = format_args!("{EXITING} {}", self.exit);
+            out.log(ctx.wall_clock_ms(), "ERROR", text, "org.apache.zookeeper.util.ServiceUtils");
+        }
+        self.exit
+    }
+}

@@ -1,0 +1,239 @@
+//! ZooKeeper by itself: the ensemble, its client and its shell, in worlds without brokers.
+
+mod ensemble;
+mod faults;
+mod script;
+mod sessions;
+mod tree;
+
+use kafka_terrarium::base::{Endpoint, EventId, HostId, SimDuration, SimTime};
+use kafka_terrarium::client::{ApplicationKind, ApplicationProcess, ProcessReport};
+use kafka_terrarium::machine::{Ctx, Fact, Input, ZooKeeperFact};
+use kafka_terrarium::sim::{ClusterSpec, Command, Controllers, Fault, NetworkProfile, TraceEvent, TraceKind, World};
+use kafka_terrarium::wire::Message;
+use kafka_terrarium::wire::zookeeper::{Answer, CreateMode, Op, Reply, Stat, WatchKind, ZkError, ZkMessage};
+use kafka_terrarium::zookeeper::{ClientEvent, Role, ZooKeeperClient, ZooKeeperServer};
+
+/// A process that has a client, and keeps what it tells.
+#[derive(Clone, Debug)]
+struct Probe {
+    servers: Vec<Endpoint>,
+    timeout: SimDuration,
+    client: Option<ZooKeeperClient>,
+    events: Vec<(SimTime, ClientEvent)>,
+}
+
+impl ApplicationProcess for Probe {
+    fn handle(&mut self, input: Input, ctx: &mut Ctx<'_>) {
+        match (&mut self.client, input) {
+            (_, Input::Started) => self.client = Some(ZooKeeperClient::new(self.servers.clone(), self.timeout, ctx)),
+            (Some(client), input) => {
+                let now = ctx.now();
+                self.events.extend(client.handle(input, ctx).into_iter().map(|event| (now, event)));
+            }
+            (None, _) => {}
+        }
+    }
+
+    fn next_deadline(&self) -> Option<SimTime> {
+        self.client.as_ref()?.next_deadline()
+    }
+
+    fn stop(&mut self, ctx: &mut Ctx<'_>) {
+        self.client.iter_mut().for_each(|client| client.close(ctx));
+    }
+
+    fn report(&self) -> ProcessReport {
+        ProcessReport::default()
+    }
+
+    fn copy(&self) -> Box<dyn ApplicationProcess> {
+        Box::new(self.clone())
+    }
+}
+
+/// A world with an ensemble that serves.
+struct Bench {
+    world: World,
+    clients: usize,
+}
+
+/// The host of a ZooKeeper server.
+fn z(id: u32) -> HostId {
+    HostId(id - 1)
+}
+
+fn secs(seconds: u64) -> SimDuration {
+    SimDuration::from_secs(seconds)
+}
+
+impl Bench {
+    fn new(servers: u16, seed: u64) -> Self {
+        Self::on(NetworkProfile::DATACENTER, servers, seed)
+    }
+
+    fn on(network: NetworkProfile, servers: u16, seed: u64) -> Self {
+        let spec = ClusterSpec { controllers: Controllers::ZooKeeper(servers), network, ..ClusterSpec::new(0) };
+        let mut world = World::new(spec, seed);
+        assert!(world.boot(SimTime::ZERO + secs(3)), "the ensemble serves");
+        Self { world, clients: 0 }
+    }
+
+    /// Starts a client that knows these servers.
+    fn start(&mut self, servers: &[u32], timeout: SimDuration) -> HostId {
+        let all = self.world.spec().zookeeper_servers();
+        let servers = servers.iter().map(|id| all[*id as usize - 1].clone()).collect();
+        let probe = Box::new(Probe { servers, timeout, client: None, events: Vec::new() });
+        self.clients += 1;
+        self.world.start_process(ApplicationKind::Connect, &format!("c{}", self.clients), probe, EventId(0))
+    }
+
+    /// A client with Kafka's timeout that is connected to one of these servers.
+    fn client(&mut self, servers: &[u32]) -> HostId {
+        let host = self.start(servers, secs(18));
+        self.until(secs(5), |bench| bench.zk(host).is_connected());
+        host
+    }
+
+    fn probe(&self, host: HostId) -> &Probe {
+        self.world.processes::<Probe>().find(|(it, _)| *it == host).expect("it is a client").1
+    }
+
+    fn zk(&self, host: HostId) -> &ZooKeeperClient {
+        self.probe(host).client.as_ref().expect("it has started")
+    }
+
+    fn server(&self, id: u32) -> &ZooKeeperServer {
+        self.world.zookeeper_server(z(id)).expect("it is a server")
+    }
+
+    fn roles(&self) -> Vec<Role> {
+        self.world.zookeeper_servers().map(|(_, server)| server.role()).collect()
+    }
+
+    fn events(&self, host: HostId) -> Vec<ClientEvent> {
+        self.probe(host).events.iter().map(|(_, event)| event.clone()).collect()
+    }
+
+    /// The watch events that a client has got.
+    fn fired(&self, host: HostId) -> Vec<(WatchKind, &str)> {
+        let events = self.probe(host).events.iter();
+        let watches = events.filter_map(|(_, event)| match event {
+            ClientEvent::Watch(event) => Some((event.kind, event.path.as_str())),
+            _ => None,
+        });
+        watches.collect()
+    }
+
+    fn fault(&mut self, fault: Fault) {
+        self.world.apply("a fault", &Command::Fault(fault)).expect("the fault makes sense");
+    }
+
+    fn cut(&mut self, from: HostId, others: &[HostId]) {
+        others.iter().for_each(|to| self.fault(Fault::Cut { from, to: *to, one_way: false }));
+    }
+
+    fn run(&mut self, span: SimDuration) {
+        self.world.run_until(self.world.now() + span);
+    }
+
+    /// Runs until something is so; how long that took.
+    #[track_caller]
+    fn until(&mut self, limit: SimDuration, is_so: impl Fn(&Self) -> bool) -> SimDuration {
+        let began = self.world.now();
+        while !is_so(self) {
+            let (seed, roles) = (self.world.seed(), self.roles());
+            assert!(
+                self.world.step() && self.world.now() <= began + limit,
+                "not within {limit}; seed {seed}, {roles:?}"
+            );
+        }
+        self.world.now().since(began)
+    }
+
+    fn send(&mut self, host: HostId, op: Op) -> i32 {
+        let mut ticket = 0;
+        self.world.with_process(host, EventId(0), |probe: &mut Probe, ctx| {
+            ticket = probe.client.as_mut().expect("it has started").send(op, ctx);
+        });
+        // The world drops alarms that were set again after a command, and this is none.
+        self.fault(Fault::Skew(host, 0));
+        ticket
+    }
+
+    fn reply(&self, host: HostId, ticket: i32) -> Option<Reply> {
+        self.probe(host).events.iter().rev().find_map(|(_, event)| match event {
+            ClientEvent::Answered(of, reply) if *of == ticket => Some(reply.clone()),
+            _ => None,
+        })
+    }
+
+    #[track_caller]
+    fn call(&mut self, host: HostId, op: Op) -> Reply {
+        let ticket = self.send(host, op);
+        self.until(secs(30), |bench| bench.reply(host, ticket).is_some());
+        self.reply(host, ticket).expect("it has come")
+    }
+
+    #[track_caller]
+    fn ok(&mut self, host: HostId, op: Op) -> Answer {
+        self.call(host, op).expect("it succeeds")
+    }
+
+    #[track_caller]
+    fn error(&mut self, host: HostId, op: Op) -> ZkError {
+        self.call(host, op).expect_err("it fails").error
+    }
+
+    /// A znode's stat in the latest tree.
+    fn stat(&self, path: &str) -> Option<Stat> {
+        self.world.znodes()?.get(path).map(|znode| znode.stat)
+    }
+
+    fn facts(&self) -> Vec<ZooKeeperFact> {
+        let fact = |event: &TraceEvent| match &event.kind {
+            TraceKind::Fact(Fact::ZooKeeper(fact)) => Some(fact.clone()),
+            _ => None,
+        };
+        self.world.untaken_trace().iter().filter_map(fact).collect()
+    }
+
+    /// What a host has sent and was sent, with when.
+    fn messages(&self, host: HostId) -> Vec<(SimTime, ZkMessage)> {
+        let message = |event: &TraceEvent| match &event.kind {
+            TraceKind::Sent { packet, message: Message::ZooKeeper(it) } if [packet.from, packet.to].contains(&host) => {
+                Some((event.at, (**it).clone()))
+            }
+            _ => None,
+        };
+        self.world.untaken_trace().iter().filter_map(message).collect()
+    }
+}
+
+fn create(path: &str) -> Op {
+    create_as(path, CreateMode::Persistent)
+}
+
+fn create_as(path: &str, mode: CreateMode) -> Op {
+    Op::Create { path: path.into(), data: None, mode }
+}
+
+fn set(path: &str, data: &str, version: i32) -> Op {
+    Op::SetData { path: path.into(), data: Some(data.into()), version }
+}
+
+fn delete(path: &str, version: i32) -> Op {
+    Op::Delete { path: path.into(), version }
+}
+
+fn exists(path: &str, watch: bool) -> Op {
+    Op::Exists { path: path.into(), watch }
+}
+
+fn get(path: &str, watch: bool) -> Op {
+    Op::GetData { path: path.into(), watch }
+}
+
+fn children(path: &str, watch: bool) -> Op {
+    Op::GetChildren { path: path.into(), watch }
+}
