@@ -5,6 +5,8 @@
 mod copiers;
 #[path = "laws/jepsen.rs"]
 mod jepsen;
+#[path = "laws/losses.rs"]
+mod losses;
 #[path = "laws/transactions.rs"]
 mod transactions;
 

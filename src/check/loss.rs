@@ -2,6 +2,7 @@
 //!
 //! A record is *missing* when the partition's leader does not have it. It may come back: the replica that has it may
 //! yet lead. It is *lost* when other records have been committed in its place, or when no log holds it any more.
+//! Even then an unclean election can bring it back, and it no longer counts as lost.
 
 use super::window::Span;
 use serde::{Deserialize, Serialize};

@@ -32,6 +32,8 @@ pub(super) struct PartitionLaw {
     /// The checksums in the log of batches that a leader did not store as they came, by place and the producer's checksum.
     rewritten: OrdMap<(i64, u32), u32>,
     missing: OrdMap<(i64, u64), Missing>,
+    /// Acknowledged records that count as lost, while a replica may still have them.
+    lost: OrdMap<(i64, u64), Span>,
     unclean: Vec<(i32, Allowance)>,
     cuts: Vec<Cut>,
     /// Members of the ELR whose replica a reassignment has deleted.
@@ -88,6 +90,7 @@ impl PartitionLaw {
             acked: OrdMap::new(),
             rewritten: OrdMap::new(),
             missing: OrdMap::new(),
+            lost: OrdMap::new(),
             unclean: Vec::new(),
             cuts: Vec::new(),
             emptied: Vec::new(),
@@ -144,6 +147,11 @@ impl PartitionLaw {
     /// A machine lost its power or a disk, and a log ends earlier since.
     pub(super) fn log_cut(&mut self, broker: i32, offset: i64, why: Allowance) {
         remember(&mut self.cuts, Cut { broker, offset, why, epoch: self.known.leader_epoch });
+        // What it sent last may still reach a follower. The next leader's log tells what is gone.
+        if self.seated() == Some(broker) {
+            self.views.retain(|view| view.broker != broker);
+            self.looked_through = -1;
+        }
     }
 
     /// Whether a broker's facts are about this partition and not about one of a former topic of its name.
@@ -356,7 +364,36 @@ impl PartitionLaw {
         for span in gone.iter().filter_map(|key| self.acked.remove(key)).collect::<Vec<_>>() {
             self.miss(span, false);
         }
+        self.look_for_lost(log, look);
         self.judge(look);
+    }
+
+    /// A new leader that was out of sync may have records in whose place others were committed meanwhile.
+    fn look_for_lost(&mut self, leaders: &Log, look: &mut Look<'_>) {
+        let logs = look.evidence.logs(look.tp);
+        for (_, span) in std::mem::take(&mut self.lost) {
+            let (back, gone) = match span.split_by(leaders) {
+                Some((head, tail)) => (Some(head), Some(tail)),
+                None if span.is_whole_in(leaders) => (Some(span), None),
+                None => (None, Some(span)),
+            };
+            if let Some(span) = back {
+                look.verdicts.came_back(&look.tp.topic, &span.acked);
+                self.found(span, leaders);
+            }
+            let is_held = |span: &Span| logs.iter().any(|log| span.is_whole_in(log) || span.split_by(log).is_some());
+            if let Some(span) = gone.filter(is_held) {
+                self.lost.insert((span.base, span.digest), span);
+            }
+        }
+    }
+
+    /// The leader has what was missing: it is to be committed like any acknowledged batch.
+    fn found(&mut self, span: Span, leaders: &Log) {
+        if span.acked.records() > 0 && span.base >= self.window.end() {
+            let crc = leaders.batch_at(span.base).map_or(0, |batch| batch.crc);
+            self.acked.insert((span.base, crc), span);
+        }
     }
 
     fn miss(&mut self, mut span: Span, mut committed: bool) {
@@ -379,29 +416,31 @@ impl PartitionLaw {
         let logs: Vec<&Log> = look.evidence.logs(look.tp);
         let logs: Vec<&Log> = logs.into_iter().filter(|log| log.topic_id() == Some(self.topic_id)).collect();
         let leaders = self.seated().and_then(|leader| look.log(leader, self.topic_id));
-        for (key, missing) in self.missing.clone() {
-            let span = &missing.span;
-            if leaders.is_some_and(|log| span.is_in(log, self.cleaned)) {
-                self.missing.remove(&key);
-                if span.acked.records() > 0 && span.base >= self.window.end() {
-                    let crc = leaders.and_then(|log| log.batch_at(span.base)).map_or(0, |batch| batch.crc);
-                    self.acked.insert((span.base, crc), span.clone());
-                }
+        for (_, Missing { mut span, committed }) in std::mem::take(&mut self.missing) {
+            if let Some(log) = leaders.filter(|log| span.is_in(log, self.cleaned)) {
+                self.found(span, log);
                 continue;
             }
-            let replaced =
-                leaders.is_some_and(|log| log.high_watermark() > span.base && log.log_end_offset() > span.base);
-            if replaced || !logs.iter().any(|log| span.is_in(log, self.cleaned)) {
-                self.missing.remove(&key);
-                let holders = if replaced { leaders.as_slice() } else { &logs };
-                let kept = holders.iter().map(|log| span.kept_in(log)).max();
-                self.lose(&missing, kept.unwrap_or(span.base), look);
+            if let Some((log, (head, tail))) = leaders.and_then(|log| Some((log, span.split_by(log)?))) {
+                self.found(head, log);
+                span = tail;
             }
+            if leaders.is_none_or(|log| log.high_watermark().min(log.log_end_offset()) <= span.base) {
+                if logs.iter().any(|log| span.is_in(log, self.cleaned)) {
+                    self.miss(span, committed);
+                    continue;
+                }
+                let parts = logs.iter().filter_map(|log| span.split_by(log));
+                if let Some((head, tail)) = parts.max_by_key(|(head, _)| head.last) {
+                    self.miss(head, committed);
+                    span = tail;
+                }
+            }
+            self.lose(Missing { span, committed }, look);
         }
     }
 
-    /// It is lost, but for what lies before `kept`.
-    fn lose(&mut self, missing: &Missing, kept: i64, look: &mut Look<'_>) {
+    fn lose(&mut self, missing: Missing, look: &mut Look<'_>) {
         let span = &missing.span;
         let mut allowed = Vec::new();
         if !missing.committed && span.acks_one {
@@ -416,15 +455,11 @@ impl PartitionLaw {
             let what = format!("committed records of {} @{} are gone: {explained}", look.tp, span.base);
             look.breach(Law::CommittedStable, what);
         }
-        let records = span.acked_beyond(kept);
+        let records = span.acked.records();
         if records > 0 {
-            let place = format!("{} @{}", look.tp, span.base);
-            *look.verdicts.lost_in.entry(look.tp.topic.clone()).or_default() += u64::from(records);
-            look.verdicts.lost(
-                &span.acked.share(records),
-                &allowed,
-                format!("{records} acknowledged records at {place} are lost: {explained}"),
-            );
+            let what = format!("{records} acknowledged records at {} @{} are lost: {explained}", look.tp, span.base);
+            look.verdicts.lost(&look.tp.topic, &span.acked, &allowed, what);
+            self.lost.insert((span.base, span.digest), missing.span);
         }
     }
 }

@@ -1,6 +1,7 @@
 //! What the laws have found so far.
 
 use super::loss::Allowance;
+use super::writers::Writers;
 use crate::base::{EventId, HostId, OrdMap};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -103,16 +104,27 @@ impl Verdicts {
         self.breaches[law as usize].get_or_insert_with(|| Box::new(Breach { event: self.event, what }));
     }
 
-    /// Notes that acknowledged records of some producers are lost.
-    pub(super) fn lost(&mut self, records: &[(HostId, u32)], allowed: &[Allowance], what: String) {
-        for (producer, records) in records {
-            self.lost += u64::from(*records);
-            *self.lost_by.entry(*producer).or_default() += u64::from(*records);
-        }
+    /// Notes that acknowledged records of a topic are lost.
+    pub(super) fn lost(&mut self, topic: &Arc<str>, records: &Writers, allowed: &[Allowance], what: String) {
+        self.count(topic, records, |sum, records| sum + records);
         if allowed.is_empty() {
             self.unexplained.get_or_insert_with(|| Box::new(Breach { event: self.event, what: what.clone() }));
         }
         self.breach(Law::AckedLost, what);
+    }
+
+    /// Notes that records which were lost are in the leader's log again. The law stays broken.
+    pub(super) fn came_back(&mut self, topic: &Arc<str>, records: &Writers) {
+        self.count(topic, records, |sum, records| sum - records);
+    }
+
+    fn count(&mut self, topic: &Arc<str>, records: &Writers, change: fn(u64, u64) -> u64) {
+        for (producer, records) in records.all() {
+            let (by, of) = (self.lost_by.entry(producer).or_default(), self.lost_in.entry(topic.clone()).or_default());
+            for sum in [&mut self.lost, by, of] {
+                *sum = change(*sum, u64::from(records));
+            }
+        }
     }
 
     /// The breach of one law.

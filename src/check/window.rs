@@ -3,8 +3,8 @@
 //! Every batch that a leader's high watermark passes is noted: where it lies, and a digest of its place and checksum. A
 //! batch is forgotten only when every replica has deleted it: one that is on every disk is still lost if a broker with
 //! a new disk is elected. Old batches are noted together, a span of them with the sum of their digests. Acknowledged
-//! records and others, such as markers, stay apart, so that a loss in the middle of a span is counted exactly. The window
-//! has [`MAX_SPANS`] then, or as many as its log has changes between the two.
+//! records and others, such as markers, stay apart, and so do leader epochs, so that a loss in the middle of a span is
+//! counted exactly. The window has [`MAX_SPANS`] then, or as many as its log has such changes.
 
 use super::evidence::Evidence;
 use super::writers::Writers;
@@ -82,24 +82,30 @@ impl Span {
         if self.base < log.log_start_offset().max(cleaned) {
             return self.last < log.log_end_offset();
         }
+        self.is_whole_in(log)
+    }
+
+    /// Whether a log has every one of these batches.
+    pub(super) fn is_whole_in(&self, log: &Log) -> bool {
         let batches = log.batches_from(self.base).take_while(|batch| batch.base_offset <= self.last);
         let digest = batches.map(|batch| mark(batch.base_offset, batch.crc)).fold(0, u64::wrapping_add);
         digest == self.digest
     }
 
-    /// Offset up to which a log that does not hold all of it holds its first batches. A batch that took the place of one
-    /// of them has a later epoch.
-    pub(super) fn kept_in(&self, log: &Log) -> i64 {
-        let Some(newest) = self.newest else { return self.base };
+    /// Its first batches, which a log holds, and the others; nothing if the log holds none or all of them. A batch that
+    /// took the place of one of them has another epoch.
+    pub(super) fn split_by(&self, log: &Log) -> Option<(Self, Self)> {
+        let epochs = self.epoch..=self.newest?;
         let batches = log.batches_from(self.base).take_while(|batch| batch.last_offset <= self.last);
-        let own = batches.take_while(|batch| batch.leader_epoch <= newest);
-        own.last().map_or(self.base, |batch| batch.last_offset + 1)
-    }
-
-    /// How many acknowledged records of it lie at or after an offset.
-    pub(super) fn acked_beyond(&self, end: i64) -> u32 {
-        let beyond = (self.last + 1 - end.max(self.base)).max(0);
-        self.acked.records().min(u32::try_from(beyond).unwrap_or(u32::MAX))
+        let own = batches.take_while(|batch| epochs.contains(&batch.leader_epoch));
+        let head = own.map(Self::of).reduce(|head, next| head.and(&next)).filter(|head| head.last < self.last)?;
+        let beyond = u32::try_from(self.last - head.last).unwrap_or(u32::MAX);
+        let (before, beyond) = self.acked.split_off(beyond);
+        let digest = self.digest.wrapping_sub(head.digest);
+        Some((
+            Self { acked: before, acks_one: self.acks_one, isr: self.isr, ..head },
+            Self { base: head.last + 1, digest, acked: beyond, ..self.clone() },
+        ))
     }
 }
 
@@ -147,7 +153,9 @@ impl Window {
         let young = self.spans.split_off(self.spans.len().saturating_sub(MAX_SPANS / 2));
         let mut old = std::mem::take(&mut self.spans).into_iter().peekable();
         while let Some(span) = old.next() {
-            let is_alike = |next: &Span| next.last < cleaned || next.is_acknowledged() == span.is_acknowledged();
+            let is_alike = |next: &Span| {
+                next.last < cleaned || (next.epoch, next.is_acknowledged()) == (span.epoch, span.is_acknowledged())
+            };
             self.spans.push_back(old.next_if(is_alike).map_or_else(|| span.clone(), |next| span.and(&next)));
         }
         self.spans.append(young);

@@ -16,7 +16,8 @@ pub(super) enum Writers {
 }
 
 impl Writers {
-    fn all(&self) -> Vec<(HostId, u32)> {
+    /// Each producer with the number of its records.
+    pub(super) fn all(&self) -> Vec<(HostId, u32)> {
         match self {
             Self::Nobody => Vec::new(),
             Self::One(producer, records) => vec![(*producer, *records)],
@@ -52,8 +53,18 @@ impl Writers {
         }
     }
 
+    /// All but the last so many records, and those.
+    pub(super) fn split_off(&self, records: u32) -> (Self, Self) {
+        let last = self.share(records.min(self.records()));
+        let add = |(first, last): (Self, Self), ((producer, all), (_, share)): ((HostId, u32), (HostId, u32))| {
+            let some = |records| if records == 0 { Self::Nobody } else { Self::One(producer, records) };
+            (first.and(&some(all - share)), last.and(&some(share)))
+        };
+        self.all().into_iter().zip(last).fold((Self::Nobody, Self::Nobody), add)
+    }
+
     /// Whose so many of the records are. Where several producers wrote and not all of it is meant, each has its share.
-    pub(super) fn share(&self, records: u32) -> Vec<(HostId, u32)> {
+    fn share(&self, records: u32) -> Vec<(HostId, u32)> {
         let whole = u64::from(self.records()).max(1);
         let part = |sum: u64| (sum * u64::from(records) / whole) as u32;
         let mut sum = 0;
