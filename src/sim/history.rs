@@ -56,6 +56,8 @@ pub struct History {
     polls: SortedMap<i64, (Option<Moment>, Moment)>,
     /// What each process reads.
     reading: SortedMap<i64, SortedSet<String>>,
+    /// The values of aborted transactions that a consumer has passed over.
+    aborted: SortedSet<String>,
     /// The last event and its time.
     now: (u64, u64),
 }
@@ -235,6 +237,11 @@ impl History {
             Fact::Polled { partition, topic_id, first_offset, last_offset, .. } => {
                 self.polled((host, process), partition, *topic_id, (*first_offset, *last_offset));
             }
+            Fact::PassedOver { partition, topic_id, first_offset, last_offset, is_aborted: true } => {
+                let batches = self.fetched.get(&(host, *topic_id, partition.partition));
+                let passed = batches.into_iter().flat_map(|batches| batches.range(*first_offset..=*last_offset));
+                self.aborted.extend(passed.filter_map(|(_, (_, which))| self.values.get(which)).flatten().cloned());
+            }
             Fact::PartitionsRevoked { partitions, .. } | Fact::PartitionsLost { partitions, .. } => {
                 self.forget(process, partitions);
             }
@@ -294,6 +301,7 @@ impl History {
             // Nobody can read now what was there then.
             Some(_) => self.ops.iter().flat_map(Op::keys).map(str::to_owned).collect(),
         };
+        self.leave_out_aborted();
         let name = |process: i64| self.names.get(process as usize).map_or_else(String::new, ToString::to_string);
         let judgement = Judgement::of(&self.ops, &out_of_reach, world.allows_losses(), name);
         match until_us {
@@ -344,6 +352,21 @@ impl History {
                     Action::Poll(read) => {
                         read.retain(|key, _| !compacted.contains(key));
                         !read.is_empty()
+                    }
+                });
+            }
+        }
+    }
+
+    /// Whoever reads committed records rightly skips what was aborted. The law `aborted-unread` judges those records.
+    fn leave_out_aborted(&mut self) {
+        for op in &mut self.ops {
+            if let Kind::Work(actions) = &mut op.kind {
+                actions.retain_mut(|action| match action {
+                    Action::Send { value, .. } => !self.aborted.contains(value),
+                    Action::Poll(read) => {
+                        read.values_mut().for_each(|read| read.retain(|(_, value)| !self.aborted.contains(value)));
+                        true
                     }
                 });
             }
@@ -415,11 +438,12 @@ fn is_compacted(world: &World, tp: &TopicPartition) -> bool {
     logs.any(|log| log.checkpointed().first_dirty.is_some())
 }
 
-/// Gives a batch that no client of this world has sent its values.
+/// Gives a batch that no client of this world has sent its values. A transaction's marker has none.
 fn note(values: &mut SortedMap<BatchKey, Vec<String>>, header: &BatchHeader, batch: &Bytes) {
     values.entry((header.crc, header.base_timestamp_ms)).or_insert_with(|| {
         let records = records::decode(batch).unwrap_or_default().into_iter().zip(0..);
         records
+            .filter(|_| !header.is_control())
             .map(|((_, record), nth)| format!("{} ({:x}/{nth})", shown(record.value.as_deref()), header.crc))
             .collect()
     });

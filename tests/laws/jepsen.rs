@@ -282,3 +282,18 @@ fn a_duplicate_is_told_from_records_that_are_alike() {
     let (once, _) = judged(&script(true));
     assert_eq!((once.sent, once.is_good()), (4, true), "{once}");
 }
+
+#[test]
+fn markers_and_aborted_records_are_not_skipped_values() {
+    let script = "cluster --brokers 1 --controllers 1 --set transaction.state.log.num.partitions=1\n\
+                  kafka-topics.sh --create --topic t\n\
+                  producer p --topic t --producer-property transactional.id=p\n\
+                  consumer c --topic t --consumer-property isolation.level=read_committed \
+                  --consumer-property auto.offset.reset=earliest\n\
+                  begin p\nrun 5s\nsend p value=a\ncommit p\nrun 2s\n\
+                  begin p\nsend p value=b\nrun 2s\nabort p\nrun 2s\n\
+                  begin p\nsend p value=c\ncommit p\nrun 2s\n";
+    let (judgement, _) = judged(script);
+    assert!(judgement.is_good() && judgement.kinds.is_empty(), "{judgement}");
+    assert_eq!(judgement.sent, 2, "{judgement}");
+}
