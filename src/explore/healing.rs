@@ -31,7 +31,7 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     remove_quotas(explorer);
     // The topic is created again with fewer partitions. Records without keys stick to one that is gone until a batch is full.
     if explorer.script.contains("--delete --topic copies") {
-        restart_copiers(explorer);
+        restart_copiers(explorer, |_, _| true);
     }
     close_producers(explorer);
     become_whole(explorer);
@@ -78,6 +78,7 @@ fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) 
             elect_where_nobody_may_lead(explorer);
             abort_hanging_transactions(explorer, &mut open, look);
             restart_copiers_without_a_coordinator(explorer);
+            restart_copiers_of_deleted_partitions(explorer);
         }
         if look % 2 == 0 && is_well(explorer.world()) {
             return true;
@@ -184,13 +185,23 @@ fn abort_hanging_transactions(
 /// coordinates it until somebody looks for a coordinator, which creates the topic, and a producer that has one does not look.
 fn restart_copiers_without_a_coordinator(explorer: &mut Explorer<'_>) {
     if explorer.world().topics().iter().all(|topic| &*topic.name != "__transaction_state") {
-        restart_copiers(explorer);
+        restart_copiers(explorer, |_, _| true);
     }
 }
 
-fn restart_copiers(explorer: &mut Explorer<'_>) {
+/// What an operator would do for a copier that commits the offset of a partition that was deleted. Kafka's producer tries
+/// for ever (`TxnOffsetCommitHandler` has no deadline), and the EndTxn of an abort waits behind that.
+fn restart_copiers_of_deleted_partitions(explorer: &mut Explorer<'_>) {
+    restart_copiers(explorer, |world, producer| {
+        let is_gone = |tp| world.partition(tp).is_none();
+        producer.transaction_manager().is_some_and(|manager| manager.pending_offsets().any(is_gone))
+    });
+}
+
+fn restart_copiers(explorer: &mut Explorer<'_>, which: fn(&World, &Producer) -> bool) {
     let world = explorer.world();
-    let copiers = world.producers().map(|(_, producer)| producer.name()).filter(|name| is_copier(world, name));
+    let chosen = world.producers().filter(|(_, producer)| which(world, producer));
+    let copiers = chosen.map(|(_, producer)| producer.name()).filter(|name| is_copier(world, name));
     for name in copiers.map(str::to_owned).collect::<Vec<_>>() {
         // In good order it would end its transaction first.
         explorer.act(&format!("crash copier {name}"));

@@ -41,6 +41,14 @@ fn seeds_that_were_misjudged_are_well() {
     }
 }
 
+/// In 1895 a copier commits the offset of a partition that was deleted. Kafka's producer hangs too, until it is restarted.
+#[test]
+fn a_copier_that_hangs_on_a_deleted_partition_is_restarted() {
+    let (finding, script) = explored(1895);
+    assert_eq!(finding.problems, [""; 0]);
+    assert_eq!((script.matches("restart copier k0").count(), script.matches("restart copier k1").count()), (1, 0));
+}
+
 #[test]
 fn a_seed_is_one_history() {
     let (finding, script) = explored(3);

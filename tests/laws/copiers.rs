@@ -1,7 +1,8 @@
 //! What transactions promise to copiers, and mutants that break it.
 
-use super::breaks;
-use kafka_terrarium::machine::Mutant;
+use super::{breaks, run};
+use kafka_terrarium::machine::{Fact, Mutant};
+use kafka_terrarium::sim::{TraceEvent, TraceKind};
 
 /// A cluster with a topic to read and one to write to.
 const CLUSTER: &str = "cluster --brokers 1 --controllers combined --network latency=10ms \
@@ -29,4 +30,21 @@ fn fenced_silent_breaks_when_a_leader_takes_every_batch() {
                 begin old\nrun 5s\nsend old value=a\nrun 1s\n\
                 begin new\nrun 5s\nsend new value=b\ncommit new\nrun 2s\nsend old value=c\nrun 2s\n";
     breaks("fenced-silent", Mutant::LeaderIgnoresSequences, &format!("{CLUSTER}{rest}"));
+}
+
+/// Kafka's `TxnOffsetCommitHandler` retries UNKNOWN_TOPIC_OR_PARTITION without a deadline, and EndTxn waits behind it.
+#[test]
+fn a_copier_hangs_while_it_commits_the_offset_of_a_deleted_partition() {
+    let rest = "producer p --topic in\n\
+                copier c --from in --to out --group g --transactional-id t --work 2s \
+                --consumer-property allow.auto.create.topics=false --producer-property max.block.ms=5000\n\
+                run 8s\nsend p value=a\nrun 1s\nclose p\nkafka-topics.sh --delete --topic in\nrun 20s\n";
+    let mut runner = run(&format!("{CLUSTER}{rest}"), 1, None);
+    let message = |event: TraceEvent| match event.kind {
+        TraceKind::Fact(Fact::TransactionCallFailed { message, .. }) => Some(message),
+        _ => None,
+    };
+    let told: Vec<String> = runner.world_mut().take_trace().into_iter().filter_map(message).collect();
+    let awaited = ["TxnOffsetCommitHandler", "EndTxn(false)", "EndTxn(false)"];
+    assert_eq!(told, awaited.map(|what| format!("Timeout expired after 5000ms while awaiting {what}")));
 }

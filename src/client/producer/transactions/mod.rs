@@ -180,6 +180,11 @@ impl Transaction {
 }
 
 impl TransactionManager {
+    /// The partitions whose offsets the group's coordinator has not taken yet.
+    pub fn pending_offsets(&self) -> impl Iterator<Item = &TopicPartition> {
+        self.transaction.pending_offsets.keys()
+    }
+
     /// Whether brokers add partitions to its transactions by themselves (`transaction.version` 2).
     pub fn is_v2(&self) -> bool {
         self.transaction.is_v2
@@ -426,7 +431,8 @@ impl TransactionManager {
     /// What the application is told when a call has waited too long.
     pub(super) fn timed_out(&self, call: CallNumber, after: SimDuration) -> TransactionError {
         let pending = self.transaction.pending_call.filter(|pending| pending.number == call);
-        let awaits = pending.map_or("AddOffsetsToTxn", |pending| pending.awaits);
+        let offsets = if self.transaction.is_v2 { "TxnOffsetCommitHandler" } else { "AddOffsetsToTxn" };
+        let awaits = pending.map_or(offsets, |pending| pending.awaits);
         let text = format!("Timeout expired after {}ms while awaiting {awaits}", after.as_millis());
         TransactionError::new(ErrorCode::REQUEST_TIMED_OUT, text)
     }
