@@ -1,12 +1,14 @@
 //! What a message carries, as far as its mark shows it.
 
+use super::narrate::count;
 use super::packet::{Cargo, RIDERS};
 use super::token::{key_label, own_text};
 use crate::base::{SimDuration, Sort, SortedMap, TopicPartition};
 use crate::quorum::{METADATA_TOPIC, METADATA_TOPIC_ID};
+use crate::wire::controller_requests::{ControlBody, DURING_DELETE};
 use crate::wire::messages::{FetchRequest, FetchResponse, ProduceRequest, ProduceResponse};
 use crate::wire::zookeeper::{Call, Op, ZkError, ZkMessage, kind_name};
-use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_name, records};
+use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_key_name, records};
 use bytes::Bytes;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -16,7 +18,7 @@ pub(super) type TopicNames = SortedMap<Uuid, Arc<str>>;
 
 /// The name of a packet's API, or of its kind of ZooKeeper message.
 pub(super) fn api_word(api: i16) -> Option<String> {
-    ApiKey::try_from(api).ok().map(api_name).or_else(|| kind_name(api).map(Into::into))
+    api_key_name(api).or_else(|| kind_name(api).map(Into::into))
 }
 
 /// A message's content and the first error in it. `acks` is what the producer at one of its ends asks for.
@@ -33,6 +35,11 @@ pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (Cargo,
             _ => (Cargo::Metadata, None),
         },
         Message::ZooKeeper(message) => of_zookeeper(message),
+        Message::Control(message) => {
+            let (summary, error) = of_controller(&message.body);
+            let label = api_word(message.api()).unwrap_or_default().into();
+            (Cargo::Words { label, summary: summary.into() }, name_of(error))
+        }
         Message::HttpResponse(response) if response.status >= 400 => (Cargo::Metadata, Some(response.summary())),
         _ => (Cargo::Metadata, None),
     }
@@ -63,6 +70,53 @@ fn of_zookeeper(message: &ZkMessage) -> (Cargo, Option<String>) {
         summary.replace_range(end.., "…");
     }
     (Cargo::Words { label: label.into(), summary: summary.into() }, error.map(|error| error.to_string()))
+}
+
+/// What the controller tells a broker in ZooKeeper mode, and what a broker asks of it when it stops. An answer's errors for
+/// single partitions are no refusal: most say that the broker knew already.
+fn of_controller(body: &ControlBody) -> (String, i16) {
+    let state = |topic: &str, partition: i32, leader: i32, isr: &[i32]| match leader {
+        DURING_DELETE => format!("{topic}-{partition}: is being deleted"),
+        -1 => format!("{topic}-{partition}: no leader"),
+        _ => format!("{topic}-{partition}: leader {leader}, ISR {isr:?}"),
+    };
+    match body {
+        ControlBody::LeaderAndIsr(it) => {
+            let all = it.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            (first_of(all.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr))), 0)
+        }
+        ControlBody::UpdateMetadata(it) => {
+            let all = it.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            let states = first_of(all.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr)));
+            let live = count(it.live_brokers.len() as i64, "live broker");
+            (if states.is_empty() { live } else { format!("{live}; {states}") }, 0)
+        }
+        ControlBody::StopReplica(it) => {
+            let all = it.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            let verb = |deletes| if deletes { "delete" } else { "stop" };
+            (
+                first_of(all.map(|(topic, p)| {
+                    format!("{} {}-{}", verb(p.delete_partition), &*topic.topic_name, p.partition_index)
+                })),
+                0,
+            )
+        }
+        ControlBody::ControlledShutdown(it) => (format!("broker {} wants to stop", it.broker_id), 0),
+        ControlBody::LeaderAndIsrResponse(it) => (String::new(), it.error_code),
+        ControlBody::UpdateMetadataResponse(it) => (String::new(), it.error_code),
+        ControlBody::StopReplicaResponse(it) => (String::new(), it.error_code),
+        ControlBody::ControlledShutdownResponse(it) => {
+            (format!("it still leads {}", count(it.remaining_partitions.len() as i64, "partition")), it.error_code)
+        }
+    }
+}
+
+/// The first of some texts, and how many more there are.
+fn first_of(mut all: impl Iterator<Item = String>) -> String {
+    match (all.next().unwrap_or_default(), all.count()) {
+        (first, 0) => first,
+        (first, more) => format!("{first}, and {more} more"),
+    }
 }
 
 /// Whether a message belongs to the metadata log and its quorum; `api` is the one that it is of.

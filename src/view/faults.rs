@@ -182,7 +182,7 @@ fn host_offers(out: &mut Vec<Offer>, scene: &Scene, host: u32) {
                 add(out, None, "stop", "Close it", format!("close {}", view.name), true);
             }
             add(out, Some(Tool::Pause), "pause", "Pause it, like a long GC", format!("pause {node}"), true);
-            impairments(out, view, &node, server);
+            impairments(out, view, &node);
         }
         Process::Paused => add(out, Some(Tool::Pause), "play", "Resume it", format!("resume {node}"), false),
         Process::Crashed | Process::Stopped => {}
@@ -215,13 +215,13 @@ fn disk_offers(out: &mut Vec<Offer>, view: &HostView, node: &str) {
 }
 
 /// Its clock, disk and processor: made worse, or as they were.
-fn impairments(out: &mut Vec<Offer>, view: &HostView, node: &str, server: bool) {
+fn impairments(out: &mut Vec<Offer>, view: &HostView, node: &str) {
     if view.skew_ms == 0 {
         add(out, None, "clock", "Set its clock 500 ms ahead", format!("skew {node} +500ms"), true);
     } else {
         add(out, None, "clock", "Set its clock right", format!("skew {node} +0ms"), false);
     }
-    let disk = server.then_some((view.slow_disk, "disk", "disk"));
+    let disk = matches!(view.role, Role::Broker(_) | Role::Controller(_)).then_some((view.slow_disk, "disk", "disk"));
     for (slow, what, label) in disk.into_iter().chain([(view.slow_cpu, "cpu", "CPU")]) {
         if slow > 1 {
             let label = format!("Make its {label} fast again");

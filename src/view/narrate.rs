@@ -62,7 +62,8 @@ pub fn narrate(event: &TraceEvent, scene: &Scene, before: &Before) -> Option<Lin
         TraceKind::Delayed { arrives: None, .. } => (Notable, format!("A message to {who} waits.")),
         TraceKind::Delayed { arrives: Some(_), .. } => (Routine, format!("A message to {who} arrives late.")),
         TraceKind::Fact(fact @ Fact::PartitionChanged { partition, .. }) => {
-            partition_text(fact, &who, scene, before.get(partition))?
+            let who = if scene.ensemble.is_some() { "The controller" } else { &who };
+            partition_text(fact, who, scene, before.get(partition))?
         }
         TraceKind::Fact(Fact::HighWatermark { partition, from, to }) => {
             water_text(scene, event, partition, *from, *to)?
@@ -288,7 +289,8 @@ fn partition_text(fact: &Fact, who: &str, scene: &Scene, before: Option<&Partiti
     if let Some(moved) = now.moved_since(before).filter(|_| leader.is_some()) {
         return Some((Notable, move_text(tp, moved, &now, who)));
     }
-    if before.leader_epoch == *leader_epoch && before.leader == *leader {
+    // In ZooKeeper mode the epoch also rises when the controller shrinks the ISR.
+    if before.leader == *leader && (before.leader_epoch == *leader_epoch || scene.ensemble.is_some()) {
         return Some(isr_text(tp, before, isr, elr, scene.min_isr(tp)));
     }
     let Some(id) = leader else {
@@ -332,6 +334,7 @@ fn isr_text(tp: &TopicPartition, before: &PartitionView, isr: &[i32], elr: &[i32
         }
         Ordering::Less => (Notable, format!("The ISR of {tp} shrinks from {then:?} to {isr:?}.{eligible}")),
         Ordering::Greater => (Notable, format!("The ISR of {tp} grows from {then:?} to {isr:?}.")),
+        Ordering::Equal if elr.is_empty() && before.elr.is_empty() => (Routine, format!("{tp} has ISR {isr:?}.")),
         Ordering::Equal => (Routine, format!("{tp} has ISR {isr:?} and ELR {elr:?}.")),
     }
 }
@@ -465,6 +468,7 @@ fn name(scene: &Scene, host: HostId) -> String {
         Some(h) => match h.role {
             Role::Broker(id) => format!("Broker {id}"),
             Role::Controller(id) => format!("Controller {id}"),
+            Role::ZooKeeper(id) => format!("ZooKeeper {id}"),
             _ => h.name.to_string(),
         },
         None => "Someone".into(),

@@ -5,7 +5,7 @@ use super::groups::group_text;
 use crate::base::{ConnId, EventId, HostId, OrdMap, SimTime, Vector};
 use crate::machine::Fact;
 use crate::sim::{Packet, TraceEvent, TraceKind};
-use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_name};
+use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_key_name};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -196,7 +196,7 @@ impl Kept {
     fn note(&self, name: impl Fn(HostId) -> String) -> Option<Note> {
         let text = match &self.what {
             What::Message { from, to, api, response, error, .. } => {
-                let api = ApiKey::try_from(*api).map_or_else(|_| "bytes".into(), api_name);
+                let api = api_key_name(*api).unwrap_or_else(|| "bytes".into());
                 let (from, to) = (name(*from), name(*to));
                 match (response, error) {
                     (false, _) => format!("{from} sends {to} {api}."),

@@ -4,6 +4,7 @@ use super::browse::quoted;
 use super::catalogue::{Catalogue, KnownConfig};
 use super::client_configs;
 use crate::base::SortedMap;
+use crate::cluster::config_defs::zookeeper_config;
 use crate::cluster::{ConfigMap, ConfigSource, ResourceType};
 use crate::sim::{Cluster, World};
 use serde::{Deserialize, Serialize};
@@ -93,7 +94,9 @@ impl Settings {
         let settings = Self::of(world, owner);
         let set = settings.own.get(name).or_else(|| settings.under.get(name).map(|(value, _)| value)).cloned();
         let default = || Catalogue::of(owner).configs.into_iter().find(|config| config.name == name)?.default;
-        set.or_else(|| default().map(Into::into)).filter(|value| !value.is_empty())
+        // No catalogue has these: they cannot change while a broker runs, and KRaft does not know them.
+        let of_zookeeper = || zookeeper_config(name).filter(|_| world.spec().has_zookeeper())?.default.map(Into::into);
+        set.or_else(|| default().map(Into::into)).or_else(of_zookeeper).filter(|value| !value.is_empty())
     }
 
     fn topic(&mut self, world: &World, topic: &str) {

@@ -207,6 +207,8 @@ fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
     match &wait.kind {
         // It lasts until somebody does something.
         WaitKind::NoLeader { .. } | WaitKind::ZooKeeperLeader { has_majority: false } => None,
+        // It is short, and worth seeing.
+        WaitKind::Race => None,
         WaitKind::BrokerSilent { .. }
         | WaitKind::MemberSilent { .. }
         | WaitKind::NotPolling { .. }
@@ -218,6 +220,7 @@ fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
         WaitKind::Rebalance { missing, .. } if missing.is_empty() => Some(until),
         WaitKind::Rebalance { .. }
         | WaitKind::ZooKeeperLeader { .. }
+        | WaitKind::Failover { .. }
         | WaitKind::BrokerStarting { .. }
         | WaitKind::BrokerStopping { .. }
         | WaitKind::CatchingUp { .. } => Some(None),

@@ -4,7 +4,8 @@
 //! waits for comes.
 
 use super::scene::{
-    BrokerPhase, BrokerView, ConsumerView, GroupState, GroupView, MemberInfo, Process, ProducerView, Scene,
+    BrokerPhase, BrokerView, ConsumerView, GroupState, GroupView, MemberInfo, PartitionView, Process, ProducerView,
+    Scene,
 };
 use crate::base::{Countdown, SimDuration, SimTime, Sort, TopicPartition};
 use std::sync::Arc;
@@ -39,6 +40,13 @@ pub enum WaitKind {
     },
     /// The active controller waits for a broker's heartbeat, or ZooKeeper for its ping. Without one its session ends.
     BrokerSilent {
+        /// The broker.
+        broker: i32,
+    },
+    /// `/controller` is gone, and the brokers race to create it.
+    Race,
+    /// A broker's znode is gone. The controller reads and writes its partitions' znodes, and has not finished yet.
+    Failover {
         /// The broker.
         broker: i32,
     },
@@ -125,7 +133,7 @@ const LATE_FETCH: SimDuration = SimDuration::from_secs(1);
 pub fn waits(scene: &Scene, now: SimTime) -> Vec<Wait> {
     let mut all: Vec<Wait> = Vec::new();
     all.extend(election(scene));
-    all.extend(zookeeper_leader(scene));
+    all.extend(zookeeper(scene));
     all.extend(scene.brokers.iter().filter_map(|(id, view)| broker(scene, *id, view, now)));
     all.extend(scene.groups.iter().flat_map(|(id, group)| members(scene, id, group, now)));
     all.extend(scene.groups.iter().filter_map(|(id, group)| rebalance(id, group)));
@@ -180,9 +188,27 @@ fn election(scene: &Scene) -> Option<Wait> {
     })
 }
 
-fn zookeeper_leader(scene: &Scene) -> Option<Wait> {
-    let since = scene.ensemble.as_ref()?.leaderless_since?;
-    Some(Wait::open(WaitKind::ZooKeeperLeader { has_majority: !scene.lacks_majority() }, since))
+/// In ZooKeeper mode each of these needs the one before: a leader of the ensemble, a controller, and what that decides.
+fn zookeeper(scene: &Scene) -> Option<Wait> {
+    let ensemble = scene.ensemble.as_ref()?;
+    if let Some(since) = ensemble.leaderless_since {
+        return Some(Wait::open(WaitKind::ZooKeeperLeader { has_majority: !scene.lacks_majority() }, since));
+    }
+    let Some(controller) = ensemble.controller else {
+        let races =
+            scene.brokers.iter().any(|(id, view)| !view.fenced && scene.broker_process(*id) == Process::Running);
+        return ensemble.writes.last().filter(|_| races).map(|write| Wait::open(WaitKind::Race, write.at));
+    };
+    // A new controller takes the lead away from a dead broker first, and gives it to another in a second step.
+    let can_lead = |id: &i32| scene.brokers.get(id).is_some_and(|view| !view.fenced);
+    let is_unsettled = |it: &PartitionView, id: i32| match it.leader {
+        Some(_) => it.isr.contains(&id),
+        None => it.replicas.contains(&id) && it.isr.iter().any(can_lead),
+    };
+    let is_counted_on = |id: i32| scene.partitions.values().any(|it| is_unsettled(it, id));
+    let (broker, view) = scene.brokers.iter().find(|(id, view)| view.fenced && is_counted_on(**id))?;
+    let acts = scene.broker_process(controller) == Process::Running;
+    acts.then(|| Wait::open(WaitKind::Failover { broker: *broker }, view.fenced_since))
 }
 
 fn broker(scene: &Scene, id: i32, view: &BrokerView, now: SimTime) -> Option<Wait> {

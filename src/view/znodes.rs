@@ -100,7 +100,7 @@ impl<'a> Tree<'a> {
         }
         let listed = if is_system_topic(last_name(path)) { 0 } else { LISTED };
         let writes = self.scene.ensemble.iter().flat_map(|it| &it.writes).filter(|it| is_recent(it.at, self.now));
-        let change = writes.flat_map(|it| &it.changes).find(|(_, of)| **of == *path).map(|(change, _)| *change);
+        let change = writes.flat_map(|it| &it.changes).rfind(|(_, of)| **of == *path).map(|(change, _)| *change);
         let (name, more) = (&path[parent.len()..], children.len().saturating_sub(listed));
         rows.push(ZnodeRow { path, name, depth, znode, watchers, change, more });
         children.into_iter().take(listed).for_each(|child| self.add(rows, path, child, depth + 1));

@@ -52,6 +52,8 @@ fn faults(scene: &Scene) -> Vec<(String, String)> {
         if view.role.is_server() {
             all.push((format!("{node} loses power"), format!("power-loss {node}")));
             all.push((format!("{node} shuts down cleanly"), format!("stop {node}")));
+        }
+        if matches!(view.role, Role::Broker(_) | Role::Controller(_)) {
             all.push((format!("{node} has a slow disk"), format!("slow disk {node} x10")));
         }
     }

@@ -98,9 +98,13 @@ fn shortened(sides: [String; 2]) -> [String; 2] {
     words.map(|all| format!("{} … {}", all[..2].join(" "), all[same..].join(" ")))
 }
 
-/// Which event speaks for its row. A fencing tells less than the election that follows from it.
+/// Which event speaks for its row. A fencing tells less than the election that follows from it, and a new controller as much.
 fn weight(kind: MarkKind) -> MarkKind {
-    if kind == MarkKind::Fenced { MarkKind::IsrShrinks } else { kind }
+    match kind {
+        MarkKind::Fenced => MarkKind::IsrShrinks,
+        MarkKind::Controller => MarkKind::Election,
+        _ => kind,
+    }
 }
 
 /// How it is in `track` when `event` happens on the other side.
@@ -159,6 +163,7 @@ fn words(mark: &Mark, track: &Track) -> String {
             format!("The session of broker {id} ends")
         }
         (MarkKind::Fenced, Some(Selection::Broker(id))) => format!("Broker {id} is fenced"),
+        (MarkKind::Controller, _) => "Another controller takes over".into(),
         (MarkKind::Unfenced, Some(Selection::Broker(id))) => format!("Broker {id} is in service"),
         (MarkKind::Election | MarkKind::UncleanElection | MarkKind::NoLeader, Some(Selection::Partition(tp))) => {
             let how = if mark.kind == MarkKind::UncleanElection { " (unclean)" } else { "" };

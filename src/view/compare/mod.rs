@@ -176,9 +176,6 @@ impl Pair {
         it.contrasts = contrasts::between(&self.tracks, it.fork);
         if let Some(openings) = self.openings.take() {
             outcome::tell(&self.tracks, &openings, it);
-            if self.modes.take().is_some() {
-                modes::tell(&self.tracks, it);
-            }
             let shown = it.contrasts.iter().rev().filter(|row| row.about.as_ref().and_then(subject).is_some());
             // A loss is seen best where a log is cut back.
             let loses = self.tracks.iter().any(|track| track.watch.session().world().lost() > 0);
@@ -188,6 +185,9 @@ impl Pair {
             it.start = gravest.map_or(it.end, |row| row.at);
             it.subject =
                 gravest.and_then(|row| subject(row.about.as_ref()?)).or(first.cloned().map(Subject::Partition));
+            if self.modes.take().is_some() {
+                modes::tell(&self.tracks, it);
+            }
         }
         let sides = it.sides.each_ref().map(|side| side.result.clone().map(|(words, _)| words).unwrap_or_default());
         if sides[0] != sides[1] {

@@ -13,7 +13,7 @@ use crate::view::{Mark, MarkKind, Selection, Track, Unwatched, Verdict, Watch, i
 use std::collections::VecDeque;
 
 /// The sides' names, and how a sentence begins that speaks of them.
-const NAMES: [&str; 2] = ["ZooKeeper mode", "KRaft"];
+const NAMES: [&str; 2] = ["ZooKeeper", "KRaft"];
 pub(super) const OPENINGS: [&str; 2] = ["With ZooKeeper", "With KRaft"];
 
 /// How long the last fault is followed at least: a session ends up to 20 s after a crash.
@@ -173,29 +173,28 @@ fn other_nodes(line: &str, spec: &ClusterSpec) -> String {
         };
         (words[n - 1], words[n]) = (kind.into(), id.to_string());
     }
-    words.join(" ") + if line.ends_with('\n') { "\n" } else { "" }
+    words.join(" ").replace("zookeeper-leader()", "controller()") + if line.ends_with('\n') { "\n" } else { "" }
 }
 
-/// What a cluster does about a fault, the most telling first: its kind of mark, and its words before a time.
-const REACTIONS: [(MarkKind, &str); 3] = [
-    (MarkKind::Controller, "new controller after"),
-    (MarkKind::Election, "new leader after"),
-    (MarkKind::Fenced, "noticed after"),
+/// What a cluster does about a fault, the most telling first: its kind of mark, its label, and its words in a sentence.
+const REACTIONS: [(MarkKind, &str, &str); 3] = [
+    (MarkKind::Controller, "new controller after", "there is a new controller"),
+    (MarkKind::Election, "new leader after", "there is a new leader"),
+    (MarkKind::Fenced, "out of service after", "a broker is out of service"),
 ];
 
 /// Puts in front of all else how long each side took to react, if both did the same.
 pub(super) fn tell(tracks: &[Track; 2], it: &mut Comparison) {
-    let both = |(kind, words)| Some((words, [reaction(&tracks[0], kind)?, reaction(&tracks[1], kind)?]));
-    let Some((words, [(fault, left), (_, right)])) = REACTIONS.into_iter().find_map(both) else { return };
+    let both =
+        |(kind, label, clause)| Some((label, clause, [reaction(&tracks[0], kind)?, reaction(&tracks[1], kind)?]));
+    let Some((label, clause, [(fault, left), (_, right)])) = REACTIONS.into_iter().find_map(both) else { return };
+    // There one side has reacted, and the other still waits.
+    it.start = (fault.at + left.min(right) + SimDuration::from_secs(1)).min(it.end);
     let [left, right] = [left, right].map(|span| format!("{:.1}\u{a0}s", span.0 as f64 / 1e6));
-    let what = match words.strip_suffix(" after") {
-        Some("noticed") | None => "it is noticed".to_owned(),
-        Some(what) => format!("there is a {what}"),
-    };
-    let sentence = format!("`{}`: with ZooKeeper {what} after {left}, with KRaft after {right}.", fault.text);
+    let sentence = format!("With ZooKeeper, {clause} {left} after `{}`. With KRaft, after {right}.", fault.text);
     it.detail = std::mem::replace(&mut it.sentence, sentence);
     for (side, value) in it.sides.iter_mut().zip([left, right]) {
-        (side.change, side.value) = (words.into(), value);
+        (side.change, side.value) = (label.into(), value);
     }
 }
 

@@ -27,8 +27,7 @@ pub(in crate::view) fn zookeeper_text(fact: &ZooKeeperFact, who: &str) -> (Weigh
             (weight, format!("ZooKeeper closes the session of {}{}.", client(session), with_it(deleted)))
         }
         ZooKeeperFact::SessionExpired { session, silent, deleted, .. } => {
-            let (client, tenths) = (client(session), silent.as_millis() / 100);
-            let silent = format!("{}.{} s", tenths / 10, tenths % 10);
+            let (client, silent) = (client(session), crate::view::long(*silent));
             let weight = if deleted.is_empty() { Routine } else { Alarm };
             (
                 weight,

@@ -169,6 +169,10 @@ impl Annals {
         let before = self.leaders.insert(tp.clone(), (leader, epoch));
         // The first leader of a partition was appointed, not elected.
         let Some((from, from_epoch)) = before.filter(|(_, from_epoch)| *from_epoch != epoch) else { return };
+        // In ZooKeeper mode the epoch also rises when the controller shrinks the ISR.
+        if from == leader && self.zookeeper.has_heard() {
+            return;
+        }
         // When nobody could lead for a while, the one who led before that is remembered.
         let last = self.elections.get(tp).filter(|_| from.is_none());
         let (from, from_epoch) = last.map_or((from, from_epoch), |e| (e.from, e.from_epoch));

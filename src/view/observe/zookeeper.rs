@@ -52,6 +52,11 @@ impl ZooKeeperNotes {
         }
     }
 
+    /// Whether the world has a ZooKeeper that has begun to serve.
+    pub(super) fn has_heard(&self) -> bool {
+        self.leader.is_some()
+    }
+
     /// A host no longer leads, if it did.
     pub(super) fn ended(&mut self, host: HostId, at: SimTime) {
         if self.leader == Some((host, None)) {

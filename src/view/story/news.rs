@@ -53,6 +53,10 @@ pub(super) fn news(now: &Now<'_>) -> Option<Story> {
             news(format!("{what}."), why.to_owned())
         }
         MarkKind::LogDirFailed => news(format!("Broker {} has *lost a disk*.", ids.first()?), last.text.clone()),
+        MarkKind::Halted if last.text.contains("NodeExists") => {
+            let detail = "The znode of its old session is still there. Start it again when that session has ended.";
+            news(format!("Broker {} *cannot start* yet.", ids.first()?), detail.into())
+        }
         MarkKind::Halted => {
             let reason = last.text.split_once(": ").map_or("", |(_, reason)| reason);
             news(format!("{} *down* by a fault of its own.", brokers_are(&ids)), capital(reason))

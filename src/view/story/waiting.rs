@@ -31,6 +31,13 @@ fn waited(now: &Now<'_>, wait: &Wait) -> Option<Story> {
             let (headline, detail) = zookeeper::leaderless(now.scene);
             (None, headline, detail)
         }
+        WaitKind::Race => {
+            (None, "*Nobody* is the controller.".into(), "The brokers race to create `/controller`.".into())
+        }
+        WaitKind::Failover { broker } => {
+            let headline = format!("The znode of broker {broker} is *gone*.");
+            (Some(seen_at(now.scene, *broker)), headline, "The controller takes it out of its partitions.".into())
+        }
         WaitKind::BrokerSilent { broker } if now.scene.ensemble.is_some() => {
             let (headline, detail) = zookeeper::silent(now.scene, &silent(now).collect::<Vec<_>>(), &span);
             (Some(seen_at(now.scene, *broker)), headline, detail)

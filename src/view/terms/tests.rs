@@ -75,7 +75,8 @@ fn every_setting_is_one_of_kafkas() {
         };
         let known = Catalogue::of(&owner).configs;
         let config = known.iter().find(|config| config.name == name);
-        assert!(config.is_some_and(|config| config.meaning.is_some()), "{}: {name}", term.name);
+        let is_zookeepers = crate::cluster::config_defs::zookeeper_config(name).is_some();
+        assert!(is_zookeepers || config.is_some_and(|config| config.meaning.is_some()), "{}: {name}", term.name);
     }
 }
 

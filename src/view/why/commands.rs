@@ -65,6 +65,7 @@ impl Past<'_> {
             Node::Found(function) => match &function.kind {
                 ExpressionKind::Query(Query::Leader(tp)) => self.broker(self.partition(tp, id)?.leader?),
                 ExpressionKind::Query(Query::Coordinator(group)) => self.broker(self.coordinator(group, id)?),
+                ExpressionKind::Query(Query::ZooKeeper(_)) => self.zookeeper_leader(id),
                 ExpressionKind::Query(Query::Controller) => self.active_controller(id),
                 _ => None,
             },

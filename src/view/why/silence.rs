@@ -151,6 +151,7 @@ impl Past<'_> {
         };
         let disk = self.disk_impaired(note).filter(|_| reason.contains("log dir"));
         let text = format!("{} ended by a fault: {reason}.", self.subject(note.host));
-        disk.into_iter().chain([Cause::new(note.id, note.at, CauseKind::Event, text)]).collect()
+        let before = if reason.contains("NodeExists") { self.started_too_soon(note) } else { Vec::from_iter(disk) };
+        before.into_iter().chain([Cause::new(note.id, note.at, CauseKind::Event, text)]).collect()
     }
 }

@@ -1,13 +1,13 @@
 //! Why things change in ZooKeeper mode: a session ends, a znode goes, a watch fires, and only then the controller acts.
 
 use super::cluster::{ByTime, brokers};
-use super::past::{Note, Partition, Past, long};
+use super::past::{Note, Partition, Past, What, long};
 use super::{Cause, CauseKind, Setting};
-use crate::base::{EventId, SimTime, Sort};
+use crate::base::{EventId, HostId, SimTime, Sort};
 use crate::machine::{Fact, ZooKeeperFact};
-use crate::view::narrate::capital;
 use crate::view::scene::{BROKERS_ZNODE, CONTROLLER_ZNODE, ZnodeChange};
 use crate::view::znodes::{changes, registration};
+use crate::wire::zookeeper::WatchKind;
 
 impl<'a> Past<'a> {
     /// Whether the cluster is in ZooKeeper mode.
@@ -20,6 +20,24 @@ impl<'a> Past<'a> {
             Fact::ZooKeeper(fact) => Some((note, fact)),
             _ => None,
         })
+    }
+
+    /// The last election of a ZooKeeper leader before an event.
+    fn last_election(&self, id: EventId) -> Option<&'a Note> {
+        self.zookeeper_facts(id).find(|(_, fact)| matches!(fact, ZooKeeperFact::Elected { .. })).map(|(note, _)| note)
+    }
+
+    /// The host of ZooKeeper's leader at an event.
+    pub(super) fn zookeeper_leader(&self, id: EventId) -> Option<HostId> {
+        self.last_election(id)?.host
+    }
+
+    /// A broker found the znode of its last session: what ended that process, and what started this one so soon.
+    pub(super) fn started_too_soon(&self, note: &Note) -> Vec<Cause> {
+        let start = self.before(note.id).find(|it| it.host == note.host && matches!(it.what, What::Started));
+        start
+            .zip(note.host)
+            .map_or_else(Vec::new, |(start, host)| [self.stopped(host, start.id), self.started(start)].concat())
     }
 
     /// The causes of something that ZooKeeper did.
@@ -58,10 +76,9 @@ impl<'a> Past<'a> {
         let Some(host) = self.broker(broker) else { return Vec::new() };
         let servers: Vec<_> = self.world.zookeeper_servers().map(|(server, _)| server).collect();
         let mut out: Vec<Cause> = servers.iter().flat_map(|server| self.silenced(host, *server, note.id)).collect();
-        let elected = self.zookeeper_facts(note.id).find(|(_, fact)| matches!(fact, ZooKeeperFact::Elected { .. }));
         let heard = servers.iter().filter_map(|to| self.messages.last_heard((host, *to), None, (EventId(0), note.id)));
         let mut last = heard.max().map_or(note.id, |(id, _)| id);
-        if let Some((elected, _)) = elected.filter(|(elected, _)| elected.id > last) {
+        if let Some(elected) = self.last_election(note.id).filter(|elected| elected.id > last) {
             out.extend(self.zookeeper_elected(elected));
             last = elected.id;
         }
@@ -79,9 +96,9 @@ impl<'a> Past<'a> {
 
     /// The ensemble has another leader.
     fn zookeeper_elected(&self, note: &Note) -> Vec<Cause> {
-        let before = self.zookeeper_facts(note.id).find(|(_, fact)| matches!(fact, ZooKeeperFact::Elected { .. }));
+        let before = self.last_election(note.id);
         let mut out = Vec::new();
-        if let Some((before, _)) = before {
+        if let Some(before) = before {
             for (server, _) in self.world.zookeeper_servers() {
                 out.extend(note.host.map_or_else(Vec::new, |leader| self.silenced(server, leader, note.id)));
                 out.extend(self.brought_back(server, note.id).into_iter().filter(|cause| cause.id > before.id));
@@ -103,7 +120,9 @@ impl<'a> Past<'a> {
         let told = self.zookeeper_facts(note.id).take_while(|(note, _)| note.id > since);
         let mut told: Vec<(&Note, i32)> = told
             .filter_map(|(note, fact)| match fact {
-                ZooKeeperFact::WatchFired { session, event } if event.path == CONTROLLER_ZNODE => {
+                ZooKeeperFact::WatchFired { session, event }
+                    if event.path == CONTROLLER_ZNODE && event.kind == WatchKind::NodeDeleted =>
+                {
                     Some((note, session.client.as_deref()?.strip_prefix("broker ")?.parse().ok()?))
                 }
                 _ => None,
@@ -114,7 +133,7 @@ impl<'a> Past<'a> {
             let mut ids: Vec<i32> = told.iter().map(|(_, id)| *id).collect();
             ids.order();
             ids.dedup();
-            let text = format!("{} had a watch on {CONTROLLER_ZNODE}, and heard of it.", capital(&brokers(&ids)));
+            let text = format!("That fired the watch of {} on {CONTROLLER_ZNODE}.", brokers(&ids));
             out.push(Cause::new(first.id, first.at, CauseKind::Event, text));
         }
         let who = self.subject(note.host);

@@ -24,7 +24,9 @@ pub(crate) fn at_broker(shelf: &Shelf, narrow: bool) -> Place {
     let card = shelf.card;
     if shelf.folded || narrow {
         let r = (card.h / 2.0 - 3.0).min(9.0);
-        return Place { x: card.x + super::INFO - r - 5.0, y: card.y + r + 3.0, r };
+        // On a phone, name and state stand in one line.
+        let x = if narrow { card.right() - 100.0 } else { card.x + super::INFO - r - 5.0 };
+        return Place { x, y: card.y + r + 3.0, r };
     }
     match card.h < 100.0 {
         true => Place { x: card.x + 25.0, y: card.y + 70.0, r: 12.0 },
@@ -96,7 +98,7 @@ fn place(layout: &Layout, kind: &WaitKind) -> Option<Place> {
         // How far behind it is stands below its tape.
         WaitKind::CatchingUp { .. } | WaitKind::Pause => None,
         // The ensemble's bar says it.
-        WaitKind::ZooKeeperLeader { .. } => None,
+        WaitKind::ZooKeeperLeader { .. } | WaitKind::Race | WaitKind::Failover { .. } => None,
     }
 }
 

@@ -137,5 +137,5 @@ pub(crate) fn controller(b: &Brush, scene: &Scene, layout: &Layout, now: f64) {
 /// A badge sits on the upper edge of a broker's card, where it covers nothing.
 fn badge(shelf: &Shelf, narrow: bool) -> Rect {
     let x = if narrow { shelf.card.right() - 82.0 } else { shelf.card.x + 12.0 };
-    Rect::new(x, shelf.card.y - if shelf.folded { 9.0 } else { 6.0 }, 72.0, if shelf.folded { 12.0 } else { 14.0 })
+    Rect::new(x, shelf.card.y - if shelf.folded { 9.0 } else { 8.0 }, 72.0, if shelf.folded { 12.0 } else { 14.0 })
 }

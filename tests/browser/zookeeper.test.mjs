@@ -1,0 +1,26 @@
+// ZooKeeper mode on the page: the tree of znodes, the race for /controller, and the same crash beside KRaft.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, withPage } from "./harness.mjs";
+import { opened, paused } from "./terrarium.mjs";
+
+test("the controller's crash ends in a race, and takes longer than with KRaft", () =>
+  withPage(
+    async (page) => {
+      await opened(page);
+      const { end } = await paused(page);
+      await page.getByRole("tab", { name: "ZooKeeper" }).click();
+      const ephemerals = () => page.locator(".znodes tbody th b").count();
+      await becomes(ephemerals, 4);
+      await page.evaluate((at) => window.terrarium.seek(at), end);
+      await page.getByText(/created \/controller first, .* controller epoch 2\. Refused: broker \d\./).waitFor();
+      await becomes(ephemerals, 3);
+
+      await page.getByRole("button", { name: "Beside KRaft" }).click();
+      const sentence = await page.getByRole("heading", { name: /new controller/ }).innerText();
+      const [zookeeper = 0, kraft = 0] = [...sentence.matchAll(/([\d.]+)\ss/g)].map(([, seconds]) => Number(seconds));
+      assert.ok(zookeeper >= 12 && kraft > 0 && kraft < 5, sentence);
+    },
+    { viewport: { width: 1440, height: 900 }, path: "?scenario=zookeeper-controller-crash" },
+  ));

@@ -1,0 +1,52 @@
+//! One session in both modes.
+
+use super::CLUSTER;
+use kafka_terrarium::session::Session;
+use kafka_terrarium::view::{Branches, Comparison, MarkKind, Pair, PairNews, Watch};
+
+/// The comparison of a script with lines typed at its end, and when each side had its first crash.
+fn compared(script: &str, typed: &[&str]) -> Result<(Comparison, Vec<u64>), String> {
+    let mut branches = Branches::new(Watch::start(Session::start(script, 1).expect("a script")));
+    typed.iter().for_each(|line| drop(branches.command(line, false).expect("it can be done")));
+    let mut pair = Pair::of_modes(branches.open())?;
+    let news = std::iter::repeat_with(|| pair.prepare()).flatten().next();
+    let Some(PairNews::Opened(it, sides, _)) = news else { panic!("it opens") };
+    assert_eq!(sides.iter().map(|(scene, ..)| scene.ensemble.is_some()).collect::<Vec<_>>(), [true, false]);
+    let crashes = sides.iter().filter_map(|(.., all)| all.marks.iter().find(|mark| mark.kind == MarkKind::Crash));
+    Ok((*it, crashes.map(|mark| mark.at.0).collect()))
+}
+
+fn seconds(it: &Comparison) -> [f64; 2] {
+    it.sides.each_ref().map(|side| side.value.trim_end_matches("\u{a0}s").parse().unwrap_or_else(|_| panic!("{it:#?}")))
+}
+
+#[test]
+fn a_leader_is_missed_later_with_zookeeper() {
+    let kraft = CLUSTER.replace("--zookeeper 3", "--controllers 3");
+    let scripted = format!("{CLUSTER}crash broker 2\nrun until leader(orders-0) = 3 within 25s\n");
+    // In the script, typed, and where nothing has failed.
+    for (script, typed) in [(&*scripted, &[][..]), (&kraft, &["crash broker 2"]), (CLUSTER, &[])] {
+        let (it, crashes) = compared(script, typed).expect("it can be compared");
+        assert_eq!((crashes.len(), crashes[0]), (2, crashes[1]), "both crash at the same moment");
+        let [zookeeper, kraft] = seconds(&it);
+        assert!((12.0..=21.0).contains(&zookeeper) && (7.0..=10.5).contains(&kraft), "{}", it.sentence);
+        assert!(
+            it.sentence.contains("new leader") && it.detail.starts_with("With ZooKeeper, writes stop for"),
+            "{it:#?}"
+        );
+    }
+}
+
+#[test]
+fn only_with_zookeeper_do_writes_wait_for_a_new_controller() {
+    let (it, _) = compared(CLUSTER, &["crash controller()"]).expect("it can be compared");
+    let [zookeeper, kraft] = seconds(&it);
+    assert!((12.0..=21.0).contains(&zookeeper) && kraft < 5.0, "{}", it.sentence);
+    assert!(it.sentence.contains("new controller") && it.detail.ends_with("With KRaft, they never stop."), "{it:#?}");
+}
+
+#[test]
+fn two_clusters_are_refused() {
+    let refusal = compared("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);
+    assert!(refusal.is_err_and(|why| why.starts_with("A session with two clusters")));
+}
