@@ -94,6 +94,8 @@ pub struct Laws {
     quorums: [QuorumLaw; 2],
     next_polled: OrdMap<(HostId, TopicPartition), i64>,
     groups: Groups,
+    /// The generation in which each group last became a classic group and began to rebalance.
+    downgraded: OrdMap<Arc<str>, i32>,
     readers: Readers,
     sends: SendOrder,
     transactions: Transactions,
@@ -170,6 +172,11 @@ impl Laws {
     /// Why a group's applications worked on records again, or never, as sentences.
     pub fn causes(&self, group: &str) -> Vec<String> {
         self.groups.causes(group)
+    }
+
+    /// The generation in which a group last became a classic group and began to rebalance.
+    pub fn downgraded_in(&self, group: &str) -> Option<i32> {
+        self.downgraded.get(group).copied()
     }
 
     /// What a group did with mirrored records on both clusters.
@@ -295,6 +302,9 @@ impl Laws {
             // A reset is the one way in which a position may go back.
             Fact::OffsetReset { partition, offset, .. } => {
                 self.next_polled.insert((host, partition.clone()), *offset);
+            }
+            Fact::GroupRebalancing { group, generation, reason } if reason.starts_with("Downgrade group") => {
+                self.downgraded.insert(group.clone(), *generation);
             }
             Fact::LogsRecovered { .. } => self.restarted(host, evidence),
             Fact::CleaningBegan { .. } | Fact::LogCleaned { .. } => self.cleaning(host, fact, evidence),

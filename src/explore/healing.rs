@@ -320,12 +320,21 @@ fn groups(world: &World) -> Vec<String> {
             let owners: Vec<_> = members.iter().filter(|(_, consumer)| consumer.assigned().contains(&tp)).collect();
             match owners[..] {
                 [(host, consumer)] => problems.extend(behind(world, *host, consumer, &tp)),
-                [] if keeps_assignment => {}
+                [] if keeps_assignment || forgot_to_rebalance(world, group) => {}
                 _ => problems.push(format!("{tp} has {} owners in group {group}", owners.len())),
             }
         }
     }
     problems
+}
+
+/// Whether a group's coordinator moved between a downgrade and the rebalance that must follow it. Kafka writes down the
+/// classic group but not that it rebalances (`convertToClassicGroup`), and loads it as stable. Nobody has the partitions of
+/// the member that left until the next rebalance.
+fn forgot_to_rebalance(world: &World, group: &str) -> bool {
+    let generation = world.law_state().downgraded_in(group);
+    let info = generation.and_then(|_| world.group(group));
+    info.is_some_and(|info| !info.is_of_consumers && info.state == "Stable" && Some(info.generation) == generation)
 }
 
 pub(super) fn leaders_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<&'a Log> {

@@ -33,10 +33,11 @@ fn seeds_that_ended_the_program_are_well() {
 }
 
 /// In 49 a broker with a new disk is elected, and records are lost that were on every disk. In 421 and 544 what is lost
-/// lies between records that were never acknowledged. In 1000948 a replica misses a tombstone.
+/// lies between records that were never acknowledged. In 1000948 a replica misses a tombstone. In 9694 a coordinator
+/// moves just after a downgrade, and the group stays without its rebalance.
 #[test]
 fn seeds_that_were_misjudged_are_well() {
-    for seed in [49, 421, 544, 1_000_948] {
+    for seed in [49, 421, 544, 9694, 1_000_948] {
         assert_eq!(explored(seed).0.problems, [""; 0], "seed {seed}");
     }
 }
