@@ -35,6 +35,9 @@ const OF_GROUPS: [&str; 8] = [
     "ConsumerGroupHeartbeat",
 ];
 
+/// How ZooKeeper's servers pass a client's write on among themselves.
+const BROADCAST: [&str; 4] = ["request", "proposal", "ack", "commit"];
+
 /// Error codes by which a coordinator tells a member what to do next, as in any rebalance: nothing is refused.
 const SIGNALS: [&str; 2] = ["REBALANCE_IN_PROGRESS", "MEMBER_ID_REQUIRED"];
 
@@ -148,12 +151,13 @@ impl PacketView {
     }
 
     /// Whether it is of the kind that goes to and fro all the time and says nothing new: heartbeats, pings, and fetches of
-    /// followers and of the metadata log that carry no records.
+    /// followers and of the metadata log that carry no records. So is what ZooKeeper's servers say to agree on a write.
     pub fn is_idle(&self) -> bool {
         let empty = matches!(self.cargo, Cargo::Data { records: 0, .. } | Cargo::Metadata | Cargo::Words { .. });
         let between_servers = self.metadata || self.replication;
         let beats = matches!(&*self.api, "BrokerHeartbeat" | "Heartbeat" | "ping" | "quorum ping");
-        self.error.is_none() && empty && ((&*self.api == "Fetch" && between_servers) || beats)
+        let repeats = self.is_zookeeper() && BROADCAST.contains(&&*self.api);
+        self.error.is_none() && empty && ((&*self.api == "Fetch" && between_servers) || beats || repeats)
     }
 
     /// Whether it brings records to a log or to a reader, or says that they are written.

@@ -138,6 +138,9 @@ pub(super) fn quorum(scene: &Scene, card: Rect) -> Option<QuorumBox> {
         let w = (card.w - 442.0).clamp(least, 320.0);
         Rect::new(card.right() - w, card.y, w - 8.0, card.h)
     });
+    // The ephemeral znodes alone need less.
+    let znodes = Rect::new(card.right() - 150.0, card.y, 142.0, card.h);
+    let words = words.or((scene.ensemble.is_some() && card.w > 260.0 + 74.0 * count as f64).then_some(znodes));
     let (left, right) = (card.x + name, words.map_or(card.right(), |w| w.x) - 14.0);
     let gap = 8.0;
     let w = ((right - left + gap) / count as f64 - gap).min(104.0);

@@ -10,6 +10,8 @@ use crate::view::{
 /// The width of a broker's chip, and from one chip to the next.
 const CHIP: f64 = 14.0;
 const PITCH: f64 = 17.0;
+/// From this width on the ephemeral znodes share a line, and leave the other to the last write.
+const ONE_LINE: f64 = 230.0;
 
 /// Draws the ensemble's bar.
 pub(crate) fn ensemble(b: &Brush, scene: &Scene, ensemble: &EnsembleView, bar: &QuorumBox, narrow: bool) {
@@ -39,7 +41,9 @@ pub(crate) fn ensemble(b: &Brush, scene: &Scene, ensemble: &EnsembleView, bar: &
         b.pen(&p.line2, 1.0);
         b.line(&[(words.x, words.y + 10.0), (words.x, words.bottom() - 10.0)]);
         ephemerals(b, scene, ensemble, words);
-        last_write(b, ensemble, words);
+        if words.w >= ONE_LINE {
+            last_write(b, ensemble, words);
+        }
     }
 }
 
@@ -59,7 +63,10 @@ fn server(b: &Brush, (id, view): (i32, &ZooKeeperView), process: Process, r: Rec
         (false, false) => b.left(&b.fitted(word, kind, r.right() - x - 1.0), x, r.y + 24.0, kind, color),
         (false, true) => {
             b.left(word, x + 12.0, first, kind, color);
-            let zxid = b.fitted(&format!("{:#x}", view.zxid), NUMBER, r.right() - x);
+            // Where the whole zxid has no room, its counter tells the servers apart.
+            let whole = format!("{:#x}", view.zxid);
+            let zxid =
+                if x + b.width(&whole, NUMBER) < r.right() { whole } else { format!("…{:04x}", view.zxid & 0xffff) };
             b.left(&zxid, x, r.y + 24.5, NUMBER, &p.ink3);
         }
     }
@@ -67,10 +74,13 @@ fn server(b: &Brush, (id, view): (i32, &ZooKeeperView), process: Process, r: Rec
 
 /// The ephemeral znodes, each as the chip of the broker that owns it.
 fn ephemerals(b: &Brush, scene: &Scene, ensemble: &EnsembleView, r: Rect) {
-    let (p, y) = (b.palette, r.y + 18.0);
+    let (p, mut y) = (b.palette, r.y + 18.0);
     let registered: Vec<i32> = scene.brokers.iter().filter(|(_, view)| !view.fenced).map(|(id, _)| *id).collect();
     let mut x = r.x + 11.0;
     for (path, owners) in [(CONTROLLER_ZNODE, ensemble.controller.as_slice()), (BROKERS_ZNODE, &registered[..])] {
+        if r.w < ONE_LINE && path == BROKERS_ZNODE {
+            (x, y) = (r.x + 11.0, r.y + 35.0);
+        }
         let width = b.width(path, SMALL);
         b.left(path, x, y, SMALL, &p.ink3);
         b.term("znode", x, y, width);
