@@ -171,7 +171,7 @@ fn the_story_of_a_crash_is_short_and_has_no_word_of_kraft() {
     }
     told.iter().for_each(|text| assert_no_kraft(text));
     let at = |words: &str| told.iter().position(|text| text.contains(words)).unwrap_or_else(|| panic!("{told:#?}"));
-    assert!(at(&format!("The controller, broker {dead}, is silent.")) < at("is the new controller."));
+    assert!(at(&format!("The controller is silent. Broker {dead} keeps")) < at("is the new controller."));
 }
 
 #[test]

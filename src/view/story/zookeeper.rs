@@ -10,8 +10,8 @@ use crate::view::select::Selection;
 pub(super) fn silent(scene: &Scene, ids: &[i32], span: &str) -> (String, String) {
     match ids {
         [one] if scene.is_controller(*one) => (
-            format!("The controller, broker {one}, is *silent*."),
-            format!("It keeps `/controller` until its session ends, after {span} of silence."),
+            "The controller is *silent*.".into(),
+            format!("Broker {one} keeps `/controller` until its session ends, after {span}."),
         ),
         [_] => (
             format!("{} *silent*.", brokers_are(ids)),
