@@ -46,6 +46,15 @@ fn only_with_zookeeper_do_writes_wait_for_a_new_controller() {
 }
 
 #[test]
+fn a_broker_that_is_started_too_soon_is_named_instead_of_a_result() {
+    let script =
+        format!("{}crash broker 2\nrun 10s\nstart broker 2\n", CLUSTER.replace("--zookeeper", "--controllers"));
+    let (it, _) = compared(&script, &[]).expect("it can be compared");
+    assert!(it.detail.starts_with("With ZooKeeper, broker 2 starts while its old session lasts"), "{}", it.detail);
+    assert!(it.sides.iter().all(|side| side.result.is_none()));
+}
+
+#[test]
 fn two_clusters_are_refused() {
     let refusal = compared("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);
     assert!(refusal.is_err_and(|why| why.starts_with("A session with two clusters")));

@@ -9,7 +9,7 @@ use crate::base::{SimDuration, SimTime};
 use crate::script::{Line, Statement};
 use crate::session::Session;
 use crate::sim::{ClusterSpec, Controllers, FIRST_CONTROLLER_ID};
-use crate::view::{Mark, MarkKind, Selection, Track, Unwatched, Verdict, Watch, is_system_topic};
+use crate::view::{Mark, MarkKind, Selection, Track, Unwatched, Verdict, Watch, is_system_topic, long};
 use std::collections::VecDeque;
 
 /// The sides' names, and how a sentence begins that speaks of them.
@@ -183,18 +183,35 @@ const REACTIONS: [(MarkKind, &str, &str); 3] = [
     (MarkKind::Fenced, "out of service after", "a broker is out of service"),
 ];
 
-/// Puts in front of all else how long each side took to react, if both did the same.
+/// Puts in front of all else how long each side took to react, if both did the same about the same fault.
 pub(super) fn tell(tracks: &[Track; 2], it: &mut Comparison) {
-    let both =
-        |(kind, label, clause)| Some((label, clause, [reaction(&tracks[0], kind)?, reaction(&tracks[1], kind)?]));
-    let Some((label, clause, [(fault, left), (_, right)])) = REACTIONS.into_iter().find_map(both) else { return };
-    // There one side has reacted, and the other still waits.
-    it.start = (fault.at + left.min(right) + SimDuration::from_secs(1)).min(it.end);
-    let [left, right] = [left, right].map(|span| format!("{:.1}\u{a0}s", span.0 as f64 / 1e6));
-    let sentence = format!("With ZooKeeper, {clause} {left} after `{}`. With KRaft, after {right}.", fault.text);
-    it.detail = std::mem::replace(&mut it.sentence, sentence);
-    for (side, value) in it.sides.iter_mut().zip([left, right]) {
-        (side.change, side.value) = (label.into(), value);
+    let both = |(kind, label, clause)| {
+        let ((fault, left), (other, right)) = (reaction(&tracks[0], kind)?, reaction(&tracks[1], kind)?);
+        let [nth, other_nth] = [(0, fault), (1, other)].map(|(n, it)| faults(&tracks[n]).position(|mark| mark == it));
+        (nth == other_nth).then_some((label, clause, fault, [left, right]))
+    };
+    if let Some((label, clause, fault, spans)) = REACTIONS.into_iter().find_map(both) {
+        // There one side has reacted, and the other still waits.
+        it.start = (fault.at + spans[0].min(spans[1]) + SimDuration::from_secs(1)).min(it.end);
+        let [left, right] = spans.map(|span| long(span).replace(' ', "\u{a0}"));
+        let sentence = format!("With ZooKeeper, {clause} {left} after `{}`. With KRaft, after {right}.", fault.text);
+        it.detail = std::mem::replace(&mut it.sentence, sentence);
+        for (side, value) in it.sides.iter_mut().zip([left, right]) {
+            (side.change, side.value) = (label.into(), value);
+        }
+    }
+    // A broker that never came back loses nothing: that is no merit of ZooKeeper's.
+    let stays_down = |mark: &Mark| match mark.about {
+        Some(Selection::Broker(id)) if mark.kind == MarkKind::Halted && mark.text.contains("NodeExists") => {
+            (!tracks[0].watch.scene().broker_process(id).is_up()).then_some(id)
+        }
+        _ => None,
+    };
+    if let Some(id) = tracks[0].chronicle.marks().iter().find_map(stays_down) {
+        it.detail = format!(
+            "With ZooKeeper, broker {id} starts while its old session lasts, and stays down. So the two end differently."
+        );
+        it.sides.iter_mut().for_each(|side| side.result = None);
     }
 }
 
