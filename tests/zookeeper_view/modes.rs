@@ -1,8 +1,9 @@
 //! One session in both modes.
 
 use super::CLUSTER;
+use kafka_terrarium::lesson::lesson;
 use kafka_terrarium::session::Session;
-use kafka_terrarium::view::{Branches, Comparison, MarkKind, Pair, PairNews, Watch};
+use kafka_terrarium::view::{Branches, Comparison, MarkKind, Pair, PairNews, Track, Watch};
 
 /// The comparison of a script with lines typed at its end, and when each side had its first crash.
 fn compared(script: &str, typed: &[&str]) -> Result<(Comparison, Vec<u64>), String> {
@@ -52,6 +53,17 @@ fn a_broker_that_is_started_too_soon_is_named_instead_of_a_result() {
     let (it, _) = compared(&script, &[]).expect("it can be compared");
     assert!(it.detail.starts_with("With ZooKeeper, broker 2 starts while its old session lasts"), "{}", it.detail);
     assert!(it.sides.iter().all(|side| side.result.is_none()));
+}
+
+#[test]
+fn the_lesson_has_a_new_leader_on_both_sides() {
+    let watched = lesson("8.4").expect("it is there").begin(1).expect("it runs").watched;
+    let mut pair = Pair::of_modes(&Track::new(watched)).expect("it can be compared");
+    let Some(PairNews::Opened(it, ..)) = std::iter::repeat_with(|| pair.prepare()).flatten().next() else {
+        panic!("it opens")
+    };
+    let [zookeeper, kraft] = seconds(&it);
+    assert!(it.sentence.contains("new leader") && zookeeper > kraft, "{}", it.sentence);
 }
 
 #[test]

@@ -208,7 +208,8 @@ pub fn with_terms(text: &str) -> Vec<(&str, Option<&'static Term<'static>>)> {
             let end = words[n + count - 1].1;
             // Words that belong together have one space between them.
             let apart = words[n..n + count].windows(2).any(|pair| &text[pair[0].1..pair[1].0] != " ");
-            let found = if apart { None } else { term(&text[start..end]) }?;
+            // A part of a path, such as /brokers/ids, is no term.
+            let found = if apart || text[..start].ends_with('/') { None } else { term(&text[start..end]) }?;
             Some((count, end, found))
         });
         let is_new = |term: &Term| out.iter().all(|(_, of): &(&str, Option<&Term>)| *of != Some(term));
