@@ -380,7 +380,7 @@ mod tests {
             .with_partition_data(vec![data]);
         let body = ProduceRequest::default().with_acks(-1).with_topic_data(vec![topic]);
         let request = Request {
-            api: ApiKey::Produce,
+            api: crate::wire::ApiKey::Produce,
             version: 12,
             correlation_id: 211,
             client_id: StrBytes::from_static_str("checkout"),
