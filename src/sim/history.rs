@@ -46,6 +46,8 @@ pub struct History {
     values: SortedMap<BatchKey, Vec<String>>,
     /// Every value.
     known: SortedSet<String>,
+    /// The last number of each text that has come more than once.
+    numbers: SortedMap<String, u32>,
     /// Batches without an answer: partition, when they were sent first, and which they are.
     pending: SortedMap<(i64, u32), (Uuid, i32, Moment, BatchKey)>,
     /// Records in those.
@@ -166,17 +168,20 @@ impl History {
 
     fn produced(&mut self, process: i64, body: &ProduceRequest) {
         for topic in &body.topic_data {
+            // Before version 13 a request names its topics.
+            let named = self.topics.get(&**topic.name).and_then(|ids| ids.last());
+            let topic_id = named.copied().unwrap_or(topic.topic_id);
             for partition in &topic.partition_data {
                 let batches = records::split(partition.records.clone().unwrap_or_default()).unwrap_or_default();
                 for (header, batch) in batches {
                     let which = (header.crc, header.base_timestamp_ms);
                     // It is sent again; if its topic was made again meanwhile, it goes to the new one.
                     if let Some((id, ..)) = self.pending.get_mut(&(process, header.crc)) {
-                        *id = topic.topic_id;
+                        *id = topic_id;
                         continue;
                     }
                     let began = self.sent(process, partition.index, which, &batch);
-                    self.pending.insert((process, header.crc), (topic.topic_id, partition.index, began, which));
+                    self.pending.insert((process, header.crc), (topic_id, partition.index, began, which));
                 }
             }
         }
@@ -193,10 +198,12 @@ impl History {
             let is_own = |value: &String| !values.contains(value);
             let before = self.unanswered.get(&(process, identity.clone())).filter(|(value, _)| is_own(value)).cloned();
             let (value, since) = before.unwrap_or_else(|| {
-                let free = |value: &String| !self.known.contains(value);
-                let again = (2..).map(|nth| format!("{text} no. {nth}"));
-                let value = std::iter::once(text.clone()).chain(again).find(free).expect("numbers do not end");
-                self.known.insert(value.clone());
+                let mut value = text.clone();
+                while !self.known.insert(value.clone()) {
+                    let nth = self.numbers.entry(text.clone()).or_insert(1);
+                    *nth += 1;
+                    value = format!("{text} no. {nth}");
+                }
                 (value, now)
             });
             self.unanswered.insert((process, identity), (value.clone(), since));

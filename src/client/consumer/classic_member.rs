@@ -59,6 +59,8 @@ pub(super) struct ClassicMember {
     pub(super) protocol: Option<RebalanceProtocol>,
     pub(super) state: MemberState,
     pub(super) generation: Generation,
+    /// The last generation in which it took an assignment. A heartbeat that finds it gone from the group leaves this as it is.
+    pub(super) assigned_in: Generation,
     pub(super) rejoin_needed: bool,
     pub(super) rejoin_reason: String,
     pub(super) needs_join_prepare: bool,
@@ -85,6 +87,7 @@ impl ClassicMember {
             protocol: config.rebalance_protocol(),
             state: MemberState::Unjoined,
             generation: Generation::none(),
+            assigned_in: Generation::none(),
             rejoin_needed: true,
             rejoin_reason: String::new(),
             needs_join_prepare: true,

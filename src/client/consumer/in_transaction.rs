@@ -1,5 +1,6 @@
 //! What an application asks of its consumer when it commits offsets in a producer's transaction.
 
+use super::membership::Protocol;
 use super::{Consumer, Position};
 use crate::client::GroupMetadata;
 
@@ -7,7 +8,12 @@ impl Consumer {
     /// Who it is in its group (`groupMetadata()`); none of one that is in no group.
     pub fn group_metadata(&self) -> Option<GroupMetadata> {
         let member = self.membership.as_ref()?;
-        let generation = member.generation();
+        // A member that was thrown out still names its old generation, and is refused. Without one it would pass for a
+        // consumer that is in no group, and could commit what another member is working on.
+        let generation = match &member.protocol {
+            Protocol::Classic(member) => member.assigned_in.clone(),
+            Protocol::Consumer(member) => member.generation(),
+        };
         Some(GroupMetadata {
             group: member.group.clone(),
             generation: generation.id,

@@ -500,6 +500,7 @@ impl Consumer {
             );
             return member.reset_and_rejoin(reason, true);
         }
+        member.assigned_in = member.generation.clone();
         if !member.is_leader {
             (member.assigned_from, member.metadata_changed) = (None, false);
             member.has_skipped_assignment = false;
