@@ -19,6 +19,8 @@ mod streams;
 mod transactions;
 #[path = "stories/wire.rs"]
 mod wire;
+#[path = "stories/zookeeper.rs"]
+mod zookeeper;
 
 use sequence::{Flow, Sequences, Token};
 use std::collections::BTreeSet;
@@ -444,11 +446,11 @@ fn stories_agree_with_their_recordings() {
 #[test]
 fn every_story_has_its_row() {
     let table = fs::read_to_string(root().join("docs/STORIES.md")).expect("the table");
-    for name in STORIES.iter().map(|story| story.name) {
+    for name in STORIES.iter().chain(&zookeeper::STORIES).map(|story| story.name) {
         let row = format!("| [{name}]");
         assert!(table.contains(&row), "docs/STORIES.md has no row `{row}`");
     }
-    for rule in RULES.iter().chain(gateway::RULES) {
+    for rule in RULES.iter().chain(gateway::RULES).chain(zookeeper::RULES) {
         assert!(table.contains(rule.reason), "docs/STORIES.md does not have the rule: {}", rule.reason);
     }
 }

@@ -124,10 +124,11 @@ impl Broker {
                     // A topic made by asking for it is there at the next asking, not in this answer.
                     let error = match check_topic_name(name) {
                         Err(_) => ErrorCode::INVALID_TOPIC_EXCEPTION,
-                        Ok(()) => {
-                            create.extend(may_create.then(|| Arc::from(&***name)));
-                            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+                        Ok(()) if may_create => {
+                            create.push(Arc::from(&***name));
+                            self.error_while_creating()
                         }
+                        Ok(()) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
                     };
                     MetadataResponseTopic::default().with_error_code(error.0).with_name(Some(name.clone()))
                 }
@@ -137,6 +138,18 @@ impl Broker {
             self.auto_create(create, (pending, request), serving);
         }
         topics
+    }
+
+    /// In ZooKeeper mode the broker creates a topic itself, and knows that only the leaders are missing.
+    fn error_while_creating(&self) -> ErrorCode {
+        let brokers = self.metadata.brokers().iter().count() as i64;
+        match self.zookeeper {
+            None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+            Some(_) if i64::from(self.config.default_replication_factor) > brokers => {
+                ErrorCode::INVALID_REPLICATION_FACTOR
+            }
+            Some(_) => ErrorCode::LEADER_NOT_AVAILABLE,
+        }
     }
 
     fn may_create(&self, pending: &Pending, topic: &str) -> bool {

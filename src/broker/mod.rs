@@ -75,7 +75,7 @@ pub use partition::{FollowerState, Leader, Partition, PartitionRole};
 pub use zookeeper_mode::Delegated;
 
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, TopicPartition, earlier};
-use crate::cluster::config_defs::is_built_for_brokers;
+use crate::cluster::config_defs::is_built_in_mode;
 use crate::cluster::{ConfigMap, Controller, ControllerSettings};
 use crate::machine::{Ctx, Fact, Input, Mutant};
 use crate::network::controller_channel::ActiveController;
@@ -101,6 +101,7 @@ use transaction::TransactionShard;
 use transaction_markers::MarkerSender;
 use transaction_verification::{Refused, Verifications};
 use uuid::Uuid;
+use zookeeper_mode::ZooKeeperMode;
 
 /// A broker's process: everything that a crash loses. Its logs are on its [`Disk`].
 #[derive(Clone, Debug)]
@@ -145,7 +146,7 @@ pub struct Broker {
     cleaner: cleaner::LogCleaner,
     polled: Option<Polled>,
     /// None in KRaft mode.
-    zookeeper: Option<Box<zookeeper_mode::ZooKeeperMode>>,
+    zookeeper: Option<Box<ZooKeeperMode>>,
 }
 
 /// That the channels to the active controller have sent what they had to send, until one of them may have something to do
@@ -203,8 +204,12 @@ pub struct Serving<'a, 'c> {
 impl Broker {
     /// A broker whose process starts now, on this disk.
     pub fn new(setup: BrokerSetup, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
+        Self::in_mode(setup, None, disk, ctx)
+    }
+
+    fn in_mode(setup: BrokerSetup, zookeeper: Option<Box<ZooKeeperMode>>, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
         let config = BrokerConfig::new(&ConfigLayers::file(&setup.file));
-        for name in setup.file.keys().filter(|name| !is_built_for_brokers(name)) {
+        for name in setup.file.keys().filter(|name| !is_built_in_mode(name, zookeeper.is_some())) {
             ctx.fact(Fact::ConfigNotBuilt { name: name.clone() });
         }
         let mut settings = ControllerSettings::new(setup.id, setup.cluster_id.clone());
@@ -251,7 +256,7 @@ impl Broker {
             tasks: tasks::Tasks::new(&config, ctx.now()),
             cleaner: cleaner::LogCleaner::default(),
             polled: None,
-            zookeeper: None,
+            zookeeper,
             config,
         }
     }

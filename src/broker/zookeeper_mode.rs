@@ -48,13 +48,12 @@ impl Delegated {
 impl Broker {
     /// A broker in ZooKeeper mode whose process starts now.
     pub fn on_zookeeper(setup: BrokerSetup, defaults: &ControllerSettings, disk: &Disk, ctx: &mut Ctx<'_>) -> Self {
-        let mut broker = Self::new(setup, disk, ctx);
+        let mut broker = Self::in_mode(setup, Some(Box::default()), disk, ctx);
         let mut static_configs = broker.metadata.settings.static_configs.clone();
         static_configs.retain(|name, _| !matches!(&**name, "process.roles" | "controller.listener.names"));
         broker.metadata = Controller::on_zookeeper(ControllerSettings { static_configs, ..defaults.clone() });
         broker.server = SocketServer::new(broker.listener().clone(), zookeeper_broker_apis());
         broker.lifecycle.do_without_heartbeats();
-        broker.zookeeper = Some(Box::default());
         broker
     }
 

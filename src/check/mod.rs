@@ -60,7 +60,7 @@ pub use connectors::CONNECT_LAW;
 pub use evidence::Evidence;
 pub use loss::Allowance;
 pub use mirrors::Failover;
-pub use verdicts::{Breach, LAWS, MIRROR_LAW, STREAMS_LAW};
+pub use verdicts::{Breach, LAWS, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, MirrorFact};

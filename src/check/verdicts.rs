@@ -33,6 +33,9 @@ pub(super) enum Law {
 /// How many laws there are.
 pub(super) const COUNT: usize = 19;
 
+/// The law that only a cluster in KRaft mode has.
+pub const METADATA_LAW: &str = "metadata-agrees";
+
 /// The law that only a world with two clusters has.
 pub const MIRROR_LAW: &str = "mirror-skips-nothing";
 
@@ -47,7 +50,7 @@ pub const LAWS: [(&str, &str); COUNT] = [
     ("no-divergence", "Replicas agree below HW"),
     ("one-leader-per-epoch", "One leader per epoch"),
     ("isr-within-replicas", "ISR within the replicas"),
-    ("metadata-agrees", "One metadata log"),
+    (METADATA_LAW, "One metadata log"),
     ("offsets-monotonic", "Offsets go forward"),
     ("one-owner", "One owner per generation"),
     ("committed-within-polled", "Commits only what was polled"),

@@ -1,6 +1,6 @@
 //! All faults end, and the cluster has to become whole again.
 
-use super::{Explorer, client_hosts, patience};
+use super::{Explorer, client_hosts, has_disk, node_hosts, patience};
 use crate::base::{HostId, SimDuration, Sort, SortedMap, SortedSet, TopicPartition};
 use crate::broker::{Broker, BrokerProcess};
 use crate::check::newest_committed;
@@ -90,14 +90,16 @@ fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) 
 fn end_faults(explorer: &mut Explorer<'_>) {
     explorer.act("heal");
     let world = explorer.world();
-    let nodes: Vec<String> = world.servers().map(|(host, _)| world.host_name(host).to_owned()).collect();
+    let nodes: Vec<String> = node_hosts(world).map(|host| world.host_name(host).to_owned()).collect();
     for node in &nodes {
         explorer.act(&format!("skew {node} +0ms"));
-        explorer.act(&format!("slow disk {node} x1"));
+        if has_disk(node) {
+            explorer.act(&format!("slow disk {node} x1"));
+        }
         explorer.act(&format!("slow cpu {node} x1"));
     }
     let world = explorer.world();
-    let hosts = world.servers().map(|(host, _)| host).chain(client_hosts(world));
+    let hosts = node_hosts(world).chain(client_hosts(world));
     let paused = hosts.filter(|host| world.is_paused(*host));
     for host in paused.map(|host| world.host_name(host).to_owned()).collect::<Vec<_>>() {
         explorer.act(&format!("resume {host}"));
@@ -134,8 +136,8 @@ fn remove_quotas(explorer: &mut Explorer<'_>) {
 /// Also what was told to stop, once it has.
 fn start_what_is_down(explorer: &mut Explorer<'_>) {
     let world = explorer.world();
-    let down = world.servers().filter(|(host, _)| !world.is_running(*host));
-    for node in down.map(|(host, _)| world.host_name(host).to_owned()).collect::<Vec<_>>() {
+    let down = node_hosts(world).filter(|host| !world.is_running(*host));
+    for node in down.map(|host| world.host_name(host).to_owned()).collect::<Vec<_>>() {
         explorer.act(&format!("start {node}"));
     }
 }

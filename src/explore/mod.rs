@@ -25,6 +25,9 @@ use crate::script::{Line, Runner, Script, Statement};
 use crate::sim::{History, TraceEvent, World};
 use walk::Walk;
 
+/// The last digit of the seeds whose cluster runs on ZooKeeper.
+const ON_ZOOKEEPER: u64 = 6;
+
 /// What came of a seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
@@ -52,7 +55,7 @@ pub(crate) struct Explorer<'a> {
 /// when the engine panics.
 pub fn explore(seed: u64, script: &mut String) -> Finding {
     let mut rng = Rng::stream(seed, "explore");
-    *script = setting::setting(&mut rng);
+    *script = setting::setting(&mut rng, seed % 10 == ON_ZOOKEEPER);
     let setting = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
     let mut runner = Runner::new(setting, seed);
     runner.finish();
@@ -127,6 +130,16 @@ impl Explorer<'_> {
             trace_hash: world.trace_hash(),
         }
     }
+}
+
+/// Whether a node has a disk that faults reach.
+fn has_disk(node: &str) -> bool {
+    !node.starts_with("zookeeper ")
+}
+
+/// The hosts of ZooKeeper's servers, of controllers and of brokers.
+fn node_hosts(world: &World) -> impl Iterator<Item = HostId> {
+    world.zookeeper_servers().map(|(host, _)| host).chain(world.servers().map(|(host, _)| host))
 }
 
 /// The hosts of all clients that run, each once.

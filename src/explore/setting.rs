@@ -9,10 +9,10 @@ const COMPACTS_SOON: &str = "log.roll.ms=3000 --set log.cleaner.backoff.ms=1000 
                              --set log.cleaner.delete.retention.ms=1000";
 
 /// The lines that set everything up.
-pub(super) fn setting(rng: &mut Rng) -> String {
+pub(super) fn setting(rng: &mut Rng, on_zookeeper: bool) -> String {
     let mut text = String::new();
     let brokers = 1 + rng.below(5);
-    text += &cluster(rng, brokers);
+    text += &cluster(rng, brokers, on_zookeeper);
     let topics = 1 + rng.below(3);
     for n in 0..topics {
         text += &topic(rng, n, brokers);
@@ -28,7 +28,7 @@ pub(super) fn setting(rng: &mut Rng) -> String {
         push(&mut text, line);
     }
     for n in 0..rng.below(3) {
-        text += &group(rng, n, topics);
+        text += &group(rng, n, topics, !on_zookeeper);
     }
     if chance(rng, 40) {
         text += &copiers(rng, topics, brokers);
@@ -80,7 +80,7 @@ fn reading(rng: &mut Rng) -> String {
 }
 
 /// A group of some consumers, all alike but for the protocol: a group may be on its way from one to the other.
-fn group(rng: &mut Rng, n: u64, topics: u64) -> String {
+fn group(rng: &mut Rng, n: u64, topics: u64, has_consumer_protocol: bool) -> String {
     let topic = rng.below(topics);
     let session = one_of(rng, &["6000", "10000", "45000"]);
     let assignor = one_of(rng, &["Range", "RoundRobin", "Sticky", "CooperativeSticky", "CooperativeSticky"]);
@@ -94,7 +94,7 @@ fn group(rng: &mut Rng, n: u64, topics: u64) -> String {
     for member in 0..1 + rng.below(3) {
         let instance =
             if is_static { format!(" --consumer-property group.instance.id=i{member}") } else { String::new() };
-        let protocol = match chance(rng, *of_consumers) {
+        let protocol = match chance(rng, *of_consumers) && has_consumer_protocol {
             true => "group.protocol=consumer".into(),
             false => format!(
                 "session.timeout.ms={session} --consumer-property \
@@ -116,10 +116,17 @@ fn push(text: &mut String, line: std::fmt::Arguments<'_>) {
     writeln!(text, "{line}").expect("a string takes every text");
 }
 
-fn cluster(rng: &mut Rng, brokers: u64) -> String {
+fn cluster(rng: &mut Rng, brokers: u64, on_zookeeper: bool) -> String {
     let controllers = one_of(rng, &["1", "3", "3", "3", "5", "combined", "combined"]);
     let network = one_of(rng, &["datacenter", "datacenter", "teaching", "wan", "latency=2ms,jitter=8ms"]);
-    let mut line = format!("cluster --brokers {brokers} --controllers {controllers} --network {network}");
+    let (control_plane, short_session) = match on_zookeeper {
+        true => (format!("--zookeeper {}", controllers.replace("combined", "1")), "zookeeper.session.timeout.ms=4000"),
+        false => (
+            format!("--controllers {controllers}"),
+            "broker.session.timeout.ms=3000 --set broker.heartbeat.interval.ms=500",
+        ),
+    };
+    let mut line = format!("cluster --brokers {brokers} {control_plane} --network {network}");
     if brokers > 1 && chance(rng, 30) {
         line += one_of(rng, &[" --racks a,b", " --racks a"]);
     }
@@ -129,7 +136,7 @@ fn cluster(rng: &mut Rng, brokers: u64) -> String {
         }
     };
     set(&mut line, 60, &["replica.lag.time.max.ms=2000", "replica.lag.time.max.ms=5000"]);
-    set(&mut line, 50, &["broker.session.timeout.ms=3000 --set broker.heartbeat.interval.ms=500"]);
+    set(&mut line, 50, &[short_session]);
     set(&mut line, 60, &["min.insync.replicas=2", "min.insync.replicas=1", "min.insync.replicas=3"]);
     set(&mut line, 30, &["unclean.leader.election.enable=true"]);
     set(&mut line, 40, &["leader.imbalance.check.interval.seconds=5"]);
@@ -147,7 +154,7 @@ fn cluster(rng: &mut Rng, brokers: u64) -> String {
         }
         _ => set(&mut line, 20, &["replica.fetch.max.bytes=300", "replica.fetch.response.max.bytes=500"]),
     }
-    if matches!(controllers, "3" | "5") && chance(rng, 30) {
+    if !on_zookeeper && matches!(controllers, "3" | "5") && chance(rng, 30) {
         line += " --quorum dynamic";
     }
     line + "\n"

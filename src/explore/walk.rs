@@ -1,6 +1,6 @@
 //! What goes wrong, step by step.
 
-use super::{Explorer, chance, client_hosts, one_of};
+use super::{Explorer, chance, client_hosts, has_disk, node_hosts, one_of};
 use crate::base::{EventId, Rng, SimDuration, uuid_text};
 use crate::machine::TransactionCall;
 use crate::sim::TraceKind;
@@ -24,6 +24,9 @@ const LOOKS: [&str; 10] = [
     "kafka-transactions.sh list",
     "kafka-transactions.sh describe-producers --topic t0 --partition 0",
 ];
+
+/// The administrators' old way to get another controller.
+const DEPOSE: &str = "zookeeper-shell.sh localhost:2181 delete /controller";
 
 /// A walk through a world.
 pub(super) struct Walk<'a, 'b> {
@@ -136,13 +139,15 @@ impl<'a, 'b> Walk<'a, 'b> {
             }
             Kind::Slow => {
                 let (what, by) = (one_of(self.rng, &["disk", "cpu"]), one_of(self.rng, &["x10", "x100", "x1000"]));
-                self.node_in("running").map(|node| format!("slow {what} {node} {by}"))
+                let node = self.node_in("running").filter(|node| what == "cpu" || has_disk(node));
+                node.map(|node| format!("slow {what} {node} {by}"))
             }
             Kind::Disk => self.disk(),
             Kind::Client => self.client(),
             Kind::Look => Some(one_of(self.rng, &LOOKS).to_owned()),
             Kind::Admin => self.admin(),
             Kind::Transaction => self.transaction(),
+            Kind::Voters if self.explorer.world().spec().has_zookeeper() => Some(DEPOSE.to_owned()),
             Kind::Voters => self.voters(),
             Kind::Reassign => self.reassign(),
             Kind::Quota => self.quota(),
@@ -155,8 +160,8 @@ impl<'a, 'b> Walk<'a, 'b> {
     /// The cluster's nodes in a state, as a script names them.
     fn nodes_in(&self, states: &[&str]) -> Vec<String> {
         let world = self.explorer.world();
-        let nodes = world.servers().filter(|(host, _)| states.contains(&world.host_state(*host)));
-        nodes.map(|(host, _)| world.host_name(host).to_owned()).collect()
+        let nodes = node_hosts(world).filter(|host| states.contains(&world.host_state(*host)));
+        nodes.map(|host| world.host_name(host).to_owned()).collect()
     }
 
     fn node_in(&mut self, state: &str) -> Option<String> {

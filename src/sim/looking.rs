@@ -6,7 +6,7 @@ use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::{GroupShard, coordinator_partition};
-use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, MIRROR_LAW, STREAMS_LAW};
+use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
 use crate::client::{Consumer, Producer};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::machine::qualified;
@@ -433,6 +433,7 @@ impl World {
     pub fn laws(&self) -> Vec<LawReport> {
         let mut laws = self.law_state().report();
         laws.retain(|law| self.law_state().has_connect() || law.name != CONNECT_LAW);
+        laws.retain(|law| !self.spec().has_zookeeper() || law.name != METADATA_LAW);
         laws.retain(|law| self.spec().second.is_some() || law.name != MIRROR_LAW);
         laws.retain(|law| law.name != STREAMS_LAW || self.processes::<Instance>().next().is_some());
         if let Some(loss) = self.first_loss().filter(|_| self.allows_losses()) {

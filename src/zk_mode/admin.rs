@@ -11,6 +11,8 @@ use crate::base::{SimDuration, SimTime, SortedMap, SortedSet};
 use crate::broker::Delegated;
 use crate::cluster::{ApiError, Controller, MutationQuota, Outcome, PartitionRegistration, ResourceType};
 use crate::machine::Ctx;
+use crate::wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
+use crate::wire::metadata_records::RegisterBrokerRecord;
 use crate::wire::zookeeper::{ANY_VERSION, CreateMode, Op, ZkError};
 use crate::wire::{ErrorCode, MetadataRecord, RequestKind, ResponseKind, StrBytes, TopicName, VersionedRecord};
 use std::collections::VecDeque;
@@ -141,22 +143,8 @@ fn decide(
     ctx: &mut Ctx<'_>,
 ) -> Result<(Outcome<ResponseKind>, i32), ApiError> {
     let (request, quota) = (&delegated.request, &mut MutationQuota::default());
-    Ok(match &request.body {
-        RequestKind::CreateTopics(body) => {
-            let mut outcome = image.create_topics(body, quota, ctx.rng());
-            let brokers = image.brokers().iter().count();
-            for (asked, result) in body.topics.iter().zip(&mut outcome.response.topics) {
-                let factor = asked.replication_factor;
-                if result.error_code == ErrorCode::INVALID_REPLICATION_FACTOR.0
-                    && factor > 0
-                    && asked.name == result.name
-                {
-                    let message = format!("Replication factor: {factor} larger than available brokers: {brokers}.");
-                    result.error_message = Some(StrBytes::from_string(message));
-                }
-            }
-            (outcome.map(Into::into), body.timeout_ms)
-        }
+    let (outcome, timeout_ms): (Outcome<ResponseKind>, i32) = match &request.body {
+        RequestKind::CreateTopics(body) => (create_topics(image, body, ctx).map(Into::into), body.timeout_ms),
         RequestKind::CreatePartitions(body) => {
             (image.create_partitions(body, quota, ctx.rng()).map(Into::into), body.timeout_ms)
         }
@@ -166,13 +154,41 @@ fn decide(
         RequestKind::AlterConfigs(body) => (image.alter_configs(body).map(Into::into), 0),
         RequestKind::IncrementalAlterConfigs(body) => (image.incremental_alter_configs(body).map(Into::into), 0),
         _ => return Err(ErrorCode::INVALID_REQUEST.into()),
-    })
-    .and_then(|(outcome, timeout_ms): (Outcome<ResponseKind>, i32)| match outcome.records.iter().all(has_znode) {
-        true => Ok((outcome, timeout_ms)),
-        false => {
-            Err(ApiError::new(ErrorCode::INVALID_REQUEST, "In ZooKeeper mode only topics and brokers have configs."))
+    };
+    if !outcome.records.iter().all(has_znode) {
+        return Err(ApiError::new(
+            ErrorCode::INVALID_REQUEST,
+            "In ZooKeeper mode only topics and brokers have configs.",
+        ));
+    }
+    Ok((outcome, timeout_ms))
+}
+
+fn create_topics(
+    image: &Controller,
+    request: &CreateTopicsRequest,
+    ctx: &mut Ctx<'_>,
+) -> Outcome<CreateTopicsResponse> {
+    let (brokers, mut image) = (image.brokers().iter().count(), image.clone());
+    // Nobody knows a broker that is down, so replicas that are named may be on any.
+    if request.topics.iter().all(|topic| !topic.assignments.is_empty()) {
+        let named = request.topics.iter().flat_map(|topic| &topic.assignments).flat_map(|it| &it.broker_ids);
+        for broker_id in named.map(|id| id.0).filter(|id| *id >= 0) {
+            image.replay(&RegisterBrokerRecord { broker_id, fenced: false, ..Default::default() }.into(), 0);
         }
-    })
+    }
+    let mut outcome = image.create_topics(request, &mut MutationQuota::default(), ctx.rng());
+    for result in
+        outcome.response.topics.iter_mut().filter(|it| it.error_code == ErrorCode::INVALID_REPLICATION_FACTOR.0)
+    {
+        let asked = request.topics.iter().find(|asked| asked.name == result.name).map(|asked| asked.replication_factor);
+        let factor = asked.filter(|factor| *factor != -1).unwrap_or(image.settings.default_replication_factor);
+        if factor > 0 {
+            let message = format!("Replication factor: {factor} larger than available brokers: {brokers}.");
+            result.error_message = Some(StrBytes::from_string(message));
+        }
+    }
+    outcome
 }
 
 fn has_znode(record: &VersionedRecord) -> bool {

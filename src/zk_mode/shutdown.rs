@@ -47,7 +47,7 @@ impl KafkaServer {
         let turn = &mut Turn { ctx, disk };
         if self.shutdown.is_none() {
             let has_nothing_to_move = self.with_broker(turn, Broker::begin_controlled_shutdown);
-            if has_nothing_to_move || !self.layers().truth("controlled.shutdown.enable") {
+            if has_nothing_to_move {
                 self.close(turn);
             } else {
                 self.ask_to_go(0, turn);

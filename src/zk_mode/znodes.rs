@@ -225,15 +225,13 @@ impl Assignment {
 }
 
 pub(super) fn state(partition: &PartitionRegistration, controller_epoch: i32) -> String {
-    let mut fields = vec![("controller_epoch", controller_epoch.into()), ("leader", partition.leader.into())];
+    let mut fields =
+        vec![("controller_epoch", controller_epoch.into()), ("leader", partition.leader.into()), ("version", 1.into())];
     if partition.leader_recovery_state == LeaderRecoveryState::Recovering {
         fields.push(("leader_recovery_state", 1.into()));
     }
-    fields.extend([
-        ("version", 1.into()),
-        ("leader_epoch", partition.leader_epoch.into()),
-        ("isr", Json::array(partition.isr.iter().copied())),
-    ]);
+    fields
+        .extend([("leader_epoch", partition.leader_epoch.into()), ("isr", Json::array(partition.isr.iter().copied()))]);
     written(fields)
 }
 
@@ -265,7 +263,7 @@ pub(super) fn configs(set: &ConfigMap) -> String {
 pub(super) fn read_configs((kind, entity): &Entity, data: Option<&str>) -> ConfigMap {
     let is_valid = |name: &str, value: &str| match kind {
         ResourceType::Topic => config_defs::topic_config(name).is_some_and(|key| key.check(value).is_ok()),
-        _ => check_dynamic_broker_configs(!entity.is_empty(), [(name, value)].into_iter()).is_ok(),
+        _ => check_dynamic_broker_configs(!entity.is_empty(), [(name, value)]).is_ok(),
     };
     let json = parse(data);
     let all = json.as_ref().and_then(|json| json.field("config")).map_or(&[][..], entries).iter();

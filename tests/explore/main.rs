@@ -50,6 +50,17 @@ fn a_copier_that_hangs_on_a_deleted_partition_is_restarted() {
     assert_eq!((script.matches("restart copier k0").count(), script.matches("restart copier k1").count()), (1, 0));
 }
 
+/// In 36 records are lost whose Produce named its topic and had no topic id. In 8946 a copier that was thrown out of its
+/// group sends offsets before it has polled again.
+#[test]
+fn seeds_that_failed_on_zookeeper_are_well() {
+    for seed in [36, 8946] {
+        let (finding, script) = explored(seed);
+        assert!(script.contains("--zookeeper"), "{script}");
+        assert_eq!(finding.problems, [""; 0], "seed {seed}");
+    }
+}
+
 #[test]
 fn a_seed_is_one_history() {
     let (finding, script) = explored(3);

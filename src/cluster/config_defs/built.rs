@@ -235,6 +235,23 @@ pub fn is_built_for_brokers(name: &str) -> bool {
     broker_config_meaning(name).is_some() || super::zookeeper_config(name).is_some()
 }
 
+/// Whether a broker config changes something in ZooKeeper mode, or else in KRaft mode.
+pub fn is_built_in_mode(name: &str, has_zookeeper: bool) -> bool {
+    const OF_KRAFT: [&str; 7] = [
+        "broker.heartbeat.",
+        "broker.session.",
+        "controller.quo",
+        "group.consumer.",
+        "initial.broker.",
+        "metadata.",
+        "unclean.leader.election.interval",
+    ];
+    match has_zookeeper {
+        true => is_built_for_brokers(name) && !OF_KRAFT.iter().any(|prefix| name.starts_with(prefix)),
+        false => broker_config_meaning(name).is_some(),
+    }
+}
+
 /// Whether a topic config changes something here.
 pub fn is_built_for_topics(name: &str) -> bool {
     topic_config_meaning(name).is_some()

@@ -69,7 +69,12 @@ impl KafkaController {
     /// Tells brokers that a topic is gone, and those with replicas to delete them.
     pub(super) fn send_deletion(&mut self, topic: &Arc<str>, brokers: &[i32], ctx: &mut Ctx<'_>) {
         let deletion = self.deleting[topic].clone();
-        let state = |(index, it)| UpdateMetadataPartition { leader: DURING_DELETE, ..self.metadata_state(index, it) };
+        let state = |(index, it)| UpdateMetadataPartition {
+            leader: DURING_DELETE,
+            leader_epoch: 0,
+            zk_version: 0,
+            ..self.metadata_state(index, it)
+        };
         let partition_states = (0..).zip(&deletion.assignment.partitions).map(state).collect();
         let gone =
             UpdateMetadataTopic { topic_name: text(topic), topic_id: deletion.assignment.topic_id, partition_states };

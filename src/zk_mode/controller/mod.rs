@@ -271,7 +271,9 @@ impl KafkaController {
             self.send_deletion(&topic, &brokers, ctx);
         }
         let first = [Repair::AfterFailover, Repair::Leaders].map(Task::Repair);
-        let reads = watching::REQUESTS.map(Task::Read);
+        // Kafka's new controller deletes this znode without looking whether it was there.
+        let last = Task::Delete(vec![znodes::PREFERRED_ELECTION.into()]);
+        let reads = watching::REQUESTS.map(Task::Read).into_iter().chain([last]);
         self.next(first.into_iter().chain([Task::CreatePartitions, Task::ResumeReassignments]).chain(reads));
         self.next_balance = self.layers().truth("auto.leader.rebalance.enable").then(|| ctx.after(FIRST_BALANCE));
     }

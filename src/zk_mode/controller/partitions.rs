@@ -194,18 +194,25 @@ impl KafkaController {
     /// Gives new partitions their first state. The first live replica leads, and all live ones are in sync.
     pub(super) fn create_partitions(&mut self, io: &mut Io<'_, '_>) {
         let mut changes = Vec::new();
-        for (name, Assignment { topic_id, partitions }) in std::mem::take(&mut self.growing) {
-            let known = self.image.topics().by_id(topic_id);
-            for (index, mut to) in
-                (0..).zip(partitions).filter(|(index, _)| known.is_none_or(|it| !it.partitions.contains_key(index)))
-            {
+        for (name, assignment) in std::mem::take(&mut self.growing) {
+            let (topic_id, known) = (assignment.topic_id, self.image.topics().by_id(assignment.topic_id));
+            let first_state = |(index, assigned): (i32, &PartitionRegistration)| {
                 let live: Vec<i32> =
-                    to.replicas.iter().copied().filter(|id| self.image.brokers().is_active(*id)).collect();
-                match live.first() {
-                    Some(first) => (to.leader, to.isr) = (*first, live),
-                    None => to.leader = LEADER_NONE,
-                }
-                changes.push(Change { tp: TopicPartition::new(name.clone(), index), topic_id, from: None, to });
+                    assigned.replicas.iter().copied().filter(|id| self.image.brokers().is_active(*id)).collect();
+                let leader = live.first().copied().unwrap_or(LEADER_NONE);
+                let isr = if live.is_empty() { assigned.replicas.clone() } else { live };
+                let to = PartitionRegistration { leader, isr, ..assigned.clone() };
+                Change { tp: TopicPartition::new(name.clone(), index), topic_id, from: None, to }
+            };
+            let new = (0..)
+                .zip(&assignment.partitions)
+                .filter(|(index, _)| known.is_none_or(|it| !it.partitions.contains_key(index)));
+            let new: Vec<Change> = new.map(first_state).collect();
+            if known.is_none() && new.iter().all(|change| !change.to.has_leader()) {
+                // It waits until one of its brokers comes.
+                self.growing.insert(name, assignment);
+            } else {
+                changes.extend(new);
             }
         }
         self.write_changes(changes, io);
@@ -235,7 +242,8 @@ impl KafkaController {
         let percentage: usize = self.layers().number("leader.imbalance.per.broker.percentage");
         let is_imbalanced = |broker: &i32| {
             let own = self.partitions_where(|it| it.replicas[0] == *broker);
-            own.iter().filter(|tp| !self.partition(tp).has_preferred_leader()).count() * 100 > own.len() * percentage
+            own.iter().filter(|tp| !self.partition(tp).has_preferred_leader()).count() * 100
+                > own.len() * percentage.min(100)
         };
         let imbalanced: Vec<i32> = self.live_brokers().into_iter().filter(is_imbalanced).collect();
         let mut changes = self.changes_of(&self.image.maybe_balance_partition_leaders().records, Change::by_controller);

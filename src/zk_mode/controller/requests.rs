@@ -16,7 +16,12 @@ use std::sync::Arc;
 
 /// The answer that refuses a whole request.
 pub(in super::super) fn refusal(request: &Request, why: &ApiError) -> ResponseKind {
-    error_response(&request.body, request.version, why.error, why.message.as_deref())
+    let mut answer = error_response(&request.body, request.version, why.error, why.message.as_deref());
+    // Kafka's own refusal of this request has only the text of the code.
+    if let (ResponseKind::AlterClientQuotas(body), Some(message)) = (&mut answer, &why.message) {
+        body.entries.iter_mut().for_each(|entry| entry.error_message = Some(text(message)));
+    }
+    answer
 }
 
 /// Answers ControlledShutdown for a broker that is not the controller.

@@ -40,9 +40,11 @@ impl KafkaController {
         self.send_update_metadata(&brokers, &changes.iter().map(|it| it.tp.clone()).collect::<Vec<_>>(), ctx);
         for broker in brokers {
             let removed = changes.iter().filter(|it| it.removed().any(|id| id == broker));
-            let removed: Vec<_> = removed.map(|it| (it.tp.clone(), it.to.leader_epoch)).collect();
-            self.send_stop_replica(broker, &removed, false, ctx);
-            self.send_stop_replica(broker, &removed, true, ctx);
+            let with_epoch =
+                |back: i32| removed.clone().map(|it| (it.tp.clone(), it.to.leader_epoch - back)).collect::<Vec<_>>();
+            // It stops in the last epoch in which it was a replica.
+            self.send_stop_replica(broker, &with_epoch(1), false, ctx);
+            self.send_stop_replica(broker, &with_epoch(0), true, ctx);
         }
     }
 
@@ -132,6 +134,8 @@ impl KafkaController {
     }
 
     pub(super) fn metadata_state(&self, partition_index: i32, it: &PartitionRegistration) -> UpdateMetadataPartition {
+        let offline = self.image.brokers().offline_replicas(it);
+        let is_offline = |id: &i32| offline.contains(id) || !self.image.brokers().is_active(*id);
         UpdateMetadataPartition {
             partition_index,
             controller_epoch: self.epoch.number,
@@ -140,7 +144,7 @@ impl KafkaController {
             isr: it.isr.clone(),
             zk_version: it.partition_epoch,
             replicas: it.replicas.clone(),
-            offline_replicas: self.image.brokers().offline_replicas(it),
+            offline_replicas: it.replicas.iter().copied().filter(is_offline).collect(),
         }
     }
 

@@ -148,9 +148,9 @@ impl KafkaController {
             self.send_update_metadata(&self.live_brokers(), &theirs, ctx);
         }
         for topic in self.deleting.keys().cloned().collect::<Vec<_>>() {
-            self.send_deletion(&topic, &new, ctx);
+            self.send_deletion(&topic, &self.live_brokers(), ctx);
         }
-        self.next([Task::Repair(Repair::Leaders), Task::MoveReassignedLeaders]);
+        self.next([Task::Repair(Repair::Leaders), Task::CreatePartitions, Task::MoveReassignedLeaders]);
     }
 
     fn read_new_topics(&mut self, names: &[String], io: &mut Io<'_, '_>) {
