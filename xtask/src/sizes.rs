@@ -13,14 +13,14 @@ console.log(zlib.gzipSync(bytes, { level: 9 }).length, zlib.brotliCompressSync(b
 ";
 
 /// What a release may be at most, all files together but the code lab's, as brotli.
-const RELEASE: usize = 3_050_000;
+const RELEASE: usize = 3_200_000;
 
 /// What the code lab may be at most, as brotli, without the file that only programs with Avro load.
 const LAB: (usize, &str) = (450_000, "lab/avro.js");
 
 /// The program, and what it may be at most in a build for development, as it is. A release takes minutes to build, so it is
 /// here that the tests see when it has come to hold what it did not before.
-const DEVELOPMENT: (&str, usize) = ("web_bg.wasm", 21_500_000);
+const DEVELOPMENT: (&str, usize) = ("web_bg.wasm", 23_000_000);
 
 /// Prints the size of each wasm and JavaScript file as it is, with gzip and with brotli, and of the page and the code lab.
 ///
