@@ -465,7 +465,12 @@ impl Evidence for World {
 
     fn logs(&self, partition: &TopicPartition) -> Vec<&Log> {
         let (cluster, partition) = self.split_partition(partition);
-        self.servers_of(cluster).filter_map(|(host, _)| self.host(host).disk.log(&partition)).collect()
+        // With ZooKeeper, a replica that moved away while its broker was down stays on that disk for ever, and nobody reads it.
+        let metadata = self.spec().has_zookeeper().then(|| self.metadata_of(cluster)).flatten();
+        let known = metadata.and_then(|it| it.topics().by_name(&partition.topic)?.partitions.get(&partition.partition));
+        let replicas =
+            self.servers_of(cluster).filter(|(_, server)| known.is_none_or(|it| it.replicas.contains(&server.id())));
+        replicas.filter_map(|(host, _)| self.host(host).disk.log(&partition)).collect()
     }
 
     fn reads_committed(&self, host: HostId) -> bool {

@@ -51,10 +51,10 @@ fn a_copier_that_hangs_on_a_deleted_partition_is_restarted() {
 }
 
 /// In 36 records are lost whose Produce named its topic and had no topic id. In 8946 a copier that was thrown out of its
-/// group sends offsets before it has polled again.
+/// group sends offsets before it has polled again. In 9756 lost records lie on a broker that has no replica any more.
 #[test]
 fn seeds_that_failed_on_zookeeper_are_well() {
-    for seed in [36, 8946] {
+    for seed in [36, 8946, 9756] {
         let (finding, script) = explored(seed);
         assert!(script.contains("--zookeeper"), "{script}");
         assert_eq!(finding.problems, [""; 0], "seed {seed}");
