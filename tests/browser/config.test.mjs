@@ -30,7 +30,7 @@ test("a compose file that is dropped on the course opens, and can be mended", ()
     async (page) => {
       await page.getByRole("heading").first().waitFor();
       await drop(page, "docker-compose.yml", file("mistakes.yml"));
-      await page.getByRole("heading", { name: "8 warnings" }).waitFor();
+      await page.getByRole("heading", { name: "6 warnings" }).waitFor();
       await page.locator(".scen", { hasText: "docker-compose.yml" }).waitFor();
       assert.equal(await page.getByRole("link", { name: "Lesson 11.1" }).first().getAttribute("href"), "?lesson=11.1");
       await button(page, "line 12").click();
@@ -38,7 +38,7 @@ test("a compose file that is dropped on the course opens, and can be mended", ()
       const selected = () => text.evaluate((it) => it.value.slice(it.selectionStart, it.selectionEnd).trim());
       await becomes(selected, "KAFKA_NUM_PARTITION: 3");
       await page.keyboard.insertText("      KAFKA_NUM_PARTITIONS: 3");
-      await page.getByRole("heading", { name: "7 warnings" }).waitFor();
+      await page.getByRole("heading", { name: "5 warnings" }).waitFor();
       await button(page, "Open this cluster").waitFor();
     },
     { viewport, front: true },

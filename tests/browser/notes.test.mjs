@@ -42,7 +42,7 @@ test("a module of the course is one sheet of paper", () =>
     async (page) => {
       await page.getByRole("button", { name: "Print module 8" }).click();
       await page.getByRole("button", { name: "Print", exact: true }).and(page.locator(":enabled")).waitFor({ timeout: 60_000 });
-      assert.equal(await page.locator(".side article svg.on-paper").count(), 6, "three lessons, before and after");
+      assert.equal(await page.locator(".side article svg.on-paper").count(), 8, "four lessons, before and after");
       for (const format of ["A4", "Letter"]) {
         assert.equal(sheets(await page.pdf({ format, preferCSSPageSize: true })), 2, `${format}: front and back`);
       }
