@@ -5,8 +5,10 @@ use crate::base::{HostId, SimDuration, Sort, SortedMap, SortedSet, TopicPartitio
 use crate::broker::{Broker, BrokerProcess};
 use crate::check::newest_committed;
 use crate::client::{Consumer, Producer};
-use crate::sim::{PartitionInfo, World};
+use crate::machine::Fact;
+use crate::sim::{PartitionInfo, TraceEvent, TraceKind, World};
 use crate::storage::Log;
+use crate::wire::ErrorCode;
 use crate::wire::quota::CLIENT_ID;
 
 /// How often it is looked whether all is well.
@@ -21,6 +23,8 @@ const LONGEST_TRANSACTION: u64 = 150;
 const LAST_LOOKS: u64 = 4;
 /// What a copier may need for the records that it has read already, on the slowest network.
 const LAST_TRANSACTION: SimDuration = SimDuration::from_secs(60);
+/// More batches than this are not refused under one epoch unless one transaction after the other fails.
+const MOST_REFUSALS: u32 = 20;
 
 /// Ends all faults and waits until all is well; what is not in the end.
 pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
@@ -67,11 +71,11 @@ fn become_whole(explorer: &mut Explorer<'_>) {
 
 /// Waits until the cluster is well, and does what an operator would do for it; whether it is well in the end.
 fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) -> bool) -> bool {
-    let mut open = SortedMap::new();
+    let (mut open, mut refused) = (SortedMap::new(), SortedMap::new());
     for look in 0..looks {
         start_what_is_down(explorer);
         explorer.pass(LOOK_EVERY);
-        explorer.take_trace();
+        restart_copiers_out_of_sequence(explorer, &mut refused);
         if look % 100 == 99 {
             // The broker that was asked may not have known of a quota yet.
             remove_quotas(explorer);
@@ -200,7 +204,28 @@ fn restart_copiers_of_deleted_partitions(explorer: &mut Explorer<'_>) {
     });
 }
 
-fn restart_copiers(explorer: &mut Explorer<'_>, which: fn(&World, &Producer) -> bool) {
+/// What an operator would do for a copier whose leader has lost its last batches. With transaction version 1, an
+/// OUT_OF_ORDER_SEQUENCE_NUMBER that comes during a commit raises no epoch, so every later transaction gets it too. The real
+/// 3.9.1 does the same. `refused` counts these errors by producer and epoch.
+fn restart_copiers_out_of_sequence(explorer: &mut Explorer<'_>, refused: &mut SortedMap<(HostId, Option<i16>), u32>) {
+    let is_refusal = |event: &TraceEvent| {
+        matches!(event.kind, TraceKind::Fact(Fact::SendFailed { error: ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER, .. }))
+    };
+    let hosts: Vec<HostId> = explorer.take_trace().into_iter().filter(is_refusal).filter_map(|it| it.host).collect();
+    let mut stuck = Vec::new();
+    for (host, producer) in explorer.world().producers().filter(|(host, _)| hosts.contains(host)) {
+        let count = refused.entry((host, producer.epoch())).or_default();
+        *count += hosts.iter().filter(|other| **other == host).count() as u32;
+        if *count > MOST_REFUSALS && producer.transaction_manager().is_some_and(|manager| !manager.is_v2()) {
+            stuck.push(producer.name().to_owned());
+        }
+    }
+    if !stuck.is_empty() {
+        restart_copiers(explorer, |_, producer| stuck.iter().any(|name| name == producer.name()));
+    }
+}
+
+fn restart_copiers(explorer: &mut Explorer<'_>, which: impl Fn(&World, &Producer) -> bool) {
     let world = explorer.world();
     let chosen = world.producers().filter(|(_, producer)| which(world, producer));
     let copiers = chosen.map(|(_, producer)| producer.name()).filter(|name| is_copier(world, name));

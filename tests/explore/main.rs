@@ -50,6 +50,14 @@ fn a_copier_that_hangs_on_a_deleted_partition_is_restarted() {
     assert_eq!((script.matches("restart copier k0").count(), script.matches("restart copier k1").count()), (1, 0));
 }
 
+/// In 9266 a power loss takes a copier's last batches. Kafka 3.9's producer fails in every commit too, until it is restarted.
+#[test]
+fn a_copier_that_stays_out_of_sequence_is_restarted() {
+    let (finding, script) = explored(9266);
+    assert_eq!(finding.problems, [""; 0]);
+    assert_eq!(script.matches("restart copier k0").count(), 1, "{script}");
+}
+
 /// In 36 records are lost whose Produce named its topic and had no topic id. In 8946 a copier that was thrown out of its
 /// group sends offsets before it has polled again. In 9756 lost records lie on a broker that has no replica any more.
 #[test]
