@@ -181,17 +181,18 @@ impl Done {
     /// What was never worked on, and why, as sentences.
     fn never(&self, tp: &TopicPartition) -> Vec<String> {
         let (mut told, mut out) = (0, Vec::new());
+        let records = |count| if count == 1 { "1 record".into() } else { format!("{count} records") };
         for Skipped { span, member, why } in &self.skipped {
             let count = self.unprocessed_in(*span);
             if count > 0 {
                 let ((first, last), member) = (span, name_of(member));
-                out.push(format!("{tp}: {count} records never: {member} passed over @{first} to {last} ({why})"));
+                out.push(format!("{tp}: {} never: {member} passed over @{first} to {last} ({why})", records(count)));
             }
             told += count;
         }
         let (rest, committed) = (self.unprocessed().saturating_sub(told), self.committed);
         if rest > 0 {
-            out.push(format!("{tp}: {rest} records never: {committed} was committed before the work was done"));
+            out.push(format!("{tp}: {} never: {committed} was committed before the work was done", records(rest)));
         }
         out
     }
