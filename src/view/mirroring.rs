@@ -44,7 +44,20 @@ pub(super) fn fact_text(fact: &MirrorFact, who: &str) -> (Weight, String) {
 
 /// Whether Kafka or MirrorMaker keeps a topic for itself. Stories, suggestions and lists put such topics last, or leave them out.
 pub fn is_system_topic(topic: &str) -> bool {
-    let own = crate::machine::split_topic(topic).1;
+    let (cluster, own) = crate::machine::split_topic(topic);
     let is_mirrors = own.starts_with("mm2-") && own.ends_with(".internal") || own.ends_with(".checkpoints.internal");
-    own.starts_with('_') || is_mirrors || own.rsplit('.').next() == Some("heartbeats")
+    // In the first cluster a topic of this name is more likely a person's own.
+    let is_heartbeats = cluster.is_some() && own.rsplit('.').next() == Some("heartbeats");
+    own.starts_with('_') || is_mirrors || is_heartbeats
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_persons_heartbeats_are_no_system_topic() {
+        let topics = ["heartbeats", "devices.heartbeats", "B/heartbeats", "B/A.heartbeats", "B/A.orders", "_schemas"];
+        assert_eq!(topics.map(is_system_topic), [false, false, true, true, false, true]);
+    }
 }
