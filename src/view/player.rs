@@ -15,10 +15,11 @@ use super::scene::Scene;
 use super::tempo::{self, News, Pace, Sight, Tempo};
 use super::waits::{Wait, waits};
 use super::watch::Sought;
-use crate::base::{EventId, SimDuration, SimTime};
+use crate::base::{EventId, SimDuration, SimTime, SortedSet};
 use crate::script::Hit;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 /// What one step of the world changed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -131,6 +132,11 @@ const RUSH: f64 = 10_000.0;
 const RUSH_US: f64 = 10e6;
 /// Messages and lines that are kept for the lists.
 const KEPT: usize = 200;
+/// A message that sets out within so many hops belongs to what is on the stage now.
+const NEAR_HOPS: u64 = 20;
+
+/// From which host, to which, of which API, and whether it is a response.
+type MessageKind = (u32, u32, Arc<str>, bool);
 
 /// The page's playback.
 #[derive(Clone, Debug)]
@@ -143,8 +149,10 @@ pub struct Player {
     /// What in the queue changes the story, and when.
     news: VecDeque<(f64, News)>,
     waits: Vec<Wait>,
-    /// Stretches that a script lets pass: the picture hurries through them.
-    pauses: Vec<Wait>,
+    /// Stretches that a lesson lets pass: the picture hurries through them. Outside a lesson there is no such list.
+    pauses: Option<Vec<Wait>>,
+    /// The kinds of messages that were seen since somebody did something.
+    seen: SortedSet<MessageKind>,
     /// The moment at which the picture stands still.
     stop: Option<SimTime>,
     /// Whether nothing is seen of messages but their records.
@@ -188,7 +196,8 @@ impl Player {
             queue: VecDeque::new(),
             news: VecDeque::new(),
             waits: Vec::new(),
-            pauses: Vec::new(),
+            pauses: None,
+            seen: SortedSet::new(),
             stop: None,
             only_records: false,
             said: Vec::new(),
@@ -234,11 +243,16 @@ impl Player {
         // A tab that slept does not leap.
         let ms = real_ms.clamp(0.0, 100.0);
         let computed = self.computed.at.0 as f64;
+        let script_goes_on = self.script_goes_on();
+        if script_goes_on.is_some() && self.new_message_is_near() {
+            self.tempo.saw_new_message();
+        }
         let with_pauses = self.with_pauses();
         let sight = Sight {
             now: self.now,
             chosen: if self.tempo.leads() { self.rate().max(self.least) } else { self.rate() },
             calm: self.calm(),
+            script_goes_on,
             news: self.news.iter().copied(),
             waits: with_pauses.as_deref().unwrap_or(&self.waits),
         };
@@ -261,10 +275,12 @@ impl Player {
         if self.asked || breaks || computed - self.now > ahead / 2.0 {
             return None;
         }
-        self.asked = true;
         let stretch = if self.tempo.rate() > RUSH { RUSH_US } else { STRETCH_US };
         let to = (self.now + ahead).min(computed.max(self.now) + ahead.min(stretch));
-        Some(SimTime(to as u64 + 1))
+        // What follows a command is watched closely, so it is not computed in the strides of a picture that hurries.
+        let to = self.tempo.skips_to().map_or(to, |command| to.min(command));
+        self.asked = to >= computed;
+        self.asked.then_some(SimTime(to as u64 + 1))
     }
 
     /// How far ahead of the picture the worker is kept, in microseconds of the world.
@@ -283,8 +299,27 @@ impl Player {
         let is_now = |pause: &&Wait| {
             (pause.since.0 as f64) <= self.now && pause.until.is_some_and(|until| self.now < until.0 as f64)
         };
-        let pause = self.pauses.iter().find(is_now)?;
+        let pause = self.pauses.iter().flatten().find(is_now)?;
         Some(self.waits.iter().chain([pause]).cloned().collect())
+    }
+
+    /// The moment of the script's next command or of its end, while the picture is in the script's part of history. A lesson
+    /// names its pauses itself, and who has chosen a low speed wants to see every message.
+    fn script_goes_on(&self) -> Option<f64> {
+        let end = self.chronicle.ready().0 as f64;
+        let may_skip = self.pauses.is_none() && (self.tempo.leads() || self.speed > Speed::ONE);
+        if !may_skip || self.now >= end {
+            return None;
+        }
+        let commands = self.chronicle.marks().iter().filter(|mark| mark.kind.is_command());
+        Some(commands.map(|mark| mark.at.0 as f64).find(|at| *at > self.now).map_or(end, |at| at.min(end)))
+    }
+
+    /// Whether a kind of message that was not seen yet sets out within a few hops, such as the Produce behind a retry.
+    fn new_message_is_near(&self) -> bool {
+        let until = self.now + (self.hop.0 * NEAR_HOPS) as f64;
+        let near = self.queue.iter().take_while(|frame| frame.position.at.0 as f64 <= until);
+        near.flat_map(|frame| &frame.sent).any(|packet| !packet.is_idle() && !self.seen.contains(&kind_of(packet)))
     }
 
     /// Microseconds until anything sets out that is not idle, as far as is known; none while such a thing is under way.
@@ -361,6 +396,7 @@ impl Player {
         self.lines.clear();
         self.shape += 1;
         self.show(frame);
+        self.seen.clear();
         self.recalled = self.line_count;
         self.waits = waits(&self.scene, SimTime(self.now as u64));
     }
@@ -383,7 +419,7 @@ impl Player {
     /// Hurries through these stretches of time, in which nothing but the time matters.
     pub fn let_pass(&mut self, pauses: &[(SimTime, SimTime)]) {
         let pause = |(since, until): &(SimTime, SimTime)| Wait::pause(*since, *until);
-        self.pauses = pauses.iter().map(pause).collect();
+        self.pauses = Some(pauses.iter().map(pause).collect());
     }
 
     /// Whether the picture shows nothing of messages but their records: it need not wait for the others.
@@ -499,6 +535,9 @@ impl Player {
         if let Some(news) = frame.news {
             let at = frame.position.at.0 as f64;
             self.tempo.acted(at, news);
+            if news.is_act() {
+                self.seen.clear();
+            }
             self.news.pop_front_if(|(next, _)| *next <= at);
         }
         self.said.extend(frame.said);
@@ -514,6 +553,9 @@ impl Player {
             // A frame that holds more than one step tells of a message and of what befell it.
             let fate = frame.delayed.iter().rev().find(|(id, _)| *id == packet.id);
             packet.until = fate.map_or(packet.until, |(_, until)| *until);
+            if !packet.is_idle() && self.seen.insert(kind_of(&packet)) {
+                self.tempo.saw_new_message();
+            }
             if packet.in_flight(self.now) {
                 self.flights.push(packet.clone());
             }
@@ -601,6 +643,10 @@ impl Player {
     pub fn speed(&self) -> Speed {
         self.speed
     }
+}
+
+fn kind_of(packet: &PacketView) -> MessageKind {
+    (packet.from, packet.to, packet.api.clone(), packet.response)
 }
 
 fn keep<T>(list: &mut VecDeque<T>, item: T) {

@@ -6,6 +6,9 @@
 //! long wait takes about three seconds on screen, a short one a third of its length. Just before something changes the story
 //! it slows down, the first time that such a thing happens after somebody did something. Who has typed a tool's name waits
 //! for its answer: until that is there, nothing slows the picture down.
+//!
+//! A script's history is known before it is shown. There the picture follows each kind of message once, and then hurries to the
+//! script's next command: in a data centre's network, `run 4s` would take twenty minutes on screen.
 
 use super::chronicle::{Chapter, MarkKind};
 use super::waits::{Wait, WaitKind};
@@ -68,6 +71,11 @@ const ARRIVE_MS: f64 = 120.0;
 const FOLLOWED_MS: f64 = 8_000.0;
 const FAMILIAR: f64 = 4.0;
 const FAMILIAR_MS: f64 = 4_000.0;
+/// In a script's history: after so many milliseconds without a new kind of message it hurries to the next command, and is there
+/// in so many. It does so only if the way would take more than so many otherwise.
+const REPEATED_MS: f64 = 1_800.0;
+const SKIP_MS: f64 = 1_500.0;
+const TEDIOUS_MS: f64 = 10_000.0;
 /// While a tool works, as much time passes in the world as on screen, at least: in microseconds in a millisecond. An answer is
 /// there within so many milliseconds, once its moment is known, and its last bit takes so many at least.
 const AS_LONG: f64 = 1_000.0;
@@ -102,6 +110,10 @@ pub(super) struct Tempo {
     errand: Option<Leg>,
     /// For how long nothing has happened and nothing was waited for.
     peace_ms: f64,
+    /// For how long of that no new kind of message has set out.
+    repeated_ms: f64,
+    /// The script's next command, while it hurries there, and how fast it does.
+    skip: Option<(f64, f64)>,
     /// News that have been told since somebody did something.
     told: Vec<News>,
     /// The moment of the last news that was told.
@@ -130,6 +142,8 @@ pub(super) struct Sight<'a, N> {
     pub(super) chosen: f64,
     /// Microseconds until anything sets out that is not idle; none while such a thing is under way.
     pub(super) calm: Option<f64>,
+    /// In a script's history, the moment of its next command or of its end.
+    pub(super) script_goes_on: Option<f64>,
     /// What is computed that changes the story, with its moments, in order.
     pub(super) news: N,
     /// What is waited for.
@@ -149,6 +163,8 @@ impl Default for Tempo {
             leg: None,
             errand: None,
             peace_ms: 0.0,
+            repeated_ms: 0.0,
+            skip: None,
             told: Vec::new(),
             last: -1.0,
             tired: Vec::new(),
@@ -179,7 +195,7 @@ impl News {
     }
 
     /// Whether somebody did it.
-    fn is_act(self) -> bool {
+    pub(super) fn is_act(self) -> bool {
         matches!(self, Self::Mark(kind) if kind.is_command())
     }
 
@@ -233,6 +249,7 @@ impl Tempo {
     /// The person has chosen a speed.
     pub(super) fn chosen(&mut self) {
         (self.is_chosen, self.chosen_ms, self.leg, self.held) = (true, CHOSEN_MS, None, (0.0, 1.0));
+        self.skip = None;
     }
 
     /// Whether it does anything.
@@ -248,6 +265,7 @@ impl Tempo {
     /// Switches it on or off. Who switches it on leaves the speed to it.
     pub(super) fn set_auto(&mut self, auto: bool) {
         (self.auto, self.is_chosen, self.chosen_ms) = (auto, false, 0.0);
+        self.skip = None;
     }
 
     /// The picture is at another moment.
@@ -282,7 +300,8 @@ impl Tempo {
         self.rate = if self.rate > 0.0 { self.rate } else { chosen };
         let span = if goal < self.rate { SLOWING_MS } else { QUICKENING_MS };
         self.rate += (goal - self.rate) * (ms / span).min(1.0);
-        self.pace = if self.leg.is_some() && self.rate > chosen * 1.5 { Pace::Hurries } else { Pace::Chosen };
+        let hurries = self.leg.is_some() || self.skip.is_some();
+        self.pace = if hurries && self.rate > chosen * 1.5 { Pace::Hurries } else { Pace::Chosen };
         let to = now + ms * self.rate;
         let Some((at, news)) = next else { return to };
         let (held_ms, part) = news.held();
@@ -345,6 +364,17 @@ impl Tempo {
             self.told.push(news);
         }
         (self.held, self.leg, self.peace_ms) = (news.held(), None, 0.0);
+        (self.repeated_ms, self.skip) = (0.0, None);
+    }
+
+    /// A kind of message has set out that was not seen since somebody did something.
+    pub(super) fn saw_new_message(&mut self) {
+        self.repeated_ms = 0.0;
+    }
+
+    /// The moment of the script's command that it hurries to.
+    pub(super) fn skips_to(&self) -> Option<f64> {
+        self.skip.map(|(until, _)| until)
     }
 
     /// Somebody did something where the picture stands.
@@ -356,15 +386,15 @@ impl Tempo {
 
     /// How fast the picture should run; the next news come at `next`.
     fn goal<N>(&mut self, ms: f64, sight: &Sight<'_, N>, next: Option<f64>) -> f64 {
-        let Sight { now, chosen, calm, waits, .. } = *sight;
+        let Sight { now, chosen, waits, .. } = *sight;
         let wanted = |wait: &&Wait| !self.tired.contains(&wait.kind);
         let pulling: Vec<(f64, Option<f64>)> =
             waits.iter().filter(wanted).filter_map(|wait| Some((wait.since.0 as f64, pulls(wait, now)?))).collect();
         if pulling.is_empty() && self.notice_ms == 0.0 {
             self.leg = None;
-            return self.peaceful(ms, chosen, calm);
+            return self.peaceful(ms, sight);
         }
-        self.peace_ms = 0.0;
+        (self.peace_ms, self.repeated_ms, self.skip) = (0.0, 0.0, None);
         let mut leg = self.leg.unwrap_or(Leg { from: now, ran_ms: 0.0, end: None });
         // The wait that ends first sets the speed, by its whole length: news on the way make none of it longer.
         let known = pulling.into_iter().filter_map(|(since, until)| Some((since, until?)));
@@ -394,11 +424,26 @@ impl Tempo {
     }
 
     /// How fast it should run while all is well.
-    fn peaceful(&mut self, ms: f64, chosen: f64, calm: Option<f64>) -> f64 {
+    fn peaceful<N>(&mut self, ms: f64, sight: &Sight<'_, N>) -> f64 {
+        let Sight { now, chosen, calm, script_goes_on, .. } = *sight;
         self.peace_ms += ms;
+        self.repeated_ms += ms;
         let familiar = ((self.peace_ms - FOLLOWED_MS) / FAMILIAR_MS).clamp(0.0, 1.0);
         let least = if self.is_chosen { chosen } else { chosen * (1.0 + (FAMILIAR - 1.0) * familiar) };
-        calm.map_or(least, |calm| (calm / ARRIVE_MS).clamp(least, chosen * CALM))
+        let up_to = |most: f64| calm.map_or(least, |calm| (calm / ARRIVE_MS).clamp(least, most));
+        self.skip = self.skip.filter(|(until, _)| script_goes_on == Some(*until));
+        if let Some((_, rate)) = self.skip {
+            return rate;
+        }
+        let is_tedious = |until: &f64| until - now > chosen * FAMILIAR * TEDIOUS_MS;
+        let Some(until) = script_goes_on.filter(is_tedious) else { return up_to(chosen * CALM) };
+        if self.repeated_ms > REPEATED_MS {
+            self.skip = Some((until, ((until - now) / SKIP_MS).min(FASTEST.max(chosen))));
+        }
+        let goal = up_to(SHORT.max(chosen * CALM));
+        // From such a speed it must brake at once, or the next message is over before it is seen.
+        self.rate = self.rate.min(goal);
+        goal
     }
 
     /// Whether the picture is hurrying through a wait, or will be in a moment.
@@ -431,7 +476,8 @@ mod tests {
 
     /// A frame of 16 ms with this before it; how far the picture came.
     fn frame(tempo: &mut Tempo, now: f64, calm: Option<f64>, news: &[(f64, News)], waits: &[Wait]) -> f64 {
-        tempo.go_on(16.0, &Sight { now, chosen: CHOSEN, calm, news: news.iter().copied(), waits }) - now
+        let news = news.iter().copied();
+        tempo.go_on(16.0, &Sight { now, chosen: CHOSEN, calm, script_goes_on: None, news, waits }) - now
     }
 
     fn assert_near(is: f64, should_be: f64) {

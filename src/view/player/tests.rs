@@ -1,8 +1,8 @@
 //! Playback: the clock over what is computed, and how long stories take on screen.
 
 use super::*;
-use crate::base::TopicPartition;
-use crate::view::Playback;
+use crate::base::{SortedMap, TopicPartition};
+use crate::view::{Playback, SCENARIOS, STORY_SEED, Scenario, beginning};
 
 fn frame(at: u64, steps: u64) -> Frame {
     Frame { position: position(at, steps), ..Frame::default() }
@@ -151,4 +151,50 @@ fn a_faster_speed_is_never_slower() {
         let all: Vec<f64> = Speed::ALL.iter().map(reached).collect();
         assert!(all.windows(2).all(|pair| pair[0] < pair[1]), "auto-tempo {auto}: {all:?}");
     }
+}
+
+/// A story as the gallery opens it.
+fn story(scenario: &Scenario) -> Playback {
+    let mut page = Playback::open(scenario.script, STORY_SEED).expect("a script");
+    page.go_to(beginning(page.player().chronicle().marks()).expect("something is done"));
+    page
+}
+
+#[test]
+fn every_story_begins_within_fifteen_seconds_and_is_over_within_two_minutes() {
+    let mut slow = Vec::new();
+    for scenario in SCENARIOS.iter().filter(|scenario| scenario.group.is_some()) {
+        let mut page = story(scenario);
+        let (first, end) = (page.player().now() + 500e3, page.player().chronicle().ready().0 as f64);
+        let lead_in = page.seconds_until(300.0, |player| player.now() >= first);
+        let whole = lead_in + page.seconds_until(300.0, |player| player.now() >= end);
+        println!("{}: {lead_in:.1} s to its first command, {whole:.1} s in all", scenario.name);
+        if lead_in > 15.0 || whole > 120.0 {
+            slow.push(scenario.name);
+        }
+    }
+    assert_eq!(slow, [""; 0]);
+}
+
+#[test]
+fn a_story_shows_the_messages_of_a_first_record_one_by_one() {
+    let mut page = story(Scenario::named("first-record").expect("a story"));
+    let (mut frames, end) = (SortedMap::<String, u32>::new(), page.player().chronicle().ready().0 as f64);
+    while page.player().now() < end {
+        page.frame();
+        let requests = page.player().flights().iter().filter(|packet| !packet.response && !packet.is_idle());
+        requests.for_each(|packet| *frames.entry(packet.api.to_string()).or_default() += 1);
+    }
+    for api in ["ApiVersions", "Metadata", "InitProducerId", "Produce", "FindCoordinator", "JoinGroup", "Fetch"] {
+        assert!(frames.get(api).is_some_and(|frames| *frames >= 6), "{api}: {frames:?}");
+    }
+}
+
+#[test]
+fn who_chooses_a_low_speed_in_a_story_sees_every_message() {
+    let mut page = story(Scenario::named("leader-crash").expect("a story"));
+    let begun = page.player().now();
+    page.player_mut().set_speed(Speed::ONE);
+    page.seconds_until(30.0, |_| false);
+    assert!(page.player().now() - begun < 200e3, "{}", page.player().now() - begun);
 }
