@@ -239,6 +239,11 @@ impl Laws {
         }
     }
 
+    /// The offset below which a partition's records are committed, whether or not a broker still knows it.
+    pub fn committed_end(&self, tp: &TopicPartition) -> Option<i64> {
+        self.partitions.get(tp).map(|law| law.committed_end())
+    }
+
     /// Whether an unclean election, a power loss or a new disk can have taken committed records of a topic.
     pub fn may_have_lost(&self, topic: &str) -> bool {
         self.partitions.range(all_of(&topic.into())).any(|(_, law)| law.may_have_lost())

@@ -164,6 +164,11 @@ impl PartitionLaw {
         self.cleaned = self.cleaned.max(end);
     }
 
+    /// The offset below which its records are committed.
+    pub(super) fn committed_end(&self) -> i64 {
+        self.window.end()
+    }
+
     /// Whether an unclean election, a power loss or a new disk can have taken committed records.
     pub(super) fn may_have_lost(&self) -> bool {
         !self.unclean.is_empty() || !self.cuts.is_empty()

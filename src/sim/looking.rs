@@ -340,6 +340,15 @@ impl World {
         self.host(host).disk.log(&tp)
     }
 
+    /// The high watermark that people are shown of a broker's log. The disk of a leader that is down has only its last
+    /// checkpoint, but the records that were committed after that stay committed.
+    pub fn shown_high_watermark(&self, broker_id: i32, tp: &TopicPartition, log: &Log) -> i64 {
+        let is_down = self.host_of_node(broker_id).is_some_and(|host| !self.is_running(host));
+        let is_dead_leader = is_down && self.partition(tp).is_some_and(|info| info.leader == Some(broker_id));
+        let committed = if is_dead_leader { self.law_state().committed_end(tp) } else { None };
+        committed.unwrap_or(0).min(log.log_end_offset()).max(log.high_watermark())
+    }
+
     /// What a tool printed and how it ended, once it has.
     pub fn tool_output(&self, host: HostId) -> Option<&ToolOutput> {
         match &self.host(host).node {

@@ -95,7 +95,8 @@ pub(super) fn browse(world: &World, query: &Query) -> Records {
     let Some((id, log)) = leader.and_then(|id| Some((id, world.replica(id, &query.tp)?))) else {
         return Records::default();
     };
-    let (start, hw, leo) = (log.log_start_offset(), log.high_watermark(), log.log_end_offset());
+    let (start, hw, leo) =
+        (log.log_start_offset(), world.shown_high_watermark(id, &query.tp, log), log.log_end_offset());
     let from = match query.from {
         From::Latest => latest(log),
         From::Offset(offset) => offset,

@@ -128,6 +128,9 @@ fn partition_lead(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> S
             None => "Nobody leads: neither writes nor reads are served.".into(),
         };
     };
+    if !scene.broker_process(leader).is_up() {
+        return format!("Broker {leader} is down and still the leader: neither writes nor reads are served.");
+    }
     if scene.hw_held(tp) {
         let alone = if view.isr.len() == 1 { "alone" } else { "with too few" };
         return format!(

@@ -43,10 +43,10 @@ impl RecordView {
         let (rows, replicas, groups) = nothing;
         let mut out = Self { tp: tp.clone(), offset, rows, replicas, groups, written: None };
         let Some(info) = world.partition(tp) else { return out };
-        let Some(log) = info.leader.and_then(|leader| world.replica(leader, tp)) else { return out };
+        let Some((leader, log)) = info.leader.and_then(|id| Some((id, world.replica(id, tp)?))) else { return out };
         let is_it = |batch: &&StoredBatch| (batch.base_offset..=batch.last_offset).contains(&offset);
         let Some(batch) = log.batches_from(offset).take(1).find(is_it) else { return out };
-        out.describe(world, batch, log.high_watermark());
+        out.describe(world, batch, world.shown_high_watermark(leader, tp, log));
         for broker in &info.replicas {
             let words = match world.replica(*broker, tp) {
                 None => "has no log".to_owned(),

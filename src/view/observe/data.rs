@@ -77,7 +77,8 @@ impl Observer {
             let behind =
                 other.and_then(|(id, log)| behind(world.broker(id)?, &world.split_partition(tp).1, *broker, log));
             let on_failed_disk = host.is_some_and(|host| world.is_log_offline(host, tp));
-            let view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica(world, log) };
+            let hw = world.shown_high_watermark(*broker, tp, log);
+            let view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica(world, log, hw) };
             if behind.is_some() {
                 self.lagging.insert((tp.clone(), *broker));
             }
@@ -212,7 +213,7 @@ fn label(world: &World, value: &[u8]) -> Option<Arc<str>> {
     }
 }
 
-fn replica(world: &World, log: &Log) -> ReplicaView {
+fn replica(world: &World, log: &Log, hw: i64) -> ReplicaView {
     let (mut tail, mut ends) = (Vec::new(), Ends::default());
     for batch in log.batches_newest_first() {
         if tail.len() >= TAIL {
@@ -232,8 +233,9 @@ fn replica(world: &World, log: &Log) -> ReplicaView {
     }
     tail.truncate(TAIL);
     tail.reverse();
-    let (start, hw, leo) = (log.log_start_offset(), log.high_watermark(), log.log_end_offset());
-    ReplicaView { start, hw, lso: log.last_stable_offset(), leo, tail, ..ReplicaView::default() }
+    let (start, leo) = (log.log_start_offset(), log.log_end_offset());
+    let lso = if log.last_stable_offset() < log.high_watermark() { log.last_stable_offset() } else { hw };
+    ReplicaView { start, hw, lso, leo, tail, ..ReplicaView::default() }
 }
 
 /// How the transactions of each producer ended, while a log is read backwards.
