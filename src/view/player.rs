@@ -338,7 +338,8 @@ impl Player {
     pub fn receive(&mut self, frames: Vec<Frame>, computed: Position, tip: Option<Position>, done: bool) {
         self.news.extend(frames.iter().filter_map(|frame| Some((frame.position.at.0 as f64, frame.news?))));
         self.queue.extend(frames);
-        (self.computed, self.tip) = (computed, tip);
+        // A worker that runs ahead passes the end of history before the picture does.
+        (self.computed, self.tip) = (computed, tip.or(self.tip().filter(|_| self.playing)));
         if done {
             self.asked = false;
         }

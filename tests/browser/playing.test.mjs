@@ -42,6 +42,18 @@ test("a leader crashes: the next one is seen within 12 seconds of playback", () 
     assert.ok(screen < 12, `${screen} s on screen`);
   }));
 
+test("a story of the gallery comes to its crash and to the next leader by itself", () =>
+  withPage(
+    async (page) => {
+      await opened(page);
+      const isOver = () => window.terrarium.state().scene.partitions.some((it) => it.leader === 2);
+      await page.waitForFunction(isOver, undefined, { timeout: 120_000, polling: 30 });
+      const { time, played } = await state(page);
+      assert.ok(time > 15 && played < 20, `${time} s of the world, ${played} s on screen`);
+    },
+    { path: "?scenario=leader-crash" },
+  ));
+
 test("a consumer dies: another one has its partitions within 12 seconds of playback", () =>
   withPage(async (page) => {
     const isOver = ({ scene }) => scene.consumers.some((c) => c.group === "billing" && c.assigned.length === 3);

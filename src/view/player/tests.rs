@@ -198,3 +198,24 @@ fn who_chooses_a_low_speed_in_a_story_sees_every_message() {
     page.seconds_until(30.0, |_| false);
     assert!(page.player().now() - begun < 200e3, "{}", page.player().now() - begun);
 }
+
+#[test]
+fn a_story_keeps_its_end_while_the_worker_runs_past_it() {
+    let mut page = story(Scenario::named("zookeeper-controller-crash").expect("a story"));
+    let end = page.player().end();
+    while page.player().now() < end - 1e6 {
+        page.frame();
+        assert_eq!(page.player().end(), end);
+    }
+}
+
+#[test]
+fn what_a_dead_leader_has_committed_is_shown_as_committed() {
+    let mut page = story(Scenario::named("leader-crash").expect("a story"));
+    page.go_to(SimTime(10_000_000));
+    let (scene, tp) = (page.player().scene(), TopicPartition::new("orders", 0));
+    let (leader, replica) = scene.leader_replica(&tp).expect("it is not fenced yet");
+    assert!(!scene.broker_process(leader).is_up());
+    let acked = scene.producers["shop"].acked as i64;
+    assert_eq!((replica.hw, replica.lso), (acked, acked), "and not the checkpoint on its disk");
+}
