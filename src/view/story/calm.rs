@@ -1,7 +1,7 @@
 //! What stays as it is: something that is not as it should be, or what there is to see when all is well.
 
 use super::news::refuses;
-use super::words::{brokers, brokers_are, is_internal, name, number, seen_at};
+use super::words::{brokers, brokers_are, is_internal, name, number, seen_at, shares_again};
 use super::{Now, Story, StoryWeight, zookeeper};
 use crate::base::TopicPartition;
 use crate::view::narrate::capital;
@@ -39,8 +39,7 @@ pub(super) fn state(now: &Now<'_>) -> Option<Story> {
     }
     let shares = scene.groups.iter().find(|(_, group)| group.state.rebalances());
     if let Some((id, _)) = shares {
-        let headline = format!("Group {} *shares its partitions out* again.", name(id));
-        return Some(told(headline, String::new())?.about(Some(Selection::Group(id.clone()))));
+        return Some(told(shares_again(scene, id), String::new())?.about(Some(Selection::Group(id.clone()))));
     }
     // The time-out is over, and what the controller has decided is on its way.
     let is_given_up = |(id, view): &(&i32, &BrokerView)| {
@@ -75,7 +74,11 @@ pub(super) fn state(now: &Now<'_>) -> Option<Story> {
     if let [first, ..] = down[..] {
         let who =
             if down.len() == 1 { format!("Controller {first} is") } else { format!("{} controllers are", down.len()) };
-        return told(format!("{who} *down*."), format!("{} of {all} are left.", all - down.len()));
+        let left = all - down.len();
+        return told(
+            format!("{who} *down*."),
+            format!("{left} of {all} {} left.", if left == 1 { "is" } else { "are" }),
+        );
     }
     if let Some(host) = scene.hosts.values().find(|host| host.process == Process::Paused) {
         return told(format!("{} is *paused*.", capital(&host.name)), String::new());
@@ -121,6 +124,8 @@ pub(super) fn calm(now: &Now<'_>) -> Story {
     };
     let what = if topics.len() == 1 { name(topic) } else { number(topics.len(), "topic") };
     let write = match &writers[..] {
+        // Applications write too, and are not among the producers.
+        [] if !scene.applications().is_empty() => format!("The cluster holds {what}."),
         [] => format!("Nobody writes to {what}."),
         [one] => format!("{} writes to {what}.", name(one)),
         [one, other] => format!("{} and {} write to {what}.", name(one), name(other)),

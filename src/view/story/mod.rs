@@ -22,6 +22,7 @@ use super::chronicle::{Chronicle, Mark};
 use super::scene::Scene;
 use super::select::Selection;
 use super::waits::Wait;
+use crate::base::SimTime;
 
 /// What matters now. Names of topics, clients and settings stand between backticks, what is new between asterisks.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -68,6 +69,9 @@ pub enum Words<'a> {
 /// What there is to tell of.
 pub(super) struct Now<'a> {
     pub(super) scene: &'a Scene,
+    /// The picture's moment.
+    pub(super) at: SimTime,
+    /// In the past it also holds what comes after that moment.
     pub(super) chronicle: &'a Chronicle,
     /// What is waited for.
     pub(super) waits: &'a [Wait],

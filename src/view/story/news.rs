@@ -3,14 +3,17 @@
 use super::calm::{COPIES_FIRST, moves};
 use super::words::{brokers as some_brokers, brokers_are, name, partitions, seconds, seen_at};
 use super::{Now, Story, StoryWeight, zookeeper};
-use crate::base::{Sort, TopicPartition};
+use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::client::ApplicationKind;
 use crate::view::chronicle::{Mark, MarkKind};
 use crate::view::narrate::{capital, count};
-use crate::view::scene::{BrokerPhase, MemberInfo, Process};
+use crate::view::scene::{BrokerPhase, BrokerView, MemberInfo, Process};
 use crate::view::select::Selection;
 use crate::view::why::Loss;
 use std::sync::Arc;
+
+/// Writing that goes on within so long after a partition has changed had waited for that change.
+const SOON: SimDuration = SimDuration::from_secs(3);
 
 /// What has just happened, if any of it is news.
 pub(super) fn news(now: &Now<'_>) -> Option<Story> {
@@ -145,16 +148,21 @@ fn elected(now: &Now<'_>, all: &[TopicPartition]) -> Option<Story> {
         return Some(Story::new(StoryWeight::Loss, headline, "No broker with a newer one was left."));
     }
     let from = partition.election.and_then(|election| election.from);
-    let from_runs = from.is_some_and(|from| now.scene.broker_process(from) == Process::Running);
+    // A broker that is cut off runs too, and has handed nothing over.
+    let is_heard = |id: i32| {
+        let is_in_touch = |view: &BrokerView| view.phase == BrokerPhase::Stopping || !view.fenced;
+        now.scene.broker_process(id) == Process::Running && now.scene.brokers.get(&id).is_some_and(is_in_touch)
+    };
     let has_lost_disk = |id: i32| {
         let host = now.scene.brokers.get(&id).and_then(|broker| now.scene.hosts.get(&broker.host));
         !partition.isr.contains(&id) && host.is_some_and(|host| host.dirs.iter().any(|dir| dir.offline))
     };
     let (new, why) = match (partition.replicas.first() == Some(&id), from) {
-        (true, _) => ("leads", "It is the preferred leader.".to_owned()),
-        (false, Some(from)) if has_lost_disk(from) => ("leader", format!("Broker {from} has lost a disk.")),
-        (false, Some(from)) if from_runs => ("leader", format!("Broker {from} handed over.")),
-        (false, _) => ("leader", "Its copy was in sync.".to_owned()),
+        (_, Some(from)) if has_lost_disk(from) => ("leader", format!("Broker {from} has lost a disk.")),
+        (true, Some(from)) if is_heard(from) => ("leads", "It is the preferred leader.".to_owned()),
+        (true, None) => ("leads", String::new()),
+        (false, Some(from)) if is_heard(from) => ("leader", format!("Broker {from} handed over.")),
+        _ => ("leader", "Its copy was in sync.".to_owned()),
     };
     let headline = match new {
         "leads" => format!("Broker {id} *leads* {what} *again*."),
@@ -193,6 +201,7 @@ fn in_sync(now: &Now<'_>, all: &[TopicPartition]) -> Option<Story> {
     let (in_sync, copies) = (view.isr.len(), view.copies());
     let is_whole = |tp: &TopicPartition| now.scene.partitions.get(tp).is_some_and(|p| p.isr.len() == p.copies());
     let headline = match all {
+        [one] if (in_sync, copies) == (2, 2) => format!("Both copies of {} are *in sync* again.", name(one)),
         [one] if in_sync == copies => format!("All {copies} copies of {} are *in sync* again.", name(one)),
         [one] => format!("{} has {in_sync} of {copies} copies *in sync*.", name(one)),
         _ if all.iter().all(is_whole) => format!("All copies of {} are *in sync* again.", partitions(all)),
@@ -237,6 +246,9 @@ fn fenced(now: &Now<'_>, ids: &[i32]) -> Option<Story> {
             format!("The session of broker {one} has *ended*."),
             "Its znode is gone, and only that tells the controller.",
         ),
+        [_] if now.scene.starts(one) => {
+            (format!("The old session of broker {one} has *ended*."), "Now its new process can register.")
+        }
         [_] => (format!("The cluster *goes on without* broker {one}."), "No heartbeat came in time."),
         _ => (format!("{} *out of service*.", brokers_are(ids)), ""),
     };
@@ -289,10 +301,13 @@ fn dropped(text: &str, tp: &TopicPartition) -> Option<Story> {
 
 /// Records are acknowledged again.
 fn resumed(now: &Now<'_>, all: &[TopicPartition]) -> Option<Story> {
-    let outage = |tp: &TopicPartition| Some((now.chronicle.outages(tp).last()?, tp.clone()));
+    let outage =
+        |tp: &TopicPartition| Some((now.chronicle.outages(tp).iter().rfind(|it| it.to <= now.at)?, tp.clone()));
     let (outage, tp) = all.iter().filter_map(outage).max_by_key(|(outage, _)| outage.to.since(outage.from))?;
     let span = seconds(outage.to.since(outage.from));
-    let detail = match outage.broker_down {
+    // A producer may wait for a dead machine's answer long after others could write again.
+    let changed = now.chronicle.leaderships(&tp).iter().rfind(|it| it.at <= outage.to);
+    let detail = match outage.broker_down && changed.is_some_and(|it| outage.to.since(it.at) < SOON) {
         true => format!("For {span} nobody could write to {}.", name(&tp)),
         false => format!("For {span} nothing was written to {}.", name(&tp)),
     };
@@ -330,7 +345,8 @@ fn broken(text: &str) -> Story {
         _ if allowed.contains("acks=1") => "Kafka had acknowledged that. Only the leader had a copy yet.",
         _ => "Kafka had acknowledged that.",
     };
-    let headline = format!("*{} of {} {are} lost.*", count(n.into(), "record"), name(&tp));
+    // The law breaks with the first batch that is known to be lost.
+    let headline = format!("*At least {} of {} {are} lost.*", count(n.into(), "record"), name(&tp));
     Story::new(StoryWeight::Loss, headline, why).about(Some(Selection::Partition(tp)))
 }
 

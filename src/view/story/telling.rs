@@ -67,6 +67,7 @@ impl Storyteller {
         }
         let next = story(&Now {
             scene: player.scene(),
+            at: SimTime(player.now() as u64),
             chronicle: player.chronicle(),
             waits: player.waits(),
             news: &self.news,

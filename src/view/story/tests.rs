@@ -7,6 +7,7 @@ use crate::session::Session;
 use crate::view::chronicle::Chronicle;
 use crate::view::fixture;
 use crate::view::player::Player;
+use crate::view::scenarios::{Scenario, beginning};
 use crate::view::scene::Scene;
 use crate::view::waits::waits;
 use crate::view::watch::{Goal, Watch};
@@ -61,6 +62,12 @@ const STORIES: &[Told] = &[
     ("A leader is paused", ORDERS, &[("pause broker 2", 16), ("resume broker 2", 10)]),
     ("A partition moves", MOVING, &[("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json", 12)]),
     ("A follower is cut off", ORDERS, &[("cut broker 2 broker 3", 20), ("heal", 10)]),
+    (
+        "A leader is cut off from the controllers",
+        ORDERS,
+        &[("cut broker 2 controller 101", 0), ("cut broker 2 controller 102", 0), ("cut broker 2 controller 103", 16)],
+    ),
+    ("Two of three controllers crash", ORDERS, &[("crash controller 101", 0), ("crash controller 103", 12)]),
     ("The controller crashes", ORDERS, &[("crash controller()", 12)]),
     ("Two of three brokers crash", ORDERS, &[("crash broker 3", 0), ("crash broker 1", 60)]),
     (
@@ -196,6 +203,25 @@ fn told((title, setup, does): &Told) -> String {
     out
 }
 
+/// What is told while a story of the gallery plays for so many seconds of the world.
+fn told_of_story(name: &str, seconds: u64) -> Vec<String> {
+    let mut page = Page::new(Scenario::named(name).expect("a story").script);
+    page.seek(Goal::Time(beginning(page.player.chronicle().marks()).expect("something is done")));
+    page.play(seconds);
+    page.told.iter().map(|(story, _)| story.plain()).collect()
+}
+
+#[test]
+fn the_past_is_told_without_what_comes_later() {
+    let told = told_of_story("group-eager", 23);
+    let joins = told.iter().filter_map(|text| text.split_once(" joins group")).map(|(who, _)| who);
+    assert_eq!(joins.collect::<Vec<_>>(), ["bill-3", "bill-4"], "{told:#?}");
+    let told = told_of_story("slow-followers", 30);
+    let gaps = told.iter().filter_map(|text| text.strip_prefix("Writing goes on. For ")?.split_once(" s"));
+    let gaps: Vec<f64> = gaps.map(|(seconds, _)| seconds.parse().expect("a number")).collect();
+    assert!(matches!(gaps[..], [first, second] if first < 7.0 && second > 14.0), "{told:#?}");
+}
+
 fn tell(out: &mut String, all: &[(Story, f64)]) {
     all.iter().for_each(|(story, _)| writeln!(out, "  {}", story.plain()).expect("a string takes everything"));
 }
@@ -292,7 +318,7 @@ fn a_presentation_of_a_group_shows_who_reads_what() {
 }
 
 fn now(scene: &Scene) -> Story {
-    story(&Now { scene, chronicle: &Chronicle::default(), waits: &[], news: &[] })
+    story(&Now { scene, at: SimTime::ZERO, chronicle: &Chronicle::default(), waits: &[], news: &[] })
 }
 
 #[test]
@@ -320,7 +346,9 @@ fn a_newcomer_sees_what_there_is() {
 fn no_sentence_about_a_wait_is_longer_than_fifteen_words() {
     let (scene, chronicle) = (fixture::two_faults(), Chronicle::default());
     for wait in waits(&scene, SimTime(12_820_000)) {
-        let told = story(&Now { scene: &scene, chronicle: &chronicle, waits: &[wait], news: &[] }).plain();
+        let told =
+            story(&Now { scene: &scene, at: SimTime(u64::MAX), chronicle: &chronicle, waits: &[wait], news: &[] })
+                .plain();
         assert!(told.split(". ").all(|sentence| sentence.split_whitespace().count() <= 15), "{told}");
     }
 }

@@ -1,6 +1,6 @@
 //! What somebody waits for, and what comes when the time is up.
 
-use super::words::{any_broker, brokers_are, is_internal, name, partitions, seconds, seen_at};
+use super::words::{any_broker, brokers_are, is_internal, name, partitions, seconds, seen_at, shares_again};
 use super::{Now, Story, StoryWeight, zookeeper};
 use crate::base::{SimDuration, TopicPartition};
 use crate::view::scene::Process;
@@ -22,6 +22,7 @@ fn waited(now: &Now<'_>, wait: &Wait) -> Option<Story> {
     let (about, headline, detail) = match &wait.kind {
         WaitKind::Election { next } => {
             let detail = match next {
+                Some(id) if !has_majority(now, *id) => "Too few are left to elect one. It takes a majority.",
                 Some(_) => "The others notice it soon, and vote for a new one.",
                 None => "None is left that could be elected.",
             };
@@ -70,6 +71,11 @@ fn waited(now: &Now<'_>, wait: &Wait) -> Option<Story> {
             let headline = format!("Broker {broker} *does not copy* {}.", name(partition));
             (Some(Selection::Partition(partition.clone())), headline, format!("Its leader waits {span} for it."))
         }
+        WaitKind::BrokerStarting { broker } if !now.scene.starts(*broker) => {
+            let headline = format!("Broker {broker} runs, but is *out of service*.");
+            let detail = "The controller lets it in again when its heartbeats arrive.";
+            (Some(seen_at(now.scene, *broker)), headline, detail.into())
+        }
         WaitKind::BrokerStarting { broker } => {
             let detail = match now.scene.ensemble {
                 Some(_) => "It creates its znode, and the controller tells it about its partitions.",
@@ -90,6 +96,13 @@ fn waited(now: &Now<'_>, wait: &Wait) -> Option<Story> {
         WaitKind::AwaitingAck { .. } | WaitKind::Tool { .. } | WaitKind::Pause => return None,
     };
     Some(Story::new(StoryWeight::Wait, headline, detail).about(about))
+}
+
+/// Whether more than half of the controllers run in the cluster of this one.
+fn has_majority(now: &Now<'_>, controller: i32) -> bool {
+    let scene = now.scene;
+    let all = || scene.controllers.keys().filter(|id| scene.side_of_node(**id) == scene.side_of_node(controller));
+    all().filter(|id| scene.controller_process(**id) == Process::Running).count() * 2 > all().count()
 }
 
 /// The brokers that the controller waits for.
@@ -123,11 +136,12 @@ fn leaderless(now: &Now<'_>, partition: &TopicPartition, candidates: &[i32]) -> 
 fn rebalance(now: &Now<'_>, group: &Arc<str>, missing: &[Arc<str>], span: &str) -> Story {
     let gathers = now.scene.groups.get(group).is_some_and(|group| group.gathers);
     let runs = |host: u32| now.scene.hosts.get(&host).is_some_and(|host| host.process == Process::Running);
-    let known = now.chronicle.assignments_of(group).iter().rev().find_map(|assignment| assignment.assigned.as_ref());
+    let so_far = now.chronicle.assignments_of(group).iter().filter(|assignment| assignment.at <= now.at);
+    let known = so_far.rev().find_map(|assignment| assignment.assigned.as_ref());
     let had = |client: &Arc<str>| known.is_some_and(|all| all.iter().any(|(name, _)| name == client));
     let mut consumers = now.scene.consumers_of(group);
     let newcomer = consumers.find(|(name, consumer)| !had(name) && runs(consumer.host));
-    let shares = format!("Group {} *shares its partitions out* again.", name(group));
+    let shares = shares_again(now.scene, group);
     let (headline, detail) = match (missing, newcomer) {
         _ if gathers => (format!("Group {} *begins*.", name(group)), format!("It waits {span} for more members.")),
         (_, Some((newcomer, _))) => (

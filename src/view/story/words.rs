@@ -66,6 +66,12 @@ pub(super) fn seconds(span: SimDuration) -> String {
     }
 }
 
+/// That a group rebalances. Connect's workers share tasks, and not partitions.
+pub(super) fn shares_again(scene: &Scene, group: &str) -> String {
+    let what = if scene.is_connect(group) { "tasks" } else { "partitions" };
+    format!("Group {} *shares its {what} out* again.", name(group))
+}
+
 /// Whether a partition is one of Kafka's own topics: its affairs are no story.
 pub(super) fn is_internal(tp: &TopicPartition) -> bool {
     crate::view::is_system_topic(&tp.topic)
