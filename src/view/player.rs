@@ -278,7 +278,7 @@ impl Player {
         let stretch = if self.tempo.rate() > RUSH { RUSH_US } else { STRETCH_US };
         let to = (self.now + ahead).min(computed.max(self.now) + ahead.min(stretch));
         // What follows a command is watched closely, so it is not computed in the strides of a picture that hurries.
-        let to = self.tempo.skips_to().map_or(to, |command| to.min(command));
+        let to = self.tempo.skips_to().filter(|command| *command > self.now).map_or(to, |command| to.min(command));
         self.asked = to >= computed;
         self.asked.then_some(SimTime(to as u64 + 1))
     }

@@ -435,7 +435,9 @@ impl Tempo {
         if let Some((_, rate)) = self.skip {
             return rate;
         }
-        let is_tedious = |until: &f64| until - now > chosen * FAMILIAR * TEDIOUS_MS;
+        // A higher speed that somebody has chosen must not be slower because its way is no longer tedious.
+        let tedious_ms = if self.is_chosen { SKIP_MS } else { FAMILIAR * TEDIOUS_MS };
+        let is_tedious = |until: &f64| until - now > chosen * tedious_ms;
         let Some(until) = script_goes_on.filter(is_tedious) else { return up_to(chosen * CALM) };
         if self.repeated_ms > REPEATED_MS {
             self.skip = Some((until, ((until - now) / SKIP_MS).min(FASTEST.max(chosen))));
