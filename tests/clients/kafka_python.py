@@ -28,7 +28,7 @@ from common import (
 )
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, OffsetAndMetadata, TopicPartition
 from kafka.admin import ConfigResource, ConfigResourceType, NewPartitions, NewTopic
-from kafka.errors import KafkaError, MessageSizeTooLargeError, TopicAlreadyExistsError
+from kafka.errors import KafkaConnectionError, KafkaError, MessageSizeTooLargeError, TopicAlreadyExistsError
 
 TIMEOUT = 60
 SERVERS = BOOTSTRAP.split(",")
@@ -215,9 +215,28 @@ def send_values(topic, values):
     send(topic, [(None, value, []) for value in values])
 
 
+def keep_refused_requests(ours):
+    """Works around a bug of kafka-python 3.0.12.
+
+    Its sender expects `await_ready` to say False of a dead coordinator, and then retries. But `await_ready` raises, so the
+    sender drops the request that it was about to send, and the application's call waits for ever.
+    """
+    client = ours._sender._client
+    await_ready = client.await_ready
+
+    def is_ready(*arguments, **named):
+        try:
+            return await_ready(*arguments, **named)
+        except KafkaConnectionError:
+            return False
+
+    client.await_ready = is_ready
+
+
 @functools.cache
 def transactional():
     ours = producer(transactional_id=COPIER, enable_idempotence=True)
+    keep_refused_requests(ours)
     ours.init_transactions()
     return ours
 
