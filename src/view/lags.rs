@@ -1,7 +1,7 @@
 //! The lag of groups over time: what was written to each partition and what was committed, as the picture showed them.
 
-use super::gauges::thin;
 use super::scene::Scene;
+use super::series::{Coverage, Stretch, Timed};
 use crate::base::{SortedMap, TopicPartition};
 use std::sync::Arc;
 
@@ -19,10 +19,16 @@ pub struct LagSample {
     pub committed: i64,
 }
 
+impl Timed for LagSample {
+    fn at(&self) -> f64 {
+        self.at
+    }
+}
+
 /// The lags of all groups, over time.
 #[derive(Clone, Debug, Default)]
 pub struct Lags {
-    all: SortedMap<(Arc<str>, TopicPartition), Vec<LagSample>>,
+    all: SortedMap<(Arc<str>, TopicPartition), (Vec<LagSample>, Coverage)>,
 }
 
 /// Whether a group catches up with what is written.
@@ -44,28 +50,31 @@ pub enum Drain {
 }
 
 impl Lags {
-    /// Looks at a scene at `now`, in microseconds.
-    pub(super) fn look(&mut self, scene: &Scene, now: f64) {
+    /// Samples a scene at `now`. `previous` is when the last sample was taken, unless time was skipped since.
+    pub(super) fn look(&mut self, scene: &Scene, now: f64, previous: Option<f64>) {
         for (group, view) in &scene.groups {
             for (tp, committed) in &view.committed {
                 let Some((_, leader)) = scene.leader_replica(tp) else { continue };
-                let samples = self.all.entry((group.clone(), tp.clone())).or_default();
-                samples.push(LagSample { at: now, end: leader.hw, committed: *committed });
-                thin(samples);
+                let (samples, coverage) = self.all.entry((group.clone(), tp.clone())).or_default();
+                coverage.insert(samples, LagSample { at: now, end: leader.hw, committed: *committed }, previous);
             }
         }
     }
 
     /// Forgets what came after a moment: history goes another way from there.
     pub(super) fn cut(&mut self, now: f64) {
-        for samples in self.all.values_mut() {
-            samples.retain(|sample| sample.at <= now);
-        }
+        self.all.values_mut().for_each(|(samples, coverage)| coverage.cut(samples, now));
     }
 
     /// The samples of a group's partition, in order.
     pub fn of(&self, group: &str, tp: &TopicPartition) -> &[LagSample] {
-        self.all.get(&(Arc::from(group), tp.clone())).map_or(&[], Vec::as_slice)
+        self.all.get(&(Arc::from(group), tp.clone())).map_or(&[], |(samples, _)| samples)
+    }
+
+    /// The same samples, split where time wasn't sampled.
+    pub fn history(&self, group: &str, tp: &TopicPartition) -> Vec<Stretch<'_, LagSample>> {
+        let series = self.all.get(&(Arc::from(group), tp.clone()));
+        series.map(|(samples, coverage)| coverage.stretches(samples)).unwrap_or_default()
     }
 
     /// Whether a group catches up, judged at `now` by the last seconds of what was looked at.
@@ -75,7 +84,7 @@ impl Lags {
             return Drain::Drained;
         }
         let (mut written, mut committed, mut long_enough) = (0.0, 0.0, false);
-        for ((_, _), samples) in self.all.iter().filter(|((of, _), _)| &**of == group) {
+        for (_, (samples, _)) in self.all.iter().filter(|((of, _), _)| &**of == group) {
             let until = samples.partition_point(|sample| sample.at <= now);
             let from = samples[..until].partition_point(|sample| sample.at < now - JUDGED);
             let [first, .., last] = &samples[from..until] else { continue };
@@ -114,7 +123,7 @@ mod tests {
                 scene.replicas.get_mut(&(tp.clone(), leader)).expect("it is there").hw = hw;
                 let committed = vec![(tp.clone(), start + (2 + gain) * second)];
                 scene.groups.insert("g".into(), GroupView { committed, ..GroupView::unknown(None) });
-                lags.look(&scene, second as f64 * 1e6);
+                lags.look(&scene, second as f64 * 1e6, None);
             }
             lags.drain("g", &scene, 5e6)
         };

@@ -44,6 +44,7 @@ mod scenarios;
 mod scene;
 mod segments;
 mod select;
+mod series;
 mod settings;
 mod stored;
 mod story;
@@ -74,7 +75,7 @@ pub use delta::{Delta, MapDelta};
 pub use dissect::{Dissection, Row};
 pub use done::done;
 pub use faults::{Offer, Tool, node_words, offers, tool_offer};
-pub use gauges::{Gauge, Gauges};
+pub use gauges::{Gauge, Gauges, Metric};
 pub use inspect::{Sheet, Table, sheet};
 pub use judging::Judging;
 pub use lags::{Drain, LagSample, Lags};
@@ -105,6 +106,7 @@ pub use scene::{
 };
 pub use segments::SegmentView;
 pub use select::{Selection, Toward, group_word, process_word, rows};
+pub use series::Stretch;
 pub use settings::{Owner, Settings};
 pub use stored::RecordView;
 pub use story::{

@@ -188,6 +188,8 @@ pub struct Player {
 impl Player {
     /// A player that stands at `position`, where `scene` is; a typical hop takes `hop`.
     pub fn new(scene: Scene, position: Position, hop: SimDuration) -> Self {
+        let mut gauges = Gauges::default();
+        gauges.jump(position.at.0 as f64);
         Self {
             scene,
             now: position.at.0 as f64,
@@ -219,7 +221,7 @@ impl Player {
             undone: Vec::new(),
             tip: None,
             recalled: 0,
-            gauges: Gauges::default(),
+            gauges,
             ribbon: Ribbon::default(),
             shape: 0,
             version: 0,
@@ -392,6 +394,7 @@ impl Player {
         (self.held, self.asked, self.tip) = (false, false, tip);
         (self.computed, self.shown) = (frame.position, frame.position);
         self.now = frame.position.at.0 as f64;
+        self.gauges.jump(self.now);
         self.flights.clear();
         self.messages.clear();
         self.lines.clear();
@@ -438,10 +441,10 @@ impl Player {
         self.stop.is_some_and(|stop| self.now >= stop.0 as f64)
     }
 
-    /// Chooses a speed.
+    /// Sets the speed. [`Speed::ONE`] is the default, so it hands the pace back to auto-tempo.
     pub fn set_speed(&mut self, speed: Speed) {
         self.speed = speed;
-        self.tempo.chosen();
+        self.tempo.chosen(speed != Speed::ONE);
     }
 
     /// Has at least so many seconds of the world pass in a second of the person's, unless a speed was chosen: somebody works
@@ -524,6 +527,7 @@ impl Player {
         self.now = now;
         while self.queue.front().is_some_and(|f| f.position.at.0 as f64 <= now) {
             let frame = self.queue.pop_front().expect("there is a front");
+            self.gauges.look(&self.scene, frame.position.at.0 as f64);
             self.show(frame);
         }
         self.flights.retain(|p| p.in_flight(now));

@@ -97,7 +97,7 @@ pub(super) struct Tempo {
     /// Microseconds of the world in a millisecond of the person's.
     rate: f64,
     pace: Pace,
-    /// Whether the speed is the person's choice, and for how long that wins over everything.
+    /// Whether the speed differs from the default, and for how long the user's last pick overrides everything.
     is_chosen: bool,
     chosen_ms: f64,
     /// For how long it goes at a part of the chosen speed, whatever happens, and at which part.
@@ -246,9 +246,10 @@ fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
 }
 
 impl Tempo {
-    /// The person has chosen a speed.
-    pub(super) fn chosen(&mut self) {
-        (self.is_chosen, self.chosen_ms, self.leg, self.held) = (true, CHOSEN_MS, None, (0.0, 1.0));
+    /// The user picked a speed. Any speed applies as it is for a few seconds; only one that `differs` from the default
+    /// keeps overriding the pace after that.
+    pub(super) fn chosen(&mut self, differs: bool) {
+        (self.is_chosen, self.chosen_ms, self.leg, self.held) = (differs, CHOSEN_MS, None, (0.0, 1.0));
         self.skip = None;
     }
 
@@ -262,9 +263,9 @@ impl Tempo {
         self.auto && !self.is_chosen
     }
 
-    /// Switches it on or off. Who switches it on leaves the speed to it.
+    /// Turns auto-tempo on or off.
     pub(super) fn set_auto(&mut self, auto: bool) {
-        (self.auto, self.is_chosen, self.chosen_ms) = (auto, false, 0.0);
+        (self.auto, self.chosen_ms) = (auto, 0.0);
         self.skip = None;
     }
 
@@ -514,7 +515,7 @@ mod tests {
         assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR).abs() < 0.01);
         tempo.jumped();
         assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR).abs() < 0.01);
-        tempo.chosen();
+        tempo.chosen(true);
         assert_eq!(after_fifteen_seconds(&mut tempo), 1.0);
     }
 
@@ -610,7 +611,7 @@ mod tests {
     #[test]
     fn the_persons_choice_wins_for_a_while() {
         let mut tempo = Tempo::default();
-        tempo.chosen();
+        tempo.chosen(true);
         let wait = [silent(0, 9_000_000)];
         let speeds: Vec<f64> = (0..400).map(|_| frame(&mut tempo, 1e6, None, &[], &wait)).collect();
         assert_near(speeds[300], 16.0 * CHOSEN);

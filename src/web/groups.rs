@@ -2,6 +2,7 @@
 
 use super::app::{App, Msg};
 use super::choice::Choose;
+use super::metrics::steps;
 use super::panels::seconds;
 use super::terms::{marked, named};
 use super::time::Time;
@@ -9,7 +10,7 @@ use crate::base::{Sort, TopicPartition};
 use crate::session::MemberChange;
 use crate::view::{
     Dialog, Drain, GroupState, GroupView, Holding, LagSample, MemberInfo, Note, Player, Round, Scene, Selection,
-    member_line, quoted,
+    Stretch, member_line, quoted,
 };
 use std::sync::Arc;
 use web_sys::{HtmlInputElement, HtmlSelectElement};
@@ -141,42 +142,37 @@ fn charts(player: &Player, group: &str, view: &GroupView) -> Html {
         html! {
             <figure key={tp.to_string()}>
                 <figcaption><span {class}>{ format!("P{}", tp.partition) }</span>{ format!(" {} lag {lag}", tp.topic) }</figcaption>
-                { chart(player.gauges().lags().of(group, tp), player.now(), player.end()) }
+                { chart(&player.gauges().lags().history(group, tp), player.now(), player.end()) }
             </figure>
         }
     };
     html! {
         <>
             <div class="charts">{ for all.iter().map(one) }</div>
-            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ named("committed offset", "committed") }{ ". The band between them is the lag, in records, since the page was opened." }</p>
+            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ named("committed offset", "committed") }{ ". The band between them is the lag, in records. Time that you skip leaves a gap." }</p>
         </>
     }
 }
 
-/// Two lines of steps with the band between them; what lies behind the picture's moment is left out.
-fn chart(samples: &[LagSample], now: f64, end: f64) -> Html {
-    let shown = &samples[..samples.partition_point(|sample| sample.at <= now)];
-    let (Some(first), Some(last)) = (shown.first(), shown.last()) else {
+/// Draws two step lines and the band between them for each sampled stretch, up to the current moment.
+fn chart(history: &[Stretch<'_, LagSample>], now: f64, end: f64) -> Html {
+    let shown = || history.iter().flat_map(|stretch| stretch.samples).filter(|sample| sample.at <= now);
+    let (Some(first), Some(last)) = (shown().next(), shown().next_back()) else {
         return html! { <p class="q">{ "No data yet." }</p> };
     };
-    let (low, high) = (shown.iter().map(|s| s.committed.min(s.end)).min(), shown.iter().map(|s| s.end).max());
+    let (low, high) = (shown().map(|s| s.committed.min(s.end)).min(), shown().map(|s| s.end).max());
     let (low, high) = (low.unwrap_or(0), high.unwrap_or(0).max(low.unwrap_or(0) + 1));
     let span = (end.max(last.at) - first.at).max(1.0);
     let x = |at: f64| 34.0 + (at - first.at) / span * (WIDTH - 38.0);
     let y = |value: i64| HEIGHT - 16.0 - (value - low) as f64 / (high - low) as f64 * (HEIGHT - 24.0);
-    let steps = |value: &dyn Fn(&LagSample) -> i64| {
-        let mut path = String::new();
-        for sample in shown {
-            let (x, y) = (x(sample.at), y(value(sample)));
-            path.push_str(&if path.is_empty() { format!("M{x:.1} {y:.1}") } else { format!("H{x:.1}V{y:.1}") });
-        }
-        format!("{path}H{:.1}", x(now.min(end).max(last.at)))
-    };
-    let (ends, committed) = (steps(&|s| s.end), steps(&|s| s.committed));
-    let mut back = String::new();
-    for sample in shown.iter().rev() {
-        let (x, y) = (x(sample.at), y(sample.committed));
-        back.push_str(&format!("V{y:.1}H{x:.1}"));
+    let (mut ends, mut committed, mut band) = (String::new(), String::new(), String::new());
+    for stretch in history.iter().filter(|stretch| stretch.samples[0].at <= now) {
+        let (samples, right) = (stretch.samples.iter().filter(|sample| sample.at <= now), x(stretch.until.min(now)));
+        let upper = steps(samples.clone().map(|s| (x(s.at), y(s.end))), right);
+        committed += &steps(samples.clone().map(|s| (x(s.at), y(s.committed))), right);
+        let back: String = samples.rev().map(|s| format!("V{:.1}H{:.1}", y(s.committed), x(s.at))).collect();
+        band += &format!("{upper}{back}Z");
+        ends += &upper;
     }
     let label = |value: i64, y: f64| html! { <text x="30" y={format!("{y:.1}")} text-anchor="end">{ value }</text> };
     let time = |at: f64, x: f64, anchor: &'static str| {
@@ -184,8 +180,8 @@ fn chart(samples: &[LagSample], now: f64, end: f64) -> Html {
     };
     html! {
         <svg class="lagchart" width={WIDTH.to_string()} height={HEIGHT.to_string()} aria-hidden="true">
-            <path class="band" d={format!("{ends}{back}Z")} />
-            <path class="hw" d={ends.clone()} />
+            <path class="band" d={band} />
+            <path class="hw" d={ends} />
             <path class="committed" d={committed} />
             { label(high, y(high) + 4.0) }{ label(low, y(low) + 4.0) }
             { time(first.at, 34.0, "start") }{ time(end.max(last.at), WIDTH - 2.0, "end") }

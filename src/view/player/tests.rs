@@ -191,12 +191,72 @@ fn a_story_shows_the_messages_of_a_first_record_one_by_one() {
 }
 
 #[test]
-fn who_chooses_a_low_speed_in_a_story_sees_every_message() {
-    let mut page = story(Scenario::named("leader-crash").expect("a story"));
-    let begun = page.player().now();
-    page.player_mut().set_speed(Speed::ONE);
-    page.seconds_until(30.0, |_| false);
-    assert!(page.player().now() - begun < 200e3, "{}", page.player().now() - begun);
+fn a_story_shows_every_message_at_a_low_speed_or_without_auto_tempo() {
+    for (factor, auto) in [(0.5, true), (1.0, false)] {
+        let mut page = story(Scenario::named("leader-crash").expect("a story"));
+        let begun = page.player().now();
+        page.player_mut().set_speed(Speed::of(factor).expect("a speed"));
+        page.player_mut().set_auto_tempo(auto);
+        page.seconds_until(30.0, |_| false);
+        assert!(page.player().now() - begun < 200e3, "{}", page.player().now() - begun);
+    }
+}
+
+#[test]
+fn going_back_to_the_default_speed_restores_the_default_pace() {
+    let seconds_to_the_end = |speeds: &[f64]| {
+        let mut page = story(Scenario::named("leader-crash").expect("a story"));
+        speeds.iter().for_each(|factor| page.player_mut().set_speed(Speed::of(*factor).expect("a speed")));
+        let end = page.player().chronicle().ready().0 as f64;
+        page.seconds_until(300.0, |player| player.now() >= end)
+    };
+    let (untouched, restored) = (seconds_to_the_end(&[]), seconds_to_the_end(&[4.0, 1.0]));
+    // A speed that was just picked applies as it is for five seconds.
+    assert!(restored < untouched + 6.0, "{restored} s instead of {untouched} s");
+}
+
+/// A metric's current value, and the first and last second of each stretch of its history.
+fn metric(page: &Playback, name: &str, owner: &str) -> (Option<f64>, Vec<(f64, f64)>) {
+    let player = page.player();
+    let metrics = player.gauges().metrics(player.scene(), player.now());
+    let is_wanted =
+        |(bean, of, attribute): &(String, String, &str)| of == owner && (bean.ends_with(name) || *attribute == name);
+    let metric = metrics.iter().find(|metric| is_wanted(&metric.name)).expect("the metric");
+    let seconds = |at: f64| (at / 1e6).round();
+    (metric.now, metric.history.iter().map(|it| (seconds(it.samples[0].0), seconds(it.until))).collect())
+}
+
+#[test]
+fn metrics_are_current_after_a_seek_and_cover_only_what_was_played() {
+    let script = "cluster --brokers 3 --controllers 1\n\
+                  kafka-topics.sh --create --topic t --replica-assignment 1:2:3\n\
+                  producer p --topic t --rate 20/s\n\
+                  at 10s crash broker 1\nat 30s start broker 1\nrun until time() >= 50s within 60s\n";
+    let mut page = Playback::open(script, 7).expect("a script");
+    page.player_mut().set_auto_tempo(false);
+    page.player_mut().set_speed(Speed::of(64.0).expect("a speed"));
+    let play = |page: &mut Playback, from: u64, to: u64| {
+        page.go_to(SimTime(from * 1_000_000));
+        page.player_mut().stop_at(Some(SimTime(to * 1_000_000)));
+        page.seconds_until(1e6, Player::has_stopped);
+    };
+    play(&mut page, 4, 8);
+    assert_eq!(metric(&page, "LeaderCount", "broker 1"), (Some(1.0), vec![(4.0, 8.0)]));
+    assert!(metric(&page, "record-send-rate", "p").0.is_some_and(|rate| (18.0..=22.0).contains(&rate)));
+
+    page.go_to(SimTime(25_000_000));
+    assert_eq!(metric(&page, "LeaderCount", "broker 1").0, None, "broker 1 is down");
+    assert_eq!(metric(&page, "UnderReplicatedPartitions", "broker 2"), (Some(1.0), vec![(4.0, 8.0)]));
+    assert_eq!(metric(&page, "record-send-rate", "p").0, None, "this moment wasn't sampled");
+
+    play(&mut page, 40, 42);
+    assert_eq!(metric(&page, "LeaderCount", "broker 2"), (Some(1.0), vec![(4.0, 8.0), (40.0, 42.0)]));
+    play(&mut page, 8, 41);
+    assert_eq!(metric(&page, "LeaderCount", "broker 2").1, [(4.0, 42.0)]);
+    assert_eq!(metric(&page, "LeaderCount", "broker 1").1, [(4.0, 10.0), (30.0, 42.0)], "nothing while it was down");
+    let written = page.player().gauges().all().find(|gauge| gauge.bean.ends_with("MessagesInPerSec")).expect("a gauge");
+    let most = written.samples.iter().map(|(_, rate)| *rate).fold(0.0, f64::max);
+    assert!(most < 130.0, "the election's backlog is about 190 records, over two seconds: {most}");
 }
 
 #[test]
