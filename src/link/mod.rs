@@ -205,6 +205,8 @@ pub enum ToWorker {
     },
     /// Make files of the session, to take home.
     ExportAs(Format),
+    /// Report what the session's script printed, and whether its expectations were met.
+    ScriptOutput,
 }
 
 /// What a person does to a session. The page puts it down in its journal before it asks for it, because writing there takes
@@ -397,6 +399,8 @@ pub enum ToPage {
     },
     /// The session as files.
     ExportedAs(Format, Vec<File>),
+    /// What the script's commands printed: when, the command, and its output or error.
+    ScriptOutput(Vec<(SimTime, String, Result<String, Refusal>)>),
 }
 
 /// What the explorer needs of a session.
@@ -527,6 +531,13 @@ pub enum Notice {
     SavedAgain,
     /// A new version of the page is there.
     NewVersion,
+    /// A script that the user opened has run to its end.
+    ScriptRan {
+        /// The seed of the run.
+        seed: u64,
+        /// The lines whose expectations or tools failed.
+        failed: Vec<u32>,
+    },
 }
 
 /// A message as bytes.

@@ -14,7 +14,7 @@
 //! | `undo()`, `redo()` | takes the last command back, or does it again; a promise |
 //! | `speed(factor)` | one of 1/16, ¼, ½, 1, 4, 16, 64; anything else throws |
 //! | `autoTempo(on)` | whether the picture runs ahead where nothing happens and slows down before what matters |
-//! | `command(line, anew)` | a line of the script language; a promise of what it printed, or an error with the column. In the past it is refused unless `anew` is true: then it starts a branch and goes on there |
+//! | `command(line, anew)` | a line of the script language; a promise of what it printed, or an error with the column. As in the terminal, time passes until a Kafka tool exits, even if playback is paused. Opening another session rejects the promise. In the past it is refused unless `anew` is true: then it starts a branch and goes on there |
 //! | `openBranch(name)` | the same moment in another branch, at most its end; a promise. An unknown name throws |
 //! | `save()` | a promise of whether the session is stored in the browser |
 //! | `restart(script, seed)` | begins again: with the first scenario, or with a script of one's own; without a seed, with a fresh one. A script that is wrong is told of in a notice, and the session goes on |
@@ -316,7 +316,7 @@ fn acting(api: &Object, desk: &Rc<Desk>) {
     };
     set(api, "advance", &Closure::<dyn Fn(f64) -> JsValue>::new(advance).into_js_value());
     let at = desk.clone();
-    let command = move |line: String, anew: JsValue| promise(&at, at.run(&line, anew.is_truthy()));
+    let command = move |line: String, anew: JsValue| promise(&at, at.run_awaited(&line, anew.is_truthy()));
     set(api, "command", &Closure::<dyn Fn(String, JsValue) -> JsValue>::new(command).into_js_value());
     let at = desk.clone();
     let speed = move |factor: f64| match Speed::of(factor) {

@@ -2,11 +2,12 @@
 
 use super::canvas::Canvas;
 use super::choice::{Choice, Choose};
-use super::desk::{Desk, Event, Phase, Wanted};
+use super::desk::{Desk, Event, Wanted};
+use super::dialog::script::Source;
 use super::embedding::{Around, Wish};
 use super::frame::FrameLoop;
 use super::held::{Held, PARTS, Part};
-use super::keys::Keys;
+use super::keys::{Keys, Scope};
 use super::lesson::{Learn, Learner};
 use super::maker::{Make, Maker};
 use super::navigation::Navigation;
@@ -20,15 +21,15 @@ use super::terms::{Explain, Terms};
 use super::time::Time;
 use super::zoom::Zoom;
 use super::{
-    api, bottom, breakpoints, class, compare, course, dialog, groups, handout, lab, lesson, maker, menu, navigation,
-    notices, present, sandbox, sessions, speech, stage, terminal, terms,
+    api, bottom, breakpoints, class, compare, course, dialog, files, groups, handout, lab, lesson, maker, menu,
+    navigation, notices, present, sandbox, sessions, speech, stage, terminal, terms,
 };
-use crate::base::{SortedSet, TopicPartition};
+use crate::base::TopicPartition;
 use crate::lesson::{SEEDS, Step, Told};
-use crate::link::{Notice, ToWorker};
+use crate::link::ToWorker;
+use crate::script::Script;
 use crate::view::{Addition, Address, Dialog, Draft, Goal, Player, Question, Scenario, Selection, Subject, Tab, View};
 use gloo::events::{EventListener, EventListenerOptions};
-use gloo::timers::callback::Timeout;
 use gloo::utils::{document, window};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -40,6 +41,8 @@ use yew::prelude::*;
 pub(super) enum Msg {
     /// Something that is shown has changed.
     Refresh,
+    /// Another session has opened.
+    Opened,
     /// The window has another size, or the page other parts.
     Resized,
     /// The browser has gone to another entry of its history.
@@ -106,8 +109,10 @@ pub(super) enum Msg {
     Wish(ToWorker),
     /// Read a file.
     Read(gloo::file::File),
-    /// Put a notice away.
-    PutAway(usize),
+    /// Open a script as a new session, or show what is wrong with it.
+    Script(Source),
+    /// Show a script in the dialog without opening it.
+    EditScript(Source),
     /// Do what the page around this one asks for.
     Asked(Wish),
     /// Save what the learner has done, as a file.
@@ -149,7 +154,8 @@ pub(super) struct App {
     pub(super) blank: bool,
     /// Whether the person wants the list below the stage tall.
     pub(super) tall: Option<bool>,
-    pub(super) put_away: SortedSet<usize>,
+    /// The script that the dialog for opening one starts with.
+    pub(super) script: Source,
     dialogs: dialog::Focus,
     /// The step that the dialog has gone on to.
     pub(super) step: Option<dialog::Step>,
@@ -195,13 +201,13 @@ impl Component for App {
         let (desk, canvas) = (Desk::new(!preferences.still, wanted), Canvas::default());
         api::install(&desk);
         let frames = frames(ctx, &desk, &canvas);
-        listen(ctx, &desk, &canvas);
+        listen(ctx, &desk);
         // A lesson has a session of its own; the person's can wait.
         if !is_lesson(&address.view) {
             desk.start();
         }
         let mut app = Self {
-            _listeners: listeners(ctx, &desk, &preferences.keys).into_iter().chain(own::drops(ctx)).collect(),
+            _listeners: listeners(ctx, &desk, &preferences.keys).into_iter().chain(files::listeners(ctx)).collect(),
             desk,
             terms: Terms::new(ctx, &canvas),
             around: Around::new(ctx, address.embed),
@@ -213,7 +219,7 @@ impl Component for App {
             preferences,
             blank: false,
             tall: None,
-            put_away: SortedSet::new(),
+            script: Source::default(),
             dialogs: dialog::Focus::default(),
             step: None,
             menu_shown: false,
@@ -351,6 +357,7 @@ impl App {
     fn take(&mut self, ctx: &Context<Self>, msg: Msg) {
         match msg {
             Msg::Refresh | Msg::Resized => {}
+            Msg::Opened => self.forget_session(),
             Msg::Moved => {
                 let address = self.navigation.moved(&self.address);
                 if let Some(dialog) =
@@ -397,7 +404,7 @@ impl App {
             Msg::Tab(tab) => self.show(tab),
             Msg::TabNumber(n) => {
                 if let Some(tab) = n.checked_sub(1).and_then(|n| bottom::offered(self).get(n).copied()) {
-                    self.show(tab);
+                    self.take(ctx, bottom::open(tab));
                 }
             }
             Msg::Group(group) => {
@@ -453,8 +460,11 @@ impl App {
                 self.desk.about_saves(&wish);
             }
             Msg::Read(file) => self.reading = Some(sessions::read(ctx, file)),
-            Msg::PutAway(n) => {
-                self.put_away.insert(n);
+            Msg::Script(source) => self.open_script(ctx, source),
+            Msg::EditScript(source) => {
+                self.show_cluster(ctx);
+                self.script = source;
+                self.take(ctx, Msg::Step(dialog::Step::Script));
             }
             Msg::Asked(wish) => self.grant(ctx, wish),
             Msg::SaveResults => class::save(&self.learner.progress),
@@ -469,6 +479,29 @@ impl App {
         stage::focus(&self.canvas.top);
     }
 
+    /// Drops the page's state that refers to the previous session: what was drawn, selected, said, and asked.
+    fn forget_session(&mut self) {
+        self.canvas.forget();
+        (self.choice, self.speech) = (Choice::default(), speech::Speech::new());
+        (self.revealed, self.asked) = (None, None);
+    }
+
+    /// Goes to the sandbox, unless the user's own cluster is already on screen.
+    fn show_cluster(&mut self, ctx: &Context<Self>) {
+        if !matches!(self.address.view, View::Sandbox | View::Lab(_)) {
+            self.take(ctx, Msg::Go(View::Sandbox));
+            self.enter(ctx);
+        }
+    }
+
+    fn open_script(&mut self, ctx: &Context<Self>, source: Source) {
+        let Ok(parsed) = Script::parse(&source.text) else { return self.take(ctx, Msg::EditScript(source)) };
+        self.show_cluster(ctx);
+        self.address.dialog = None;
+        let seed = source.seed();
+        self.desk.open_script(source.text, seed, source.name.filter(|_| parsed.title.is_none()));
+    }
+
     /// Another view is shown: it has the session that it is about.
     fn enter(&mut self, ctx: &Context<Self>) {
         let id = match &self.address.view {
@@ -478,13 +511,14 @@ impl App {
         if id.is_some() != self.desk.is_for_lessons() {
             let other = self.other.take().unwrap_or_else(|| {
                 let desk = Desk::for_lessons();
-                listen(ctx, &desk, &self.canvas);
+                listen(ctx, &desk);
                 desk
             });
             self.other = Some(std::mem::replace(&mut self.desk, other));
             self.frames = frames(ctx, &self.desk, &self.canvas);
-            self.speech = speech::Speech::new();
+            self.forget_session();
         }
+        self.choice.leave();
         match id {
             Some(name) if matches!(self.address.view, View::Make(_)) => {
                 self.learner.make();
@@ -515,12 +549,16 @@ impl App {
         !self.desk.lesson().is_some_and(shows_none)
     }
 
-    /// The keys know whether a lesson is open that has its own.
+    /// Tells the keys what is on screen, so that no shortcut acts on something hidden.
     fn learn(&self) {
-        let learns = is_lesson(&self.address.view) && self.learner.step != Step::Task;
-        self.preferences.keys.learning.set(learns);
-        let compares = matches!(self.address.dialog, Some(Dialog::Compare(_)));
-        self.preferences.keys.making.set(compares || matches!(self.address.view, View::Make(_)));
+        self.preferences.keys.scope.set(match (&self.address.view, &self.address.dialog) {
+            (View::Make(_), _) | (_, Some(Dialog::Compare(_))) => Scope::Form,
+            (_, Some(_)) => Scope::Dialog,
+            (view, _) if is_lesson(view) && self.learner.step == Step::Task => Scope::Task,
+            (view, _) if is_lesson(view) => Scope::Lesson,
+            (View::Course | View::Class | View::Handout(_), _) if !self.address.present => Scope::Text,
+            _ => Scope::Cluster,
+        });
     }
 
     /// Opens the session that the page's address holds, if it holds one.
@@ -608,19 +646,7 @@ impl App {
 
     /// The notices, and how far the session is on its way.
     pub(super) fn news(&self, ctx: &Context<Self>) -> Html {
-        let text = match self.desk.phase() {
-            Phase::Open => None,
-            Phase::Starting => Some("Starting the world…".to_string()),
-            Phase::Loading(permille) => Some(format!("Replaying the saved session: {} %", permille / 10)),
-            Phase::Failed(message) => Some(message),
-        };
-        html! {
-            <>
-                { notices::notices(self, ctx) }
-                { breakpoints::bar(self, ctx) }
-                if let Some(text) = text { <p class="notice" role="status">{ text }</p> }
-            </>
-        }
+        html! { <>{ notices::notices(self) }{ breakpoints::bar(self, ctx) }{ notices::progress(self) }</> }
     }
 
     fn add(&mut self, addition: Addition) {
@@ -666,43 +692,15 @@ fn frames(ctx: &Context<App>, desk: &Rc<Desk>, canvas: &Canvas) -> FrameLoop {
 }
 
 /// Hears what a desk has to say to the page.
-fn listen(ctx: &Context<App>, desk: &Rc<Desk>, canvas: &Canvas) {
-    let (painter, link) = (canvas.painter.clone(), ctx.link().clone());
+fn listen(ctx: &Context<App>, desk: &Rc<Desk>) {
+    let link = ctx.link().clone();
     desk.listen(move |event| match event {
         Event::Branched => link.send_message(Msg::Branched),
         Event::Recorded(Ok(text)) => link.send_message(Msg::Own(Own::Make(text.clone()))),
         Event::Recorded(Err(reason)) => gloo::dialogs::alert(reason),
         Event::Download(key, bytes) => super::download::offer(&format!("kafka-terrarium-{key}.save"), bytes),
-        Event::Opened => {
-            if let Some(painter) = painter.borrow_mut().as_mut() {
-                painter.forget();
-            }
-        }
+        Event::Opened => link.send_message(Msg::Opened),
         _ => {}
-    });
-    pass_notices(ctx, desk);
-}
-
-/// How long a notice is shown that only speaks of a moment.
-const READ_MS: u32 = 20_000;
-
-/// Notices of a moment are put away after a while, those of a session when another opens. What goes on being true stays.
-fn pass_notices(ctx: &Context<App>, desk: &Rc<Desk>) {
-    let (link, at) = (ctx.link().clone(), Rc::downgrade(desk));
-    desk.listen(move |event| {
-        let all = at.upgrade().map(|desk| desk.notices()).unwrap_or_default();
-        match event {
-            Event::Notice(Notice::NotOpened { .. } | Notice::Recovered { .. } | Notice::SavedAgain) => {
-                let (link, n) = (link.clone(), all.len() - 1);
-                Timeout::new(READ_MS, move || link.send_message(Msg::PutAway(n))).forget();
-            }
-            Event::Opened => {
-                let of_session = |notice: &Notice| matches!(notice, Notice::ScriptStopped { .. });
-                let over = all.iter().enumerate().filter(|(_, notice)| of_session(notice));
-                over.for_each(|(n, _)| link.send_message(Msg::PutAway(n)));
-            }
-            _ => {}
-        }
     });
 }
 

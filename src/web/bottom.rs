@@ -125,6 +125,11 @@ fn browser(app: &App, ctx: &Context<App>) -> Html {
     html! { <Browser {partitions} selected={app.partition()} {producers} {me} records={app.desk.records()} {ask} {send} {see} /> }
 }
 
+/// The message that opens a tab. The terminal also takes the focus, or typing would trigger shortcuts.
+pub(super) fn open(tab: Tab) -> Msg {
+    if tab == Tab::Terminal { Msg::Typing(terminal::Typing::Begin) } else { Msg::Tab(tab) }
+}
+
 fn tabs(ctx: &Context<App>, offered: &[Tab], shown: Tab) -> Html {
     let at = offered.iter().position(|tab| *tab == shown).unwrap_or(0);
     let beside = |n: usize| offered[n % offered.len()];
@@ -142,7 +147,7 @@ fn tabs(ctx: &Context<App>, offered: &[Tab], shown: Tab) -> Html {
     });
     let one = |tab: &Tab| {
         let tab = *tab;
-        let choose = ctx.link().callback(move |_| Msg::Tab(tab));
+        let choose = ctx.link().callback(move |_| open(tab));
         html! {
             <button class="tab" role="tab" id={tab_id(tab)} aria-controls="panel" aria-selected={(tab == shown).to_string()}
                 tabindex={if tab == shown { "0" } else { "-1" }} onclick={choose}>{ label(tab) }</button>

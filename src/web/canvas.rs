@@ -47,19 +47,25 @@ pub(super) struct Canvas {
 }
 
 impl Canvas {
-    /// Sees to it that somebody paints the canvases that are there; says whether somebody else does now.
+    /// Keeps a painter on the current canvases, which a change of view replaces. Returns `true` if it made a new one.
     pub(super) fn settle(&self) -> bool {
-        let (there, painted) = (self.pile(), self.painter.borrow().is_some());
-        match (there, painted) {
-            (None, true) => drop(self.painter.take()),
-            (Some(pile), false) => {
-                self.painter.replace(Painter::new(pile));
-                self.told.take();
-                return self.painter.borrow().is_some();
-            }
-            _ => {}
+        let Some(pile) = self.pile() else {
+            self.painter.take();
+            return false;
+        };
+        if self.painter.borrow().as_ref().is_some_and(|painter| painter.is_on(&pile)) {
+            return false;
         }
-        false
+        self.painter.replace(Painter::new(pile));
+        self.told.take();
+        self.painter.borrow().is_some()
+    }
+
+    /// Drops everything that was drawn or listed for the previous session.
+    pub(super) fn forget(&mut self) {
+        self.tell(Painter::forget);
+        self.told.take();
+        self.zoom = 0;
     }
 
     /// The canvases, once they are there.

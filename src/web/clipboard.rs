@@ -29,3 +29,20 @@ fn copy_selected() -> Option<bool> {
     let act: Function = get(&document, "execCommand")?.dyn_into().ok()?;
     act.call1(&document, &"copy".into()).ok()?.as_bool()
 }
+
+/// Returns the text of a paste event.
+pub(super) fn pasted(event: &web_sys::Event) -> Option<String> {
+    let data = Reflect::get(event, &"clipboardData".into()).ok()?;
+    let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
+    get.call1(&data, &"text/plain".into()).ok()?.as_string()
+}
+
+/// Whether the user has selected text on the page.
+pub(super) fn has_selection() -> bool {
+    let window = gloo::utils::window();
+    let is_collapsed = || {
+        let get: Function = Reflect::get(&window, &"getSelection".into()).ok()?.dyn_into().ok()?;
+        Reflect::get(&get.call0(&window).ok()?, &"isCollapsed".into()).ok()?.as_bool()
+    };
+    is_collapsed() == Some(false)
+}

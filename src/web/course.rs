@@ -1,18 +1,16 @@
 //! The first page: what Kafka is, in one picture, and the course.
 
 use super::app::{App, Msg};
-use super::class;
 use super::icons::icon;
 use super::lesson::today;
 use super::own::{self, Own};
 use super::preferences::Preference;
 use super::terms::{px, shape, text};
+use super::{class, files};
 use crate::lesson::{Heading, Lesson, Module, lessons, modules};
 use crate::link::ToWorker;
 use crate::view::{Dialog, Shape, View};
 use gloo::utils::document;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// The page.
@@ -115,10 +113,7 @@ fn yours(ctx: &Context<App>) -> Html {
             </li>
         }
     };
-    let open = ctx.link().batch_callback(|event: Event| {
-        let input = event.target()?.dyn_into::<HtmlInputElement>().ok()?;
-        Some(Msg::Own(Own::Read(input.files()?.get(0)?.into())))
-    });
+    let open = ctx.link().batch_callback(|event: Event| Some(Msg::Own(Own::Read(files::chosen(&event)?.into()))));
     let make = ctx.link().callback(|_| Msg::Wish(ToWorker::Record));
     let all = own::all();
     html! {

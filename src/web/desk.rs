@@ -13,6 +13,7 @@ mod lines;
 mod making;
 mod programs;
 mod prompt;
+mod switching;
 mod travel;
 
 pub(crate) use lines::{Typed, plain};
@@ -62,6 +63,7 @@ pub(crate) struct Desk {
     lines: lines::Lines,
     programs: programs::Programs,
     prompt: prompt::Prompt,
+    switch: Cell<Option<switching::Switch>>,
     travel: travel::Travel,
     listeners: RefCell<Vec<Listener>>,
     me: Weak<Self>,
@@ -122,6 +124,7 @@ impl Desk {
             lines: lines::Lines::default(),
             programs: programs::Programs::default(),
             prompt: prompt::Prompt::default(),
+            switch: Cell::new(None),
             travel: travel::Travel::new(wants_play),
             listeners: RefCell::default(),
         }
@@ -175,6 +178,7 @@ impl Desk {
         self.start_once();
         if self.phase() == Phase::Open {
             self.life.asked(message);
+            self.expect_switch(message);
         }
         self.travel.asked(message);
         if let Some(host) = self.host.borrow().as_ref() {
@@ -193,6 +197,7 @@ impl Desk {
             ToPage::Alive => {}
             ToPage::Ready => self.ask(&self.opening()),
             ToPage::Lesson(told) => self.taught(*told),
+            ToPage::ScriptOutput(lines) => self.show_script_output(lines),
             ToPage::Recorded(lesson) => self.say(&Event::Recorded(lesson)),
             ToPage::ExportedAs(format, files) => self.has_exported(format, files),
             ToPage::Made(made) => self.is_made(*made),
@@ -261,7 +266,9 @@ impl Desk {
         self.branching.computes.set(false);
         self.prompt.begin();
         self.breakpoints.begin();
-        self.answers.renumber();
+        self.answers.begin();
+        self.programs.begin();
+        self.switch.take().into_iter().for_each(|switch| self.lines.leave_session(switch.last_line));
         Token::forget_keys();
         let mut player = Player::new(opened.scene, opened.position, opened.hop);
         player.recall(opened.recent, opened.history);

@@ -2,6 +2,7 @@
 
 mod export;
 pub(super) mod import;
+pub(super) mod script;
 
 use super::app::{App, Msg};
 use super::compose::Compose;
@@ -21,6 +22,8 @@ use yew::prelude::*;
 pub(super) enum Step {
     /// From the choice of a new cluster: a config that somebody brings.
     Import,
+    /// From the choice of a new cluster: a script to open.
+    Script,
     /// From the sessions: the open one as files to take home.
     Export(Format),
 }
@@ -29,7 +32,7 @@ impl Step {
     /// Asks the worker for what it shows, and gives the dialog that it belongs to.
     pub(super) fn begin(self, desk: &Desk) -> Dialog {
         match self {
-            Self::Import => Dialog::Cluster,
+            Self::Import | Self::Script => Dialog::Cluster,
             Self::Export(format) => {
                 desk.export_as(format);
                 Dialog::Sessions
@@ -70,6 +73,7 @@ fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
     let verdict = app.desk.verdict();
     match (dialog, app.step) {
         (Dialog::Cluster, Some(Step::Import)) => return import::dialog(app, ctx),
+        (Dialog::Cluster, Some(Step::Script)) => return script::dialog(app, ctx),
         (Dialog::Sessions, Some(Step::Export(format))) => return export::dialog(format, app, ctx),
         _ => {}
     }

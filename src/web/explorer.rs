@@ -106,7 +106,7 @@ fn kinds(chosen: &UseStateHandle<Vec<FaultKind>>) -> Html {
 }
 
 fn result(found: &Found, back: Callback<MouseEvent>) -> Html {
-    let script = found.script.clone();
+    let script = super::dialog::script::with_seed(&found.script, found.seed);
     let save = move |_| download::offer("found.terra", script.as_bytes());
     let commands = found.script.lines().filter(|line| !line.starts_with(['>', '#']));
     html! {

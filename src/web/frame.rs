@@ -81,7 +81,7 @@ impl Inner {
         self.desk.tick(ms);
         let playing = self.desk.playing();
         let look = self.look.borrow().clone();
-        if *self.drawn.borrow() != look {
+        if *self.drawn.borrow() != look || self.painter.borrow().as_ref().is_some_and(Painter::is_stale) {
             self.drawn.replace(look.clone());
             self.resting.set(COMING_TO_REST);
         }

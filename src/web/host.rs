@@ -44,6 +44,8 @@ impl Host {
         options.set_type(WorkerType::Module);
         options.set_name(&keep::folder());
         let worker = Worker::new_with_options(&format!("www/worker.js{}", version()), &options)?;
+        // The worker runs the same module, so it doesn't have to download or compile it again.
+        worker.post_message(&wasm_bindgen::module())?;
         let journal = stores.then(|| Rc::new(RefCell::new(Journal::read())));
         let hear = {
             let (journal, told) = (journal.clone(), told.clone());

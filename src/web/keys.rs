@@ -1,16 +1,35 @@
-//! Keys that work everywhere on the page, except while somebody types.
+//! Keyboard shortcuts.
+//!
+//! Single letters change the cluster, so they apply only where the user can see it and can't be trying to type.
 
 use super::app::Msg;
 use super::choice::Choose;
 use super::lesson::Learn;
-use super::terminal::Typing;
+use super::terminal::{self, Typing};
 use super::terms::Explain;
 use super::time::Time;
 use super::zoom::Zoom;
 use crate::view::{Addition, Dialog, Tool};
 use std::cell::Cell;
-use wasm_bindgen::JsCast;
-use web_sys::{Element, KeyboardEvent};
+use web_sys::{Element, Event, KeyboardEvent};
+use yew::TargetCast;
+
+/// What is on screen, as far as shortcuts are concerned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Scope {
+    /// The user's cluster: the sandbox, the code lab, or a presentation.
+    Cluster,
+    /// A lesson before its task.
+    Lesson,
+    /// A lesson's task, which has a prompt but no toolbox.
+    Task,
+    /// A page without a cluster, such as the course.
+    Text,
+    /// A modal dialog.
+    Dialog,
+    /// A view that handles all keys itself: the lesson maker or a comparison.
+    Form,
+}
 
 /// What decides about the keys' meaning.
 pub(super) struct Keys {
@@ -18,50 +37,63 @@ pub(super) struct Keys {
     pub(super) letters: Cell<bool>,
     /// Whether it is presented to a hall.
     pub(super) presenting: Cell<bool>,
-    /// Whether all keys belong to what is shown: the form of a lesson that is being made, or a comparison.
-    pub(super) making: Cell<bool>,
-    /// Whether a lesson is open in which there is nothing to do to its cluster yet.
-    pub(super) learning: Cell<bool>,
+    pub(super) scope: Cell<Scope>,
 }
 
 impl Keys {
     /// Keys of a page that is not presented.
     pub(super) fn new(letters: bool) -> Self {
-        Self {
-            letters: Cell::new(letters),
-            presenting: Cell::new(false),
-            learning: Cell::new(false),
-            making: Cell::new(false),
-        }
+        Self { letters: Cell::new(letters), presenting: Cell::new(false), scope: Cell::new(Scope::Text) }
     }
 
-    /// What a key asks for.
+    /// Returns what a key asks for. A key that is meant for the terminal moves the focus to its prompt instead, and the
+    /// browser types it there.
     pub(super) fn meaning(&self, event: &KeyboardEvent) -> Option<Msg> {
-        if event.alt_key() || event.default_prevented() || self.making.get() {
+        let (scope, key) = (self.scope.get(), event.key());
+        if event.alt_key() || event.default_prevented() || scope == Scope::Form || is_in_field(event) {
             return None;
         }
-        let target = event.target().and_then(|t| t.dyn_into::<Element>().ok());
-        let tag = target.as_ref().map(|t| t.tag_name().to_lowercase()).unwrap_or_default();
-        if matches!(tag.as_str(), "input" | "textarea" | "select") {
-            return None;
-        }
-        let is_plain = !event.ctrl_key() && !event.meta_key();
-        if self.learning.get() {
-            return is_plain.then(|| self.lesson(&event.key(), &tag)).flatten();
-        }
-        if !is_plain {
-            return match event.key().as_str() {
+        if event.ctrl_key() || event.meta_key() {
+            return match key.as_str() {
+                _ if !matches!(scope, Scope::Cluster | Scope::Task) => None,
                 "z" => Some(Time::Undo.into()),
                 "Z" | "y" => Some(Time::Redo.into()),
                 _ => None,
             };
         }
-        time(&event.key(), event.shift_key(), &tag).map(Msg::Time).or_else(|| self.page(&event.key()))
+        if scope == Scope::Dialog {
+            return (key == "Escape").then_some(Msg::Leave);
+        }
+        let target = event.target_dyn_into::<Element>();
+        let is_in =
+            |selector: &str| target.as_ref().is_some_and(|it| it.closest(selector).is_ok_and(|it| it.is_some()));
+        let tag = target.as_ref().map(|it| it.tag_name().to_lowercase()).unwrap_or_default();
+        let is_character = key.chars().count() == 1 && key != " ";
+        let is_letter = is_character && key.chars().all(char::is_alphabetic);
+        // The stage and the toolbox keep their shortcuts while the terminal is open.
+        let is_for_prompt = is_character && is_in(".tm, .typed, #tab-terminal")
+            || is_letter && scope == Scope::Cluster && !is_in(".glass, .tools");
+        if is_for_prompt && terminal::focus_prompt() || is_letter && (event.repeat() || is_in(".code")) {
+            return None;
+        }
+        let is_harmless = matches!(key.as_str(), "Escape" | "?" | "e" | "E");
+        let msg = match scope {
+            Scope::Lesson => self.lesson(&key, &tag),
+            Scope::Text if !is_harmless => None,
+            Scope::Task if is_letter && !is_harmless && !self.presenting.get() && !key.eq_ignore_ascii_case("f") => {
+                None
+            }
+            _ => time(&key, event.shift_key(), &tag).map(Msg::Time).or_else(|| self.page(&key)),
+        };
+        if msg.is_none() && is_letter && scope != Scope::Cluster {
+            terminal::focus_prompt();
+        }
+        msg
     }
 
     /// What a key of a clicker asks for that was pressed at the notes of a presentation.
     pub(super) fn clicked(&self, key: &str) -> Option<Msg> {
-        if self.learning.get() {
+        if self.scope.get() == Scope::Lesson {
             return self.lesson(key, "");
         }
         time(key, false, "").map(Msg::Time).or_else(|| self.page(key))
@@ -110,6 +142,13 @@ impl Keys {
             _ => return None,
         })
     }
+}
+
+/// Whether the event's target is a form field.
+pub(super) fn is_in_field(event: &Event) -> bool {
+    event
+        .target_dyn_into::<Element>()
+        .is_some_and(|it| matches!(it.tag_name().as_str(), "INPUT" | "TEXTAREA" | "SELECT"))
 }
 
 /// Whether what has the focus takes the space bar for itself.

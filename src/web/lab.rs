@@ -122,7 +122,7 @@ fn page(desk: &Rc<Desk>) -> Object {
     };
     let page = Object::new();
     set(&page, "allow", &asks(Desk::allow));
-    set(&page, "command", &asks(|desk, line| desk.run(line, true)));
+    set(&page, "command", &asks(|desk, line| desk.run_awaited(line, true)));
     let (plays, looks) = (desk.clone(), desk.clone());
     set(&page, "play", &Closure::<dyn Fn()>::new(move || plays.play(true)).into_js_value());
     let has_registry = move || looks.with(|player| player.scene().registry.is_some()).unwrap_or(false);

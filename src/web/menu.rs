@@ -81,9 +81,16 @@ fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<Choose> {
             stage::focus(canvas);
             return Some(Choose::CloseMenu);
         }
-        _ => {
-            // What is a key of the whole page is none in a menu, but a button keeps its own.
+        key => {
+            // The menu's own shortcuts apply here, not the page's.
             event.stop_propagation();
+            let has_key = |entry: &&HtmlElement| {
+                entry.get_attribute("aria-keyshortcuts").is_some_and(|own| own.eq_ignore_ascii_case(key))
+            };
+            if let Some(entry) = all.iter().find(has_key).filter(|_| !event.ctrl_key() && !event.meta_key()) {
+                event.prevent_default();
+                entry.click();
+            }
             return None;
         }
     };

@@ -24,6 +24,7 @@ mod dialog;
 mod download;
 mod embedding;
 mod explorer;
+mod files;
 mod frame;
 mod groups;
 mod handout;

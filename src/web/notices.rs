@@ -1,6 +1,7 @@
 //! What the person should know about the session, above everything else until it is put away.
 
-use super::app::{App, Msg};
+use super::app::App;
+use super::desk::Phase;
 use super::host::release;
 use super::icons::icon;
 use crate::link::Notice;
@@ -23,6 +24,14 @@ pub(super) fn sentence(notice: &Notice) -> String {
         Notice::SaveFailed { reason } => {
             format!("Saving failed: {reason}. The session goes on in this tab, and saving is tried again.")
         }
+        Notice::ScriptRan { seed, failed } => {
+            let outcome = match failed[..] {
+                [] => String::new(),
+                [line] => format!(" Line {line} failed."),
+                [first, ..] => format!(" {} lines failed, starting with line {first}.", failed.len()),
+            };
+            format!("The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch it, go back on the timeline.")
+        }
         Notice::SavedAgain => "Saving works again: the session is stored in this browser.".into(),
         Notice::NewVersion => "A new version of Kafka Terrarium is ready. Your session is saved first and goes on in it.".into(),
     }
@@ -31,6 +40,7 @@ pub(super) fn sentence(notice: &Notice) -> String {
 fn sign(notice: &Notice) -> &'static str {
     match notice {
         Notice::SavedAgain => "check",
+        Notice::ScriptRan { failed, .. } if failed.is_empty() => "check",
         Notice::NewVersion => "restart",
         _ => "warn",
     }
@@ -47,16 +57,37 @@ fn topic(notice: &Notice) -> Option<&'static str> {
 }
 
 /// The notices that are not put away.
-pub(super) fn notices(app: &App, ctx: &Context<App>) -> Html {
+pub(super) fn notices(app: &App) -> Html {
     let all = app.desk.notices();
     let is_last_word =
         |n: usize| topic(&all[n]).is_none_or(|word| all[n + 1..].iter().all(|later| topic(later) != Some(word)));
-    let shown = (0..all.len()).filter(|n| !app.put_away.contains(n) && is_last_word(*n));
-    shown.map(|n| one(app, ctx, n, &all[n])).collect()
+    let shown = (0..all.len()).filter(|n| !app.desk.is_dismissed(*n) && is_last_word(*n));
+    shown.map(|n| one(app, n, &all[n])).collect()
 }
 
-fn one(app: &App, ctx: &Context<App>, n: usize, notice: &Notice) -> Html {
-    let away = ctx.link().callback(move |_| Msg::PutAway(n));
+/// What the page is waiting for, or why it can't continue.
+pub(super) fn progress(app: &App) -> Html {
+    let text = match app.desk.phase() {
+        Phase::Open if app.desk.is_switching_slowly() => {
+            let desk = app.desk.clone();
+            return html! {
+                <div class="notice" role="status">
+                    <p>{ "Running the new session’s script…" }</p>
+                    <button class="btn line" onclick={move |_| desk.cancel_switch()}>{ "Cancel" }</button>
+                </div>
+            };
+        }
+        Phase::Open => return Html::default(),
+        Phase::Starting => "Starting the world…".to_owned(),
+        Phase::Loading(permille) => format!("Replaying the saved session: {} %", permille / 10),
+        Phase::Failed(message) => message,
+    };
+    html! { <p class="notice" role="status">{ text }</p> }
+}
+
+fn one(app: &App, n: usize, notice: &Notice) -> Html {
+    let desk = app.desk.clone();
+    let away = Callback::from(move |_| desk.dismiss(n));
     let desk = app.desk.clone();
     let act = match notice {
         Notice::SetAside { key, .. } | Notice::HistoryDiffers { key, .. } => {

@@ -1,17 +1,11 @@
 //! Lessons of one's own: made here, or opened from a file or a link. They stay in this browser.
 
 use super::app::{App, Msg};
-use super::dialog::import;
 use super::{keep, navigation, sick};
-use crate::import::FileKind;
 use crate::lesson::{Draft, Field, lesson, lesson_of_file, lesson_of_link};
 use crate::view::View;
-use gloo::events::{EventListener, EventListenerOptions};
 use gloo::file::callbacks::{FileReader, read_as_bytes};
-use gloo::utils::document;
 use std::cell::RefCell;
-use wasm_bindgen::JsCast;
-use web_sys::{Event, FileList};
 use yew::prelude::Context;
 
 const NAME: &str = "terrarium-lessons";
@@ -100,37 +94,6 @@ pub(super) enum Own {
     Make(String),
     /// Remove one.
     Remove(String),
-}
-
-/// Opens a lesson's file or a config that somebody drops on the page. Other files are left to the browser.
-pub(super) fn drops(ctx: &Context<App>) -> [EventListener; 3] {
-    let of = |event: &Event, name: &str| {
-        let data = js_sys::Reflect::get(event, &"dataTransfer".into()).ok()?;
-        js_sys::Reflect::get(&data, &name.into()).ok()
-    };
-    let over = move |event: &Event| {
-        let has_files =
-            of(event, "types").is_some_and(|types| js_sys::Array::from(&types).includes(&"Files".into(), 0));
-        if has_files {
-            event.prevent_default();
-        }
-    };
-    let link = ctx.link().clone();
-    let drop = move |event: &Event| {
-        let file = of(event, "files").and_then(|files| files.dyn_into::<FileList>().ok()?.get(0));
-        match file {
-            Some(file) if file.name().ends_with(".lesson") => link.send_message(Msg::Own(Own::Read(file.into()))),
-            Some(file) if FileKind::is_named(&file.name()) => import::read(file.into(), link.clone()),
-            _ => return,
-        }
-        event.prevent_default();
-    };
-    let options = EventListenerOptions::enable_prevent_default;
-    [
-        EventListener::new_with_options(&document(), "dragover", options(), over),
-        EventListener::new_with_options(&document(), "drop", options(), drop),
-        import::pastes(ctx),
-    ]
 }
 
 /// Reads a lesson's file, and opens it.

@@ -56,8 +56,10 @@ pub(super) fn dialog(ctx: &Context<App>) -> Html {
     };
     let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
     let bring = ctx.link().callback(|_: MouseEvent| Msg::Step(dialog::Step::Import));
+    let script = ctx.link().callback(|_: MouseEvent| Msg::EditScript(dialog::script::Source::default()));
     let buttons = html! {
         <>
+            <button class="btn line" onclick={script} title="Run a .terra file or a script that you paste">{ "Open a script" }</button>
             <button class="btn line" onclick={bring} title="A docker-compose.yml or a server.properties">{ "Bring your config" }</button>
             <button class="btn line" onclick={sick::open(ctx)} title={sick::ABOUT}>{ "Give me a sick cluster" }</button>
             <button class="btn line" onclick={shut}>{ "Cancel" }</button>

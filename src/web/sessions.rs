@@ -1,14 +1,13 @@
 //! Saved sessions: keep, open, rename, remove, and files.
 
 use super::app::{App, Msg};
-use super::dialog;
+use super::dialog::{self, script};
+use super::files;
 use super::host::durable;
 use crate::link::{Kept, Notice, SaveStatus, ToWorker};
 use crate::save::{ORIGINAL, REPLACED};
 use crate::view::Dialog;
 use gloo::file::callbacks::read_as_bytes;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// The saved sessions.
@@ -23,10 +22,10 @@ pub(super) fn sessions(app: &App, ctx: &Context<App>) -> Html {
     let take_home = ctx.link().callback(|_: MouseEvent| Msg::Step(dialog::Step::Export(Default::default())));
     let import = {
         let link = ctx.link().clone();
-        Callback::from(move |event: Event| {
-            let input = event.target().and_then(|t| t.dyn_into::<HtmlInputElement>().ok());
-            let Some(file) = input.and_then(|i| i.files()).and_then(|files| files.get(0)) else { return };
-            link.send_message(Msg::Read(file.into()));
+        Callback::from(move |event: Event| match files::chosen(&event) {
+            Some(file) if script::is_named(&file.name()) => script::read(file.into(), link.clone()),
+            Some(file) => link.send_message(Msg::Read(file.into())),
+            None => {}
         })
     };
     let size: u64 = kept.iter().map(|k| k.size).sum();
@@ -40,7 +39,7 @@ pub(super) fn sessions(app: &App, ctx: &Context<App>) -> Html {
                 <button class="btn line" onclick={wish(|| ToWorker::Record)}>{ "Make a lesson of it" }</button>
                 <button class="btn line" onclick={wish(|| ToWorker::ExportCurrent)}>{ "Export as a file" }</button>
                 <button class="btn line" onclick={take_home} title="As files for Docker, or as a test">{ "Take it home" }</button>
-                <label class="btn line file">{ "Import a file" }<input type="file" accept=".save" onchange={import} /></label>
+                <label class="btn line file">{ "Import a file" }<input type="file" accept=".save,.terra" onchange={import} /></label>
             </div>
             if let Some(trouble) = trouble { <p class="bad" role="alert">{ format!("That was not done: {trouble}.") }</p> }
             if kept.is_empty() { <p class="empty">{ "No other session is kept yet." }</p> } else { <ul>{ for kept.iter().map(|kept| one(ctx, kept)) }</ul> }

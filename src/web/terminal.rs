@@ -7,14 +7,17 @@ mod prompt;
 pub(super) use prompt::Prompt;
 
 use super::app::{App, Msg};
+use super::clipboard;
 use super::desk::{Typed, plain};
+use super::dialog::script::{Source, starts_cluster};
 use super::icons::icon;
 use crate::base::SimTime;
 use crate::script;
 use crate::view::{Player, Tab, complete};
 use block::{Block, seconds};
 use std::rc::Rc;
-use web_sys::HtmlInputElement;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
 /// Something that a person does in the terminal.
@@ -91,6 +94,15 @@ pub(super) fn place(app: &App) -> Option<Place> {
     is_open.then(|| app.prompt.place(app.canvas.width, app.canvas.height))
 }
 
+/// Moves the focus to the prompt. Returns `false` if no prompt is visible.
+pub(super) fn focus_prompt() -> bool {
+    let document = gloo::utils::document();
+    let Some(prompt) = document.get_element_by_id("line") else { return false };
+    // A hidden prompt ignores this.
+    let _ = prompt.unchecked_ref::<HtmlInputElement>().focus();
+    document.active_element() == Some(prompt)
+}
+
 /// The commands of a text that was copied somewhere, without comments and blank lines.
 fn commands(text: &str) -> Vec<String> {
     let mut all: Vec<String> = Vec::new();
@@ -115,8 +127,13 @@ pub(super) fn terminal(app: &App, ctx: &Context<App>) -> Html {
     let Some(place) = place(app) else { return Html::default() };
     // Where the stage is not to be seen, this is what the page is about.
     let landmark = if place == Place::Full { "main" } else { "aside" };
+    // As in any terminal, a click puts the cursor at the prompt. Dragging selects text instead.
+    let focus = ctx.link().batch_callback(|event: MouseEvent| {
+        let is_on_button = event.target_dyn_into::<Element>()?.closest("button").ok()?.is_some();
+        (!is_on_button && !clipboard::has_selection()).then_some(Msg::Typing(Typing::Begin))
+    });
     html! {
-        <@{landmark} class="tm" aria-label="Terminal">
+        <@{landmark} class="tm" aria-label="Terminal" onclick={focus}>
             <div role="tabpanel" id="panel" aria-labelledby="tab-terminal">
                 { head(ctx, place) }
                 <div class="tscroll" ref={app.prompt.scroll.clone()}>
@@ -215,10 +232,14 @@ fn line(app: &App, ctx: &Context<App>) -> Html {
         Msg::Typing(Typing::Submit)
     });
     let changed = ctx.link().callback(|_: InputEvent| Msg::Typing(Typing::Changed));
-    let paste = ctx.link().batch_callback(|event: Event| {
-        let text = pasted(&event).filter(|text| text.trim_end_matches('\r').contains('\n'))?;
+    let opens_scripts = !app.desk.is_for_lessons() && app.desk.reader().is_none();
+    let paste = ctx.link().batch_callback(move |event: Event| {
+        let text = clipboard::pasted(&event).filter(|text| text.trim_end_matches('\r').contains('\n'))?;
         event.prevent_default();
-        Some(Msg::Typing(Typing::Paste(text)))
+        Some(match opens_scripts && starts_cluster(&text) {
+            true => Msg::Script(Source::pasted(text)),
+            false => Msg::Typing(Typing::Paste(text)),
+        })
     });
     let (desk, searches, offers) = (app.desk.clone(), app.prompt.searches, app.prompt.goes_on());
     let keys = ctx.link().batch_callback(move |event: KeyboardEvent| {
@@ -247,15 +268,6 @@ fn line(app: &App, ctx: &Context<App>) -> Html {
             <button class="btn line" type="submit">{ "Run" }</button>
         </form>
     }
-}
-
-/// The text that is being pasted.
-fn pasted(event: &Event) -> Option<String> {
-    use js_sys::{Function, Reflect};
-    use wasm_bindgen::JsCast;
-    let data = Reflect::get(event, &"clipboardData".into()).ok()?;
-    let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
-    get.call1(&data, &"text".into()).ok()?.as_string()
 }
 
 /// What a key does in the line; `offers` says whether ways to go on are shown.

@@ -1,12 +1,17 @@
 //! What is known about the session beside its picture: title, seed, how saving stands, notices; and the other sessions.
 
 use super::{Desk, Event};
+use crate::base::SortedSet;
 use crate::link::{Kept, Notice, Opened, SaveStatus, Shared, ToWorker};
 use crate::save::REPLACED;
 use crate::view::Scenario;
 use crate::web::scenarios::FIRST;
+use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
 use wasm_bindgen::JsValue;
+
+/// How long a notice about a passing event stays on screen, in milliseconds.
+const BRIEF_MS: u32 = 20_000;
 
 /// See the module.
 #[derive(Default)]
@@ -15,6 +20,8 @@ pub(super) struct About {
     title: RefCell<Option<String>>,
     save: Cell<Option<SaveStatus>>,
     notices: RefCell<Vec<Notice>>,
+    /// The indexes of the notices that are hidden.
+    dismissed: RefCell<SortedSet<usize>>,
     kept: RefCell<(Vec<Kept>, Option<String>)>,
     /// The session as a link, once that is made.
     shared: RefCell<Option<Shared>>,
@@ -40,6 +47,13 @@ impl About {
         self.seed.set(opened.seed);
         self.title.replace(opened.title.clone());
         self.before.replace(self.leaving.take());
+        for (n, notice) in self.notices.borrow().iter().enumerate() {
+            // These describe the previous session.
+            if matches!(notice, Notice::ScriptStopped { .. } | Notice::ScriptRan { .. } | Notice::HistoryDiffers { .. })
+            {
+                self.dismissed.borrow_mut().insert(n);
+            }
+        }
     }
 }
 
@@ -70,8 +84,20 @@ impl Desk {
             Scenario::titled(&self.title()).filter(|_| !self.has_commands() && self.branches().all.len() < 2);
         let before = scenario.map_or(Before::Kept, |scenario| Before::Fresh(scenario, self.seed()));
         self.about.leaving.replace(Some(before));
-        self.lines.clear();
         self.ask(&ToWorker::Restart { script: script.unwrap_or_else(|| FIRST.into()), seed });
+    }
+
+    /// Runs a script as a new session and shows its output. `title` names a session whose script has no title.
+    pub(crate) fn open_script(&self, script: String, seed: u64, title: Option<String>) {
+        self.begin(Some(script), Some(seed));
+        title.into_iter().for_each(|title| self.ask(&ToWorker::Rename { key: None, title }));
+        self.ask(&ToWorker::ScriptOutput);
+    }
+
+    /// The session that was asked for isn't coming, so the open one continues.
+    pub(super) fn stay(&self) {
+        self.about.leaving.take();
+        self.switch.take();
     }
 
     /// What undo says when it takes back that this session was begun; none when it was not begun in place of another.
@@ -86,7 +112,6 @@ impl Desk {
             // It is kept as soon as this one is saved.
             Some(Before::Kept) => self.about.returns.set(Some(self.save())),
             Some(Before::Fresh(scenario, seed)) => {
-                self.lines.clear();
                 self.ask(&ToWorker::Restart { script: scenario.script.into(), seed: Some(seed) });
             }
         }
@@ -147,6 +172,17 @@ impl Desk {
         self.about.notices.borrow().clone()
     }
 
+    /// Hides the notice at this index.
+    pub(crate) fn dismiss(&self, n: usize) {
+        self.about.dismissed.borrow_mut().insert(n);
+        self.say(&Event::Changed);
+    }
+
+    /// Whether the notice at this index is hidden.
+    pub(crate) fn is_dismissed(&self, n: usize) -> bool {
+        self.about.dismissed.borrow().contains(&n)
+    }
+
     /// How saving stands.
     pub(crate) fn save_status(&self) -> Option<SaveStatus> {
         self.about.save.get()
@@ -154,9 +190,17 @@ impl Desk {
 
     /// The person should know something.
     pub(super) fn notice(&self, notice: Notice) {
-        if matches!(notice, Notice::ScriptStopped { .. }) {
-            // The session that was open goes on.
-            self.about.leaving.take();
+        if matches!(notice, Notice::ScriptStopped { .. } | Notice::NotOpened { .. }) {
+            self.stay();
+        }
+        let is_brief = match &notice {
+            Notice::NotOpened { .. } | Notice::Recovered { .. } | Notice::SavedAgain => true,
+            Notice::ScriptRan { failed, .. } => failed.is_empty(),
+            _ => false,
+        };
+        if is_brief {
+            let (desk, n) = (self.me.clone(), self.about.notices.borrow().len());
+            Timeout::new(BRIEF_MS, move || desk.upgrade().into_iter().for_each(|desk| desk.dismiss(n))).forget();
         }
         self.about.notices.borrow_mut().push(notice.clone());
         self.say(&Event::Notice(notice));

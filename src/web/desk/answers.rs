@@ -40,6 +40,20 @@ impl Answers {
     /// Events have other numbers from here on.
     pub(super) fn renumber(&self) {
         self.puzzled.set(None);
+        self.why.take();
+    }
+
+    /// Drops the answers about the previous session.
+    pub(super) fn begin(&self) {
+        self.renumber();
+        self.dissection.take();
+        self.records.take();
+        self.settings.take();
+        self.setting.take();
+        self.verdict.take();
+        self.rebalances.take();
+        self.record.take();
+        self.judgement.take();
     }
 }
 
@@ -64,9 +78,8 @@ impl Desk {
 
     /// Asks for a message to be taken apart.
     pub(crate) fn dissect(&self, id: EventId) {
-        if self.answers.dissection.borrow().as_ref().is_none_or(|known| known.id != id.0) {
-            self.question(Question::Message(id));
-        }
+        // Always ask, because the same ID is a different message on another branch.
+        self.question(Question::Message(id));
     }
 
     /// A message is taken apart.

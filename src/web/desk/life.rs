@@ -94,10 +94,11 @@ impl Desk {
     }
 
     /// Starts another worker, which goes on from what was saved last. Nobody hears what was asked of the first any more.
-    fn recover(&self, reason: String) {
+    pub(super) fn recover(&self, reason: String) {
         self.life.recovering.set(false);
         self.host.replace(None);
         self.life.owes.set(None);
+        self.switch.take();
         for (_, refused) in self.lines.forget(&reason).into_iter().chain(self.travel.forget()) {
             // One who listens and throws does so on his own account.
             let _ = refused.call1(&JsValue::NULL, &js_sys::Error::new(&reason).into());
@@ -137,6 +138,6 @@ fn owes_an_answer(message: &ToWorker) -> bool {
     )
 }
 
-fn now_ms() -> f64 {
+pub(super) fn now_ms() -> f64 {
     gloo::utils::window().performance().map_or(0.0, |p| p.now())
 }

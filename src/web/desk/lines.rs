@@ -11,7 +11,7 @@ use std::rc::Rc;
 use wasm_bindgen::JsValue;
 
 /// A line of the terminal.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Typed {
     /// Its number.
     pub(crate) id: u32,
@@ -45,9 +45,32 @@ pub(super) struct Lines {
 }
 
 impl Lines {
+    fn push(&self, typed: Typed) {
+        let mut all = self.typed.borrow_mut();
+        if all.len() == KEPT {
+            all.remove(0);
+        }
+        all.push(Rc::new(typed));
+    }
+
+    /// The ID that the next line will get.
+    pub(super) fn next_id(&self) -> u32 {
+        self.last_id.get() + 1
+    }
+
     /// The terminal is empty again.
     pub(super) fn clear(&self) {
         self.typed.borrow_mut().clear();
+    }
+
+    /// Removes the lines up to `last`, which belong to the previous session. Promises that wait for its tools are rejected.
+    pub(super) fn leave_session(&self, last: u32) {
+        let old: Vec<Rc<Typed>> = self.typed.borrow_mut().extract_if(.., |typed| typed.id <= last).collect();
+        let running = old.iter().filter(|typed| typed.started && typed.answer.is_none());
+        for (_, reject) in running.filter_map(|typed| self.promised(typed.id)) {
+            // A promise's reject function doesn't throw.
+            let _ = reject.call1(&JsValue::NULL, &js_sys::Error::new("another session was opened").into());
+        }
     }
 
     /// Nobody will answer any more. Gives those who wait.
@@ -84,9 +107,12 @@ impl Desk {
     }
 
     /// A line has said this.
-    pub(super) fn answered(&self, id: u32, answer: Result<String, Refusal>) {
+    pub(super) fn answered(&self, id: u32, mut answer: Result<String, Refusal>) {
         let mut all = self.lines.typed.borrow_mut();
         let Some(at) = all.iter().position(|typed| typed.id == id) else { return };
+        if let (Err(refusal), false) = (&mut answer, all[at].asks_for_help()) {
+            refusal.message += &self.prompt.stop_paste(id).unwrap_or_default();
+        }
         let said = |typed: &Typed| Some((typed.at, typed.answer.as_ref()?.as_ref().ok()?.clone()));
         let same = all[..at].iter().rev().find(|typed| typed.line == all[at].line);
         let before = same.and_then(|typed| said(typed));
@@ -134,6 +160,15 @@ impl Desk {
         self.say(&Event::Changed);
     }
 
+    /// Lists what an opened script printed, as if its commands had been typed.
+    pub(super) fn show_script_output(&self, lines: Vec<(SimTime, String, Result<String, Refusal>)>) {
+        let skipped = lines.len().saturating_sub(KEPT);
+        for (at, line, answer) in lines.into_iter().skip(skipped) {
+            self.lines.push(Typed { id: self.fresh_id(), line, at, answer: Some(answer), ..Typed::default() });
+        }
+        self.say(&Event::Changed);
+    }
+
     /// Runs a line of the script language. In the past, one that changes something starts a branch.
     pub(crate) fn command(&self, line: &str) {
         if self.looks_around(line) {
@@ -175,25 +210,9 @@ impl Desk {
             Ok(Line { kind: Statement::Run(span), .. }) if !self.only_looks() => Some(at + span),
             _ => None,
         };
-        if self.is_typed_into_tool(line) {
-            return id;
+        if !self.is_typed_into_tool(line) {
+            self.lines.push(Typed { id, line: line.into(), at, until, ..Typed::default() });
         }
-        let mut all = self.lines.typed.borrow_mut();
-        if all.len() == KEPT {
-            all.remove(0);
-        }
-        let (started, printed, typed) = (false, String::new(), Vec::new());
-        all.push(Rc::new(Typed {
-            id,
-            line: line.into(),
-            at,
-            answer: None,
-            changed: None,
-            until,
-            started,
-            printed,
-            typed,
-        }));
         id
     }
 
@@ -215,7 +234,7 @@ impl Desk {
     }
 
     pub(super) fn fresh_id(&self) -> u32 {
-        let id = self.lines.last_id.get() + 1;
+        let id = self.lines.next_id();
         self.lines.last_id.set(id);
         id
     }

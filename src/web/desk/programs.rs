@@ -15,6 +15,12 @@ pub(super) struct Programs {
 }
 
 impl Programs {
+    /// Drops the previous session's programs.
+    pub(super) fn begin(&self) {
+        self.set(Vec::new());
+        self.asked.take();
+    }
+
     pub(super) fn set(&self, instances: Vec<Instance>) {
         if **self.instances.borrow() != instances {
             self.instances.replace(Rc::new(instances));

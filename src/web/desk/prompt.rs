@@ -1,7 +1,7 @@
 //! Lines from the terminal's prompt: they run in turn, go to a tool that reads them, and have time pass while tools work.
 
 use super::{Desk, Event, Typed};
-use crate::base::SimTime;
+use crate::base::{SimTime, SortedSet};
 use crate::view::{Player, help, is_command, reads_lines, tool_called};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -12,8 +12,12 @@ use std::rc::Rc;
 pub(super) struct Prompt {
     /// Lines that were pasted, and wait for those before them.
     waiting: RefCell<VecDeque<String>>,
-    /// The last line that was typed.
-    last: RefCell<Option<String>>,
+    /// The ID of the paste's first line.
+    pasted_from: Cell<u32>,
+    /// The lines whose output the user or a program is waiting for. Toolbox buttons don't count.
+    awaited: RefCell<SortedSet<u32>>,
+    /// Whether an errand starts as soon as the time that was asked for has passed.
+    postponed: Cell<bool>,
     /// Whether time passes only because a tool works, and stands again when it is done.
     errand: Cell<bool>,
     /// The line that lets time pass at once, while it does.
@@ -33,7 +37,7 @@ impl Prompt {
     /// Another session begins.
     pub(super) fn begin(&self) {
         self.forget();
-        self.errand.set(false);
+        self.forget_errand();
         self.passing.set(None);
     }
 
@@ -42,9 +46,24 @@ impl Prompt {
         self.waiting.take();
     }
 
-    /// The person has said how time is to pass: it stays so.
-    pub(super) fn forget_errand(&self) {
-        self.errand.set(false);
+    /// Leaves playback to the user. Returns `true` if time was passing, or about to pass, only for a tool.
+    pub(super) fn forget_errand(&self) -> bool {
+        self.postponed.take() | self.errand.take()
+    }
+
+    /// Lets the errand continue after the time that was asked for has passed.
+    pub(super) fn postpone_errand(&self) {
+        self.postponed.set(true);
+    }
+
+    /// Stops the paste because line `id` failed. Returns a sentence for the error if that skips any lines.
+    pub(super) fn stop_paste(&self, id: u32) -> Option<String> {
+        let skipped = if id >= self.pasted_from.get() { self.waiting.take().len() } else { 0 };
+        match skipped {
+            0 => None,
+            1 => Some("\nThe paste stopped here, so 1 more command didn’t run.".into()),
+            _ => Some(format!("\nThe paste stopped here, so {skipped} more commands didn’t run.")),
+        }
     }
 
     /// A line lets time pass at once, or none does any more.
@@ -54,6 +73,11 @@ impl Prompt {
 }
 
 impl Typed {
+    /// Whether the line asks a tool for help. Kafka's tools print it and exit with an error status.
+    pub(crate) fn asks_for_help(&self) -> bool {
+        self.line.split_whitespace().any(|word| matches!(word, "--help" | "-h"))
+    }
+
     /// Whether it is a tool that runs, and goes on until somebody stops it.
     fn runs(&self) -> bool {
         self.is_one_of(&["-console-", "-verifiable-"])
@@ -88,7 +112,7 @@ impl Desk {
             Some(_) if !is_command(line) => format!("input {}", line.strip_prefix('>').unwrap_or(line)),
             _ => line.to_owned(),
         };
-        self.prompt.last.replace(Some(text.clone()));
+        self.await_next_line();
         self.command(&text);
         if self.reader().is_some() {
             self.expect_much(SENDS);
@@ -96,8 +120,23 @@ impl Desk {
         }
     }
 
-    /// Does lines that were pasted, one after the other.
+    /// Runs a line for a program that waits for its output, and returns the line's ID. As at the prompt, time passes for a
+    /// tool even if playback is paused.
+    pub(crate) fn run_awaited(&self, line: &str, anew: bool) -> u32 {
+        self.watch(true);
+        self.await_next_line();
+        self.run(line, anew)
+    }
+
+    fn await_next_line(&self) {
+        self.prompt.awaited.borrow_mut().insert(self.lines.next_id());
+    }
+
+    /// Runs pasted lines one after the other, until one fails.
     pub(crate) fn paste(&self, lines: Vec<String>) {
+        if self.prompt.waiting.borrow().is_empty() {
+            self.prompt.pasted_from.set(self.lines.next_id());
+        }
         self.prompt.waiting.borrow_mut().extend(lines);
         self.type_next();
     }
@@ -126,7 +165,7 @@ impl Desk {
     /// A tool works: where the person has paused, time passes until it has answered whoever typed it.
     pub(super) fn started(&self, typed: &Typed) {
         self.expect_much(STARTS);
-        if self.prompt.last.borrow().as_ref() == Some(&typed.line) {
+        if self.prompt.awaited.borrow_mut().remove(&typed.id) {
             self.begin_errand();
         }
     }
@@ -136,9 +175,20 @@ impl Desk {
     }
 
     fn begin_errand(&self) {
-        if !self.playing() && !self.in_past() {
-            self.prompt.errand.set(true);
-            self.let_play(true);
+        if self.playing() || self.in_past() {
+            return;
+        }
+        if self.travel.is_busy() {
+            return self.prompt.postpone_errand();
+        }
+        self.prompt.errand.set(true);
+        self.let_play(true);
+    }
+
+    /// Starts a postponed errand if a tool is still running.
+    pub(super) fn resume_errand(&self) {
+        if self.prompt.postponed.take() && self.runner().is_some() {
+            self.begin_errand();
         }
     }
 

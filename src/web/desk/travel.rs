@@ -59,6 +59,11 @@ impl Travel {
         }
     }
 
+    /// Whether the worker is still computing time that was asked for.
+    pub(super) fn is_busy(&self) -> bool {
+        self.outstanding.get() > 0
+    }
+
     /// Nobody will answer any more. Gives those who wait.
     pub(super) fn forget(&self) -> Vec<(Function, Function)> {
         self.outstanding.set(0);
@@ -70,8 +75,8 @@ impl Travel {
         self.seeking.take();
         self.wanted.take();
         player.set_auto_tempo(self.auto_tempo.get());
-        // Who has never chosen a speed leaves it to the tempo.
-        keep::get(SPEED).and_then(Speed::nth).into_iter().for_each(|speed| player.set_speed(speed));
+        let speed = keep::get(SPEED).and_then(Speed::nth).filter(|speed| *speed != Speed::ONE);
+        speed.into_iter().for_each(|speed| player.set_speed(speed));
         if self.wants_play.get() {
             player.play();
         }
@@ -90,17 +95,21 @@ impl Desk {
     pub(super) fn done(&self) {
         self.prompt.pass(None);
         self.travel.outstanding.set(self.travel.outstanding.get().saturating_sub(1));
-        if !self.playing() && self.travel.outstanding.get() == 0 {
+        if !self.playing() && !self.travel.is_busy() {
             for (done, _) in self.travel.until_done.take() {
                 // A listener that throws is its own affair.
                 let _ = done.call0(&JsValue::NULL);
             }
             self.say(&Event::Advanced);
+            self.resume_errand();
         }
     }
 
     /// Lets `ms` milliseconds of the person's time pass.
     pub(crate) fn tick(&self, ms: f64) {
+        if self.waits_for_switch() {
+            return;
+        }
         self.watch_over();
         if !self.watched.get() {
             return;
@@ -138,16 +147,20 @@ impl Desk {
         self.watched.set(true);
         self.prompt.forget_errand();
         self.let_play(play);
-        // Whether a lesson plays is no choice of the person's.
-        if self.teaches.is_none() {
-            self.travel.wants_play.set(play);
-            keep::set(PLAYING, play);
-        }
+        self.travel.wants_play.set(play);
+        self.remember(PLAYING, play);
         if !play {
             self.pull_back();
             self.ask(&ToWorker::Save { id: 0 });
         }
         self.say(&Event::Changed);
+    }
+
+    /// Stores a playback setting for the next visit. What happens in a lesson must not change how the sandbox plays.
+    fn remember(&self, name: &str, value: impl serde::Serialize) {
+        if self.teaches.is_none() {
+            keep::set(name, value);
+        }
     }
 
     /// Has at least so many seconds of the world pass in one of the person's.
@@ -269,7 +282,7 @@ impl Desk {
     /// Switches running ahead and slowing down on or off.
     pub(crate) fn set_auto_tempo(&self, auto: bool) {
         self.travel.auto_tempo.set(auto);
-        keep::set(AUTO_TEMPO, auto);
+        self.remember(AUTO_TEMPO, auto);
         if let Some(player) = self.player.borrow_mut().as_mut() {
             player.set_auto_tempo(auto);
         }
@@ -286,8 +299,10 @@ impl Desk {
 
     /// Computes and shows the next `seconds` of the world at once; pauses first.
     pub(crate) fn advance(&self, seconds: f64) {
-        if self.playing() {
-            self.play(false);
+        let had_errand = self.prompt.forget_errand();
+        self.stand_still();
+        if had_errand {
+            self.prompt.postpone_errand();
         }
         let now = self.with(Player::now).unwrap_or_default();
         let to = SimTime((now + seconds.max(0.0) * 1e6) as u64);
@@ -299,7 +314,7 @@ impl Desk {
         if let Some(player) = self.player.borrow_mut().as_mut() {
             player.set_speed(speed);
         }
-        keep::set(SPEED, speed.index());
+        self.remember(SPEED, speed.index());
         self.say(&Event::Changed);
     }
 

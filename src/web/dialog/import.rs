@@ -10,14 +10,10 @@ use crate::script::{Script, text_of_file};
 use crate::view::View;
 use crate::web::app::{App, Msg};
 use crate::web::desk::Desk;
-use crate::web::dialog;
-use gloo::events::{EventListener, EventListenerOptions};
-use gloo::utils::document;
-use js_sys::{Function, Reflect};
+use crate::web::{dialog, files};
 use std::cell::RefCell;
 use std::rc::Rc;
-use wasm_bindgen::JsCast;
-use web_sys::{Element, HtmlInputElement, HtmlTextAreaElement};
+use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
 /// The name of a text that came from no file.
@@ -62,28 +58,10 @@ pub(in crate::web) fn read(file: gloo::file::File, link: html::Scope<App>) {
     });
 }
 
-/// Opens a config that somebody pastes on the page, outside any field.
-pub(in crate::web) fn pastes(ctx: &Context<App>) -> EventListener {
-    let link = ctx.link().clone();
-    EventListener::new_with_options(
-        &document(),
-        "paste",
-        EventListenerOptions::enable_prevent_default(),
-        move |event| {
-            let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
-            let in_field = target.is_some_and(|it| matches!(it.tag_name().as_str(), "INPUT" | "TEXTAREA"));
-            let text = || {
-                let data = Reflect::get(event, &"clipboardData".into()).ok()?;
-                let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
-                get.call1(&data, &"text/plain".into()).ok()?.as_string()
-            };
-            if let Some(text) = text().filter(|text| !in_field && FileKind::of_text(text).is_some()) {
-                event.prevent_default();
-                bring(PASTED.into(), text, true);
-                link.send_message_batch(shown());
-            }
-        },
-    )
+/// Opens a pasted config.
+pub(in crate::web) fn paste(text: String, link: &html::Scope<App>) {
+    bring(PASTED.into(), text, true);
+    link.send_message_batch(shown());
 }
 
 /// The dialog.
@@ -155,8 +133,7 @@ fn import(props: &Props) -> Html {
     });
     let file = props.file.clone();
     let chosen = Callback::from(move |event: Event| {
-        let files = event.target_unchecked_into::<HtmlInputElement>().files();
-        files.and_then(|files| files.get(0)).into_iter().for_each(|chosen| file.emit(chosen.into()));
+        files::chosen(&event).into_iter().for_each(|chosen| file.emit(chosen.into()));
     });
     let body = html! {
         <div class="inquiry wide brought">
@@ -209,19 +186,24 @@ fn findings(summary: &str, report: &Report, is_open: bool, field: &NodeRef) -> H
 }
 
 fn one(warning: &Warning, field: &NodeRef) -> Html {
-    let (field, line) = (field.clone(), warning.line);
-    let show =
-        Callback::from(move |_: MouseEvent| field.cast().into_iter().for_each(|field| select_line(&field, line)));
+    let line = warning.line;
     let also: String = warning.also.iter().map(|line| format!(", {line}")).collect();
     html! {
         <li>
-            <button class="at" title="Show it in the text" onclick={show}>{ format!("line {line}{also}") }</button>
+            { line_button(format!("line {line}{also}"), line, field) }
             <div>
                 <b>{ warning.message.replace('`', "") }</b>{ " " }{ warning.reason.replace('`', "") }{ " " }
                 if let Some(id) = warning.lesson { <a href={format!("?lesson={id}")} target="_blank">{ format!("Lesson {id}") }</a> }
             </div>
         </li>
     }
+}
+
+/// A button that selects `line` in a text area.
+pub(super) fn line_button(label: String, line: u32, field: &NodeRef) -> Html {
+    let field = field.clone();
+    let show = move |_| field.cast().into_iter().for_each(|field| select_line(&field, line));
+    html! { <button class="at" title="Show it in the text" onclick={show}>{ label }</button> }
 }
 
 /// Selects a line of the text, and scrolls to it.

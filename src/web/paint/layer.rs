@@ -56,14 +56,24 @@ impl Layer {
         self.memory.words.borrow().iter().find(|word| word.place.holds(x, y)).copied()
     }
 
-    /// Takes away what was drawn.
+    /// Erases the layer and shrinks it, so that it can't make the stage scroll.
     pub(crate) fn clear(&mut self) {
-        if std::mem::take(&mut self.fresh) {
-            let (w, h) = (f64::from(self.canvas.width()), f64::from(self.canvas.height()));
-            // Refused only for what is no number.
-            let _ = self.ctx.set_transform(1.0, 0.0, 0.0, 1.0, 0.0, 0.0);
-            self.ctx.clear_rect(0.0, 0.0, w, h);
+        self.fresh = false;
+        if self.canvas.height() > 0 {
+            self.canvas.set_height(0);
+            // Fails only for a read-only style.
+            let _ = self.canvas.style().remove_property("height");
         }
+    }
+
+    /// Whether this layer draws on `canvas`.
+    pub(crate) fn is_on(&self, canvas: &HtmlCanvasElement) -> bool {
+        self.canvas == *canvas
+    }
+
+    /// Whether the layer needs to be drawn again, even if the scene hasn't changed.
+    pub(crate) fn is_stale(&self) -> bool {
+        !self.fresh || !self.has_height()
     }
 
     /// Gives the canvas as many pixels as the screen has for it.

@@ -105,6 +105,17 @@ impl Painter {
         })
     }
 
+    /// Whether this painter draws on exactly these canvases.
+    pub(crate) fn is_on(&self, pile: &[HtmlCanvasElement; BELOW + 1]) -> bool {
+        let layers = [&self.below, &self.figure, &self.field, &self.sides, &self.above];
+        layers.iter().zip(pile).all(|(layer, canvas)| layer.is_on(canvas))
+    }
+
+    /// Whether the stage needs to be drawn even if the scene hasn't changed, such as after a theme change.
+    pub(crate) fn is_stale(&self) -> bool {
+        self.figure.is_stale() || self.sides.is_stale()
+    }
+
     /// Reads the colours again, after the theme changed.
     pub(crate) fn repaint(&mut self) {
         self.palette = Palette::read();

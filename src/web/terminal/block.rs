@@ -95,7 +95,7 @@ fn refused(typed: &Typed, refusal: &Refusal) -> Html {
     if refusal.column.is_some() {
         return html! { <p class="refused">{ text }</p> };
     }
-    if typed.line.split_whitespace().any(|word| matches!(word, "--help" | "-h")) {
+    if typed.asks_for_help() {
         return printed(text, html! { { text } });
     }
     let end = text.find('\n').unwrap_or(text.len());

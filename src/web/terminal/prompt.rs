@@ -62,8 +62,10 @@ impl Prompt {
 
     /// Does it.
     pub(in crate::web) fn update(&mut self, typing: Typing, desk: &Desk) {
+        // After a click on one of the terminal's buttons, typing continues at the prompt.
+        self.begins |= !matches!(typing, Typing::Leave | Typing::Read);
         match typing {
-            Typing::Begin => self.begins = true,
+            Typing::Begin => {}
             Typing::Read => self.read = desk.typed().last().map(|typed| typed.id),
             Typing::Stop => desk.stop_passing(),
             Typing::Place(place) => {
@@ -97,7 +99,6 @@ impl Prompt {
             Typing::Next => self.take_next(input, &line, desk),
             Typing::Take(at) => self.take(at, input, &line, desk),
             Typing::Search => {
-                self.begins = true;
                 if self.searches && !self.offers.items.is_empty() {
                     self.taken = Some((self.taken.unwrap_or(0) + 1) % self.offers.items.len());
                 } else {
@@ -166,7 +167,6 @@ impl Prompt {
         // A config's value follows without a blank.
         let end = if self.searches || text.ends_with('=') { "" } else { " " };
         let whole = format!("{before}{text}{end}");
-        self.begins = true;
         self.fill(input, &whole, desk);
     }
 

@@ -157,6 +157,7 @@ impl Worker {
             ToWorker::Search { text } => self.search(&text),
             ToWorker::LookAround { id, line } => self.look_around(id, &line),
             ToWorker::Restart { script, seed } => self.restart(&script, seed),
+            ToWorker::ScriptOutput => self.tell_script_output(),
             ToWorker::Advance { to } => self.begin(Task::Advance(to)),
             ToWorker::Find { within } => self.begin(Task::Find(within)),
             ToWorker::Step => self.begin(Task::Step),

@@ -1,12 +1,13 @@
 //! Beginning: with the saved session, or again.
 
-use super::run::{Loaded, Loading};
+use super::run::{Loaded, Loading, said_text};
 use super::saving::{Aside, Saver};
 use super::storage::Storage;
 use super::{Run, Worker, folder, lock};
 use crate::lesson::{Begun, Draft, Lesson, Told, lesson_with};
 use crate::link::{Notice, SaveStatus, ToPage};
 use crate::save::{CURRENT, Current, Mark, Memory, Shelf, StoreError, when_begun};
+use crate::script::{Output, Said};
 use crate::session::describe;
 use crate::view::Goal;
 use crate::web::sick;
@@ -61,6 +62,21 @@ impl Worker {
             }
             Err(error) => self.tell(&ToPage::Failed { message: format!("The scenario is wrong at {error}") }),
         }
+    }
+
+    /// Reports what the script printed and how it ended.
+    pub(super) fn tell_script_output(&self) {
+        let run = self.run.borrow();
+        let Some(session) = run.as_ref().map(Run::whole) else { return };
+        let outputs = || session.outputs().iter();
+        let line = |output: &Output| (output.time, output.text.to_string(), said_text(&output.said));
+        self.tell(&ToPage::ScriptOutput(outputs().map(line).collect()));
+        if session.stopped().is_some() {
+            // This reports the line at which it stopped.
+            return self.answer(Vec::new(), false);
+        }
+        let failed = outputs().filter(|output| matches!(output.said, Said::Failed(_))).map(|output| output.at.line);
+        self.tell(&ToPage::Notice(Notice::ScriptRan { seed: session.seed(), failed: failed.collect() }));
     }
 
     /// Begins a lesson: its run is made once to its end, and shown from where its set-up begins. Nothing of it is stored.

@@ -1,0 +1,83 @@
+//! Routes what the user drops on the page, or pastes outside a field, to the part of the page that opens it.
+
+use super::app::{App, Msg};
+use super::dialog::{import, script};
+use super::own::Own;
+use super::terminal::{self, Typing};
+use super::{clipboard, keys};
+use crate::import::FileKind;
+use crate::script::Script;
+use crate::view::{Dialog, View};
+use gloo::events::{EventListener, EventListenerOptions};
+use gloo::utils::document;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{File, FileList, HtmlInputElement};
+use yew::html::Scope;
+use yew::prelude::*;
+
+/// Listens for drops and pastes anywhere on the page.
+pub(super) fn listeners(ctx: &Context<App>) -> [EventListener; 3] {
+    let listen = |name: &'static str, handle: fn(&Event, &Scope<App>)| {
+        let (link, options) = (ctx.link().clone(), EventListenerOptions::enable_prevent_default());
+        EventListener::new_with_options(&document(), name, options, move |event| handle(event, &link))
+    };
+    [listen("dragover", dragged), listen("drop", dropped), listen("paste", pasted)]
+}
+
+/// Returns the file that was chosen in a file input, and resets the input so that the same file can be chosen again.
+pub(super) fn chosen(event: &Event) -> Option<File> {
+    let input: HtmlInputElement = event.target_dyn_into()?;
+    let file = input.files()?.get(0);
+    input.set_value("");
+    file
+}
+
+fn transferred(event: &Event, name: &str) -> Option<JsValue> {
+    let data = js_sys::Reflect::get(event, &"dataTransfer".into()).ok()?;
+    js_sys::Reflect::get(&data, &name.into()).ok()
+}
+
+fn dragged(event: &Event, _: &Scope<App>) {
+    if transferred(event, "types").is_some_and(|types| js_sys::Array::from(&types).includes(&"Files".into(), 0)) {
+        event.prevent_default();
+    }
+}
+
+fn dropped(event: &Event, link: &Scope<App>) {
+    let file = transferred(event, "files").and_then(|files| files.dyn_into::<FileList>().ok()?.get(0));
+    let Some(file) = file else { return };
+    let name = file.name().to_ascii_lowercase();
+    if name.ends_with(".lesson") {
+        link.send_message(Msg::Own(Own::Read(file.into())));
+    } else if FileKind::is_named(&name) {
+        import::read(file.into(), link.clone());
+    } else if script::is_named(&name) {
+        script::read(file.into(), link.clone());
+    } else if name.ends_with(".save") {
+        link.send_message_batch(vec![Msg::Go(View::Sandbox), Msg::Open(Dialog::Sessions), Msg::Read(file.into())]);
+    } else if event.target_dyn_into::<HtmlInputElement>().is_some_and(|input| input.type_() == "file") {
+        return;
+    } else {
+        let expected = "a script (.terra), a session (.save), a lesson (.lesson), or a config (.yml or .properties)";
+        gloo::dialogs::alert(&format!("Cannot open {}: expected {expected}.", file.name()));
+    }
+    // Otherwise the browser would leave the page to show the file.
+    event.prevent_default();
+}
+
+fn pasted(event: &Event, link: &Scope<App>) {
+    let Some(text) = clipboard::pasted(event).filter(|_| !keys::is_in_field(event)) else { return };
+    if script::starts_cluster(&text) {
+        link.send_message(Msg::Script(script::Source::pasted(text)));
+    } else if FileKind::of_text(&text).is_some() {
+        import::paste(text, link);
+    } else if terminal::focus_prompt() {
+        link.send_message(Msg::Typing(Typing::Paste(text)));
+    } else if !text.trim().is_empty() && Script::parse(&text).is_ok() {
+        // Commands without a `cluster` line may not be meant to replace the session, so ask first.
+        link.send_message(Msg::EditScript(script::Source::pasted(text)));
+    } else {
+        return;
+    }
+    event.prevent_default();
+}
