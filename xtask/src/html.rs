@@ -1,6 +1,7 @@
 //! index.html is written for Trunk: `<link data-trunk …>` elements say what belongs to the page. This reads the
 //! same elements, as far as the project uses them, so that `trunk serve` and `cargo xtask serve` cannot disagree.
 
+use crate::pack::Site;
 use anyhow::{Context, Result, bail};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -58,13 +59,15 @@ pub fn directives(html: &str) -> Result<Vec<(Range<usize>, Directive)>> {
 }
 
 /// The page as the browser gets it: the binary's element becomes the script that starts it, the others go.
-pub fn transform(html: &str) -> Result<String> {
+/// `site` must already have the binary's files.
+pub fn transform(html: &str, site: &Site) -> Result<String> {
     let mut page = String::with_capacity(html.len());
     let mut at = 0;
     for (place, directive) in directives(html)? {
         page.push_str(&html[at..place.start]);
         if let Directive::Rust { bin, .. } = directive {
-            page.push_str(&start_script(&bin));
+            let wasm = site.get(&format!("{bin}_bg.wasm")).with_context(|| format!("missing {bin}_bg.wasm"))?;
+            page.push_str(&start_script(&bin, wasm.len()));
         }
         at = place.end;
     }
@@ -72,16 +75,10 @@ pub fn transform(html: &str) -> Result<String> {
     Ok(page)
 }
 
-/// The module that starts the page's binary, with hints that fetch both files while the page is still read.
-fn start_script(bin: &str) -> String {
-    format!(
-        r#"<link rel="modulepreload" href="./{bin}.js">
-    <link rel="preload" href="./{bin}_bg.wasm" as="fetch" type="application/wasm" crossorigin>
-    <script type="module">
-      import init from "./{bin}.js";
-      init({{ module_or_path: "./{bin}_bg.wasm" }});
-    </script>"#
-    )
+/// The script that downloads and starts the page's binary, whose wasm file has `bytes` bytes.
+fn start_script(bin: &str, bytes: usize) -> String {
+    let script = include_str!("start.js").replace("BIN", bin).replace("WASM_BYTES", &bytes.to_string());
+    format!("<link rel=\"modulepreload\" href=\"./{bin}.js\">\n    <script type=\"module\">\n{script}</script>")
 }
 
 /// Puts a script at the end of the page's body.
@@ -153,8 +150,8 @@ mod tests {
 
     #[test]
     fn the_page_starts_its_binary_and_keeps_the_rest() {
-        let page = transform(PAGE).unwrap();
-        assert!(page.contains(r#"import init from "./web.js";"#));
+        let page = transform(PAGE, &Site::from([("web_bg.wasm".to_owned(), vec![0; 123])])).unwrap();
+        assert!(page.contains(r#"import("./web.js")"#) && page.contains("max: 123,"), "{page}");
         assert!(page.contains(r#"<link rel="icon" href="www/icon.svg">"#));
         assert!(!page.contains(r#"<link data-trunk rel="rust""#));
         assert!(page.ends_with("</head><body></body>"));
@@ -162,7 +159,7 @@ mod tests {
 
     #[test]
     fn an_unknown_directive_is_an_error_that_shows_it() {
-        let error = transform(r#"<link data-trunk rel="sass" href="a.scss">"#).unwrap_err();
+        let error = transform(r#"<link data-trunk rel="sass" href="a.scss">"#, &Site::new()).unwrap_err();
         assert!(format!("{error:#}").contains(r#"rel="sass""#));
     }
 

@@ -12,21 +12,58 @@ const PAGE = [FOLDER, `${FOLDER}index.html`];
 const PATHS = new Set(FILES.map(([name]) => new URL(name, location).pathname));
 /** The code lab's files are fetched, and kept, only when somebody opens it. */
 const isOfLab = (name) => name.startsWith("./lab/");
-const fresh = ([name, integrity]) => new Request(name, { cache: "reload", integrity });
+/** The cache in which the page leaves the wasm file that it downloaded. See register.js. */
+const DOWNLOADED = `${NAME} downloaded`;
 
-/** Fetches all files of this version, past the browser's HTTP cache: all are kept or none. */
+/**
+ * Returns a file of this version. It prefers the copy that the page has already downloaded, but every copy must match the
+ * build's hash: a server may be in the middle of an update, and a cache may be stale.
+ *
+ * @param {[string, string]} file Its name and its hash.
+ * @returns {Promise<Response>}
+ */
+async function load([name, integrity]) {
+  const handedOver = await caches.match(name, { cacheName: DOWNLOADED });
+  if (handedOver) {
+    const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", await handedOver.clone().arrayBuffer()));
+    if (integrity === `sha256-${btoa(String.fromCharCode(...hash))}`) return handedOver;
+  }
+  const get = async (url, cache) => {
+    const response = await fetch(url, { cache, integrity, mode: "same-origin" });
+    if (!response.ok) throw new Error(`cannot fetch ${url}: HTTP ${response.status}`);
+    return response;
+  };
+  // The page asks for most files with the version in the URL, and for icons without it.
+  const versioned = `${name}?v=${VERSION}`;
+  return get(name, "only-if-cached")
+    .catch(() => get(versioned, "force-cache"))
+    .catch(() => get(versioned, "reload"));
+}
+
+/**
+ * Returns this version's HTML. It has no hash, because hosts add lines of their own to it.
+ *
+ * @param {RequestCache} cache
+ * @returns {Promise<Response>}
+ */
+async function loadPage(cache) {
+  const page = await fetch("./", { cache });
+  const html = await page.text();
+  if (!page.ok || !html.includes(VERSION)) throw new Error(`the server's page is not of version ${VERSION}`);
+  return new Response(html, { headers: { "Content-Type": "text/html; charset=utf-8" } });
+}
+
+/** Caches every file of this version, or none of them. */
 async function install() {
   const cache = await caches.open(NAME);
   try {
-    // The browser compares each with what was built: a server may be in the middle of its update.
-    await cache.addAll(FILES.filter(([name]) => !isOfLab(name)).map(fresh));
-    const page = await fetch("./", { cache: "reload" });
-    const html = await page.text();
-    if (!page.ok || !html.includes(VERSION)) throw new Error(`the server's page is not of version ${VERSION}`);
-    await cache.put("./", new Response(html, { headers: { "Content-Type": "text/html; charset=utf-8" } }));
+    await Promise.all(FILES.filter(([name]) => !isOfLab(name)).map(async (file) => cache.put(file[0], await load(file))));
+    await cache.put("./", await loadPage("force-cache").catch(() => loadPage("reload")));
   } catch (error) {
     await caches.delete(NAME);
     throw error;
+  } finally {
+    await caches.delete(DOWNLOADED);
   }
 }
 
@@ -53,7 +90,7 @@ async function answer(request, isPage) {
   if (kept) return kept;
   const ofLab = FILES.find(([name]) => isOfLab(name) && new URL(name, location).pathname === pathname);
   if (!ofLab) return fetch(request);
-  await cache.add(fresh(ofLab));
+  await cache.put(ofLab[0], await load(ofLab));
   return cache.match(ofLab[0], { ignoreVary: true });
 }
 

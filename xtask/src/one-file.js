@@ -17,9 +17,7 @@
     const module = await WebAssembly.compile(await new Response(unpacked).arrayBuffer());
     const { Worker } = window;
     window.Worker = function (_, { name }) {
-      const worker = new Worker(source, { name });
-      worker.postMessage(module);
-      return worker;
+      return new Worker(source, { name });
     };
     await wasm_bindgen({ module_or_path: module });
   } catch (error) {

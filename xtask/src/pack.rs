@@ -92,7 +92,8 @@ fn assemble(project: &Project, html: &str, built: &Path, kind: Kind) -> Result<S
             }
         }
     }
-    site.insert("index.html".to_owned(), html::transform(html)?.into_bytes());
+    let page = html::transform(html, &site)?;
+    site.insert("index.html".to_owned(), page.into_bytes());
     site.retain(|name, _| !COMPILED_IN.iter().any(|folder| name.starts_with(folder)));
     for (name, bytes) in site.iter_mut().filter(|(name, _)| name.ends_with(".css")) {
         let sheet = std::str::from_utf8(bytes).with_context(|| format!("{name} is no text"))?;

@@ -12,7 +12,16 @@
       waiting.postMessage("take over");
     });
   };
+  /** Waits for the page's download of the wasm file, and leaves it where the service worker's install looks first. */
+  const handOver = async () => {
+    const wasm = await window["terrarium-download"];
+    const version = document.querySelector("meta[name=version]").content;
+    const name = `terrarium ${new URL("./", location).pathname} ${version}`;
+    if (!(await caches.has(name))) await (await caches.open(`${name} downloaded`)).put("./web_bg.wasm", new Response(wasm));
+  };
   const start = async () => {
+    // If that fails, the service worker downloads the file itself.
+    await handOver().catch(() => {});
     const registration = await navigator.serviceWorker.register("./sw.js");
     const follow = () => registration.installing?.addEventListener("statechange", () => look(registration));
     registration.addEventListener("updatefound", follow);
