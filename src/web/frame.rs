@@ -88,7 +88,11 @@ impl Inner {
         if playing || self.resting.get() > 0 {
             self.resting.set(self.resting.get().saturating_sub(1));
             if let Some(painter) = self.painter.borrow_mut().as_mut() {
+                let layouts = painter.layouts();
                 self.desk.with(|player| painter.paint(player, &look, ms));
+                if painter.layouts() != layouts {
+                    self.behind.set(PARTS);
+                }
             }
         }
         let behind = self.behind.get();

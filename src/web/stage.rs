@@ -3,6 +3,7 @@
 
 use super::app::{App, Msg};
 use super::choice::Choose;
+use super::paint::Painter;
 use super::zoom;
 use crate::view::{Scene, Selection, Toward};
 use wasm_bindgen::JsCast;
@@ -61,16 +62,19 @@ pub(super) fn stage(app: &App, ctx: &Context<App>) -> Html {
 /// The stage as a list, and for what it was made.
 #[derive(Default)]
 pub(super) struct Told {
-    made_for: Option<(u64, u64, Option<Selection>)>,
+    /// The layout's number, the second or the moment, the scene's version while paused, and the selection.
+    made_for: Option<(u64, u64, u64, Option<Selection>)>,
     options: Html,
 }
 
 /// The stage as a list: made again when something else is selected or has come or gone, and every second of the world
 /// while it plays; a list that changes all the time cannot be read.
 fn told(app: &App, selected: Option<&Selection>) -> Html {
-    let (now, shape) = app.desk.with(|p| (p.now(), p.shape())).unwrap_or_default();
-    let tick = if app.desk.playing() { (now / 1e6) as u64 } else { now as u64 };
-    let made_for = Some((shape, tick, selected.cloned()));
+    let (now, version) = app.desk.with(|p| (p.now(), p.version())).unwrap_or_default();
+    let (tick, version) = if app.desk.playing() { ((now / 1e6) as u64, 0) } else { (now as u64, version) };
+    // The list follows the layout, which the painter makes a frame later than the scene changes.
+    let layouts = app.canvas.painter.borrow().as_ref().map_or(0, Painter::layouts);
+    let made_for = Some((layouts, tick, version, selected.cloned()));
     let mut told = app.canvas.told.borrow_mut();
     if told.made_for != made_for {
         let all = app.canvas.reachable(&app.desk);

@@ -50,6 +50,8 @@ pub(crate) struct Painter {
     layout: Layout,
     /// What the layout was made for.
     made_for: Option<Made>,
+    /// How many layouts it has made.
+    layouts: u64,
     spots: Vec<Spot>,
     /// The ways of messages, which lie below the figure.
     below: Layer,
@@ -93,6 +95,7 @@ impl Painter {
             motion: Motion::default(),
             layout: Layout::default(),
             made_for: None,
+            layouts: 0,
             spots: Vec::new(),
             below: below?,
             figure: figure?,
@@ -136,6 +139,11 @@ impl Painter {
     /// Where things stand.
     pub(crate) fn layout(&self) -> &Layout {
         &self.layout
+    }
+
+    /// A number that changes whenever the layout does.
+    pub(crate) fn layouts(&self) -> u64 {
+        self.layouts
     }
 
     /// What is at a place of the canvas, in CSS pixels.
@@ -232,6 +240,7 @@ impl Painter {
             self.sides.forget();
             self.field.forget();
             self.made_for = Some(made);
+            self.layouts += 1;
         }
     }
 }
