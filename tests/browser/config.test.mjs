@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { begun, opened } from "./terrarium.mjs";
+import { begun, drop, opened, paste } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -13,17 +13,6 @@ const viewport = { width: 1440, height: 900 };
 const file = (name) => readFileSync(new URL(`../config/files/${name}`, import.meta.url), "utf8");
 /** @param {Page} page @param {string} name */
 const button = (page, name) => page.getByRole("button", { name, exact: true });
-
-/** Drops a file on the page. @param {Page} page @param {string} name @param {string} text */
-const drop = (page, name, text) =>
-  page.evaluate(
-    ([named, content]) => {
-      const dataTransfer = new DataTransfer();
-      dataTransfer.items.add(new File([content], named));
-      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
-    },
-    [name, text],
-  );
 
 test("a compose file that is dropped on the course opens, and can be mended", () =>
   withPage(
@@ -48,11 +37,7 @@ test("a pasted file opens, and a client's properties are checked against its clu
   withPage(
     async (page) => {
       await opened(page);
-      await page.evaluate((text) => {
-        const clipboardData = new DataTransfer();
-        clipboardData.setData("text/plain", text);
-        document.body.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
-      }, file("three-brokers.yml"));
+      await paste(page, file("three-brokers.yml"));
       await page.locator(".scen", { hasText: "Your config" }).waitFor();
       await button(page, "Go to the cluster").click();
       await button(page, "New cluster").click();

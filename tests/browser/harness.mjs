@@ -10,6 +10,25 @@ import { chromium } from "playwright-core";
 const { TERRARIUM_URL: url, CHROME_PATH: executablePath } = process.env;
 assert.ok(url && executablePath, "run this through `cargo xtask test --only browser`, or set the variables above");
 
+const DISABLED_FEATURES = [
+  // Chromium loads these pages for every new window, which takes as long as loading ours.
+  "WebUIOmniboxPopup",
+  "WebUIOmniboxAimPopup",
+  // The flag replaces Playwright's own list, so the entries that matter here are repeated.
+  "AimEnabled",
+  "AvoidUnnecessaryBeforeUnloadCheckSync",
+  "DestroyProfileOnBrowserClose",
+  "HttpsUpgrades",
+  "LensOverlay",
+  "MediaRouter",
+  "NetworkTimeServiceQuerying",
+  "OptimizationHints",
+  "PaintHolding",
+  "PreconnectToSearch",
+  "ThirdPartyStoragePartitioning",
+  "Translate",
+];
+
 // No sandbox, because a container's root has none; nothing that asks the outside world.
 const args = [
   "--no-sandbox",
@@ -19,6 +38,7 @@ const args = [
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
+  `--disable-features=${DISABLED_FEATURES}`,
 ];
 
 /** The browser stays open for the next test: to start one takes longer than many a test. Nobody says which is the last. */

@@ -38,8 +38,9 @@ function next(files, remark) {
 /**
  * Serves the built page in each of the folders.
  *
- * @param {{ folders?: string[], caching?: "max-age" | "last-modified" }} [options] `max-age`: browsers may use what they have
- *   for ten minutes without asking; `last-modified`: the server says nothing but how old a file is, and browsers guess.
+ * @param {{ folders?: string[], caching?: "max-age" | "last-modified" | "no-store" }} [options] `max-age`: browsers may use what they have
+ *   for ten minutes without asking; `last-modified`: the server says nothing but how old a file is, and browsers guess;
+ *   `no-store`: browsers may cache nothing.
  */
 export async function host({ folders = ["/"], caching = "last-modified" } = {}) {
   const first = await read(built);
@@ -47,8 +48,9 @@ export async function host({ folders = ["/"], caching = "last-modified" } = {}) 
   // Old enough for a browser to guess that it will not change today.
   let modified = Date.now() - 100 * 86_400_000;
   const broken = new Set();
-  const asked = [];
-  const server = createServer((request, response) => {
+  let stalled;
+  const [asked, sent] = [[], []];
+  const server = createServer(async (request, response) => {
     const { pathname } = new URL(request.url, "http://host");
     asked.push(pathname);
     const folder = folders.filter((folder) => pathname.startsWith(folder)).sort((a, b) => b.length - a.length)[0];
@@ -56,17 +58,30 @@ export async function host({ folders = ["/"], caching = "last-modified" } = {}) 
     if (!files.has(name) || broken.has(name)) return response.writeHead(broken.has(name) ? 503 : 404).end();
     const headers = { "Last-Modified": new Date(modified).toUTCString() };
     if (caching === "max-age") headers["Cache-Control"] = "max-age=600";
+    if (caching === "no-store") headers["Cache-Control"] = "no-store";
     // A plain server knows few types: what it does not know are just bytes.
     headers["Content-Type"] = types[name.split(".").at(-1)] ?? "application/octet-stream";
     if (Date.parse(request.headers["if-modified-since"]) >= Math.floor(modified / 1000) * 1000) {
       return response.writeHead(304, headers).end();
     }
-    response.writeHead(200, headers).end(files.get(name));
+    sent.push(name);
+    const [bytes, half] = [files.get(name), Math.floor(files.get(name).length / 2)];
+    response.writeHead(200, headers).write(bytes.subarray(0, half));
+    if (stalled?.name === name) await stalled.until;
+    response.end(bytes.subarray(half));
   });
   await new Promise((listens) => server.listen(0, "127.0.0.1", listens));
   return {
     url: `http://127.0.0.1:${server.address().port}`,
     asked,
+    /** The names of the files that were sent, once per download. */
+    sent,
+    /** Sends only half of a file until the returned function is called. */
+    stall(name) {
+      let resume;
+      stalled = { name, until: new Promise((resolve) => (resume = resolve)) };
+      return resume;
+    },
     /** From now on it serves the next version; `without`: files that its deployment has not reached yet. */
     release(remark, without = []) {
       const fresh = next(first, remark);

@@ -88,6 +88,57 @@ for (const caching of ["max-age", "last-modified"]) {
     ));
 }
 
+for (const caching of ["max-age", "last-modified", "no-store"]) {
+  test(`a first visit downloads each file once, from a server with ${caching}`, options, () =>
+    withHost(
+      async (page, server) => {
+        await opened(page);
+        await ready(page);
+        // A lesson starts a second worker.
+        await page.getByRole("button", { name: /^Start lesson 1/ }).click();
+        await page.locator(".lesson-picture").waitFor();
+        const repeated = server.sent.filter((name, at) => server.sent.indexOf(name) !== at);
+        // Only the wasm file is handed over directly. The small files go through the HTTP cache, if the server allows it.
+        assert.deepEqual(caching === "no-store" ? repeated.filter((name) => name.endsWith(".wasm")) : repeated, []);
+        assert.equal((await page.evaluate(() => caches.keys())).length, 1, "the handed-over copy is gone");
+        await page.context().setOffline(true);
+        await page.reload();
+        await page.locator(".lesson-picture").waitFor();
+      },
+      { caching, front: true, allow: [/ERR_INTERNET_DISCONNECTED \(\S*(webmanifest|icon\S*|sw\.js)/] },
+    ));
+}
+
+test("a handed-over wasm file that doesn't match the build is not cached", options, () =>
+  withHost(async (page, server) => {
+    await opened(page);
+    await ready(page);
+    server.release("second");
+    const next = await page.evaluate(async () => /const VERSION = "(\w+)"/.exec(await (await fetch("sw.js", { cache: "reload" })).text())[1]);
+    const name = `terrarium / ${next}`;
+    await page.evaluate(async (it) => (await caches.open(`${it} downloaded`)).put("./web_bg.wasm", new Response("damaged")), name);
+    assert.equal(await update(page), "installed");
+    const isValid = async (cacheName) => WebAssembly.validate(await (await caches.match("./web_bg.wasm", { cacheName })).arrayBuffer());
+    assert.equal(await page.evaluate(isValid, name), true);
+  }));
+
+test("the page shows how much is downloaded, and says so if the download fails", options, () =>
+  withHost(
+    async (page, server) => {
+      await opened(page);
+      const resume = server.stall("web_bg.wasm");
+      await page.reload({ waitUntil: "commit" });
+      await page.getByText("Downloading the simulator…").waitFor();
+      await page.locator(".download", { hasText: /^(49|50)%$/ }).waitFor();
+      resume();
+      await opened(page);
+      server.breaks("web_bg.wasm");
+      await page.reload();
+      await page.getByText("Cannot load the simulator (HTTP 503).").waitFor();
+    },
+    { caching: "no-store", serviceWorkers: "block", allow: [/503/] },
+  ));
+
 test("a version whose files are not all there yet is not taken, and the old one stays whole", options, () =>
   withHost(
     async (page, server) => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, withPage } from "./harness.mjs";
-import { opened, pausedAfter, shown, state, until } from "./terrarium.mjs";
+import { opened, paste, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 }, path: "?tab=terminal" };
 const phone = { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, path: "?tab=terminal" };
@@ -104,11 +104,7 @@ test("lines that are pasted run in turn, and the last waits to be looked at", ()
     await pausedAfter(page, 1);
     const text = "# a tutorial\n$ bin/kafka-topics.sh --create --topic quickstart \\\n    --partitions 2\n\n$ bin/kafka-topics.sh --describe --topic quickstart\nstatus";
     await line(page).focus();
-    await page.evaluate((text) => {
-      const clipboardData = new DataTransfer();
-      clipboardData.setData("text", text);
-      document.activeElement.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
-    }, text);
+    await paste(page, text);
     assert.match(await answer(page, "--describe --topic quickstart"), /PartitionCount: 2/);
     assert.equal(await blocks(page).count(), 2);
     await becomes(() => line(page).inputValue(), "status");

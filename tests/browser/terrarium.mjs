@@ -73,3 +73,22 @@ export async function begun(page, script) {
   await page.evaluate(begin, script);
   return paused(page);
 }
+
+/** Drops a file on the page. */
+export const drop = (page, name, text) =>
+  page.evaluate(
+    ([named, content]) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([content], named));
+      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+    },
+    [name, text],
+  );
+
+/** Pastes text into whatever has the focus. */
+export const paste = (page, text) =>
+  page.evaluate((content) => {
+    const clipboardData = new DataTransfer();
+    clipboardData.setData("text/plain", content);
+    document.activeElement.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
+  }, text);

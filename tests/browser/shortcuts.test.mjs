@@ -1,0 +1,81 @@
+// Typing never triggers shortcuts, and the shortcuts that are on screen work.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, withPage } from "./harness.mjs";
+import { opened, shown, state, until } from "./terrarium.mjs";
+
+const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
+const LINE = "crash broker 2";
+const tab = (page, name) => page.getByRole("tab", { name });
+
+test("typing goes to the prompt however the terminal was reached", () =>
+  withPage(async (page) => {
+    const { traceHash } = await opened(page);
+    const ways = {
+      "its tab": () => tab(page, "Terminal").click(),
+      "its empty area": () => page.locator(".tscroll").click(),
+      "one of its buttons": () => page.getByRole("button", { name: "Below", exact: true }).click(),
+      "a button elsewhere": () => page.getByRole("button", { name: "Dark theme" }).click(),
+      "its number": () => tab(page, "Tables").click().then(() => page.keyboard.press("8")),
+      "an arrow key": () => tab(page, "Tables").click().then(() => page.keyboard.press("ArrowRight")),
+      "a reload": () => page.reload().then(() => opened(page)),
+    };
+    for (const [way, reach] of Object.entries(ways)) {
+      await reach();
+      await page.locator("#line").waitFor();
+      await page.keyboard.type(LINE);
+      assert.equal(await page.locator("#line").inputValue(), LINE, way);
+      await page.locator("#line").fill("");
+    }
+    assert.equal((await state(page)).traceHash, traceHash);
+    await page.keyboard.type(`${LINE}\n`);
+    await until(page, (it) => it.scene.brokers[1].process === "down");
+    assert.equal(await page.locator(".term > li").count(), 1);
+  }, still));
+
+test("letters don't change a cluster that is hidden or behind a dialog", () =>
+  withPage(
+    async (page) => {
+      const { traceHash } = await opened(page);
+      await page.keyboard.type("bxr");
+      await page.getByRole("button", { name: "Open the sandbox" }).click();
+      await page.getByRole("button", { name: "New cluster" }).click();
+      await page.getByRole("heading", { name: "New cluster" }).click();
+      await page.keyboard.type("bxr");
+      await page.keyboard.press("Escape");
+      await page.getByRole("button", { name: "Code lab" }).click();
+      await page.locator(".code button").first().focus();
+      await page.keyboard.type("bxr");
+      await page.evaluate(() => window.terrarium.save());
+      assert.equal((await state(page)).traceHash, traceHash);
+    },
+    { ...still, front: true },
+  ));
+
+test("in a lesson's task, typing goes to the prompt", () =>
+  withPage(
+    async (page) => {
+      await page.locator(".lesson[data-state=task] #line").waitFor();
+      await page.locator(".lesson-body h1").click();
+      await page.keyboard.type(LINE);
+      assert.equal(await page.locator("#line").inputValue(), LINE);
+      assert.equal(await page.locator(".term > li").count(), 0);
+    },
+    { ...still, path: "?lesson=6.1&step=task" },
+  ));
+
+test("the shortcuts in an open menu work, and no others do", () =>
+  withPage(async (page) => {
+    await opened(page);
+    const processes = async () => (await state(page)).scene.brokers.map((it) => it.process).sort();
+    for (const [key, expected] of [["z", "paused"], ["z", "running"], ["X", "down"]]) {
+      await page.getByRole("button", { name: "More", exact: true }).click();
+      await page.getByRole("menu").waitFor();
+      await shown(page);
+      await page.keyboard.press("b");
+      await page.keyboard.press(key);
+      await page.getByRole("menu").waitFor({ state: "detached" });
+      await becomes(processes, [expected, "running", "running"]);
+    }
+  }, still));

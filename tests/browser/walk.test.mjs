@@ -1,0 +1,272 @@
+// A seeded random walk through every view, tab, dialog, and way to switch sessions, by clicking. After each click, the stage
+// must be drawn and must match a fresh load of the same state. To try another walk, set WALK_SEED.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
+import { becomes, withPage } from "./harness.mjs";
+import { opened, paused, shown } from "./terrarium.mjs";
+
+const SEED = Number(process.env.WALK_SEED ?? 1);
+const MOST_CLICKS = 400;
+// With reduced motion, nothing plays until it's asked to, so every picture is a function of the state.
+const options = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
+
+const MANY_PARTITIONS = `cluster --brokers 3
+kafka-topics.sh --create --topic orders --partitions 48 --replication-factor 3
+registry
+run 2s
+`;
+
+// Every move is looked up after every click, and lookups by role are too slow for that.
+const css = (selector, hasText) => (page) => page.locator(selector, { hasText });
+const button = (name) => (page) => page.locator(`button[aria-label="${name}"], button:text-is("${name}"), button:has(> span:text-is("${name}"))`);
+const tab = (name) => css(`[role=tab]:text-is("${name}")`);
+const scenario = (title) => css(".dialog .scenario b", new RegExp(`^${title}$`));
+const query = (page) => new URL(page.url()).searchParams;
+
+/**
+ * Everything the walk can click: a name, a locator, and these options.
+ *
+ * - `via`: the move that leads to it. The default is the sandbox.
+ * - `any`: click any of the matches instead of the first.
+ * - `act`: what to do instead of a plain click.
+ * - `unsaved`: a reload drops its effect by design, so the fresh page repeats the click.
+ */
+const MOVES = [
+  // Views.
+  ["sandbox", css(".course button, .topbar button", /^(Open the sandbox|Sandbox)$/), { via: null }],
+  ["course", css(".topbar button", /^Course$/), { via: "lesson" }],
+  ["back", css("body"), { via: null, act: (page) => page.goBack() }],
+  ["code lab", css("button", /^(Code lab|Run your own code)$/)],
+  ["lesson", css(".modules li button"), { via: "back", any: true }],
+  ["lesson: next", css(".lesson:is([data-state=set-up], [data-state=bet]) .big.primary"), { via: "lesson", unsaved: true }],
+  ["lesson: predict", css(".lesson[data-state=bet] [role=radio]"), { via: "lesson: next", unsaved: true }],
+  ["handout", css(".modules button[aria-label='Print module 1']"), { via: "back" }],
+  ["class results", button("For teachers: results of a class"), { via: "back" }],
+  ["lesson maker", button("Make a lesson of it"), { via: "sessions", act: makeLesson }],
+  ["presentation", css(".topbar .hall")],
+  ["comparison", button("Beside KRaft"), { via: "ZooKeeper scenario" }],
+  ["theme", css(".topbar button", "Theme")],
+  // Tabs.
+  ...["Timeline", "Event log", "Messages", "Groups", "Records", "Metrics", "Tables", "Terminal"].map((name) => [name, tab(name)]),
+  ["ZooKeeper", tab("ZooKeeper"), { via: "ZooKeeper scenario" }],
+  ["Applications", tab("Applications"), { via: "Streams scenario" }],
+  ["Schemas", tab("Schemas"), { via: "run script" }],
+  ["terminal below", button("Below"), { via: "Terminal" }],
+  ["terminal right", button("Right"), { via: "Terminal" }],
+  // Dialogs.
+  ["sessions", css(".topbar .scen")],
+  ["new cluster", button("New cluster")],
+  ["share", css(".frame .topbar button", "Share")],
+  ["terms", css(".frame .topbar button", "Terms")],
+  ["keys", css(".topbar .map")],
+  ["guarantees", css(".laws-chip")],
+  ["history check", css(".dialog button", "Judge the history"), { via: "guarantees" }],
+  ["explorer", css(".dialog button", "Find what breaks it"), { via: "guarantees" }],
+  ["breakpoints", button("Breakpoints")],
+  ["rebalance comparison", css("button", "Compare how groups rebalance"), { via: "Groups" }],
+  ["what-if", button("What if …?")],
+  ["branches", button("Branches"), { via: "branch" }],
+  ["new", css(".tools button", "New…")],
+  ["configs", css(".insp .wide[aria-haspopup=dialog]"), { via: "Timeline" }],
+  ["import", button("Bring your config"), { via: "new cluster" }],
+  ["export", button("Take it home"), { via: "sessions" }],
+  ["script", button("Open a script"), { via: "new cluster" }],
+  ["close dialog", css(".dialog .acts button", /^(Close|Cancel)$/)],
+  // Session switches.
+  ["failover scenario", scenario("The leader dies"), { via: "new cluster" }],
+  ["first scenario", scenario("First light"), { via: "new cluster" }],
+  ["ZooKeeper scenario", scenario("With ZooKeeper: a leader dies"), { via: "new cluster" }],
+  ["Streams scenario", scenario("A word count survives a crash"), { via: "new cluster" }],
+  ["run script", css(".dialog textarea[aria-label=Script]"), { via: "script", act: runScript }],
+  ["keep a copy", button("Keep a copy"), { via: "sessions" }],
+  ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "sessions" }],
+  ["undo", button("Undo the last command")],
+  // Time and the cluster.
+  ["play", button("Play"), { act: playAMoment }],
+  ["previous event", button("Previous event worth stopping at")],
+  ["next event", button("Next event worth stopping at")],
+  ["branch", css(".tools button", "Add Broker"), { act: addInThePast }],
+  ["crash", css(".tools button", "Crash")],
+  ["menu", css(".tools .more")],
+  ["menu entry", css(".menu .entry"), { via: "menu", any: true }],
+  ["zoom in", button("Zoom in")],
+  ["zoom out", button("Zoom out"), { via: "zoom in" }],
+].map(([name, find, more]) => ({ name, find, via: "sandbox", ...more }));
+
+async function makeLesson(page, make) {
+  await make.click();
+  await page.waitForURL(/make=/);
+}
+
+async function addInThePast(page, add) {
+  await button("Previous event worth stopping at")(page).click();
+  await paused(page);
+  await add.click();
+}
+
+async function runScript(page, field) {
+  await field.fill(MANY_PARTITIONS);
+  await button("Run the script")(page).click();
+  await page.getByText("The script ran with seed 1.").waitFor();
+}
+
+async function playAMoment(page, play) {
+  await play.click();
+  await page.waitForTimeout(300);
+  await page.locator(".transport [aria-label=Pause]").click();
+}
+
+/** Returns a function that draws whole numbers below its argument (mulberry32). */
+function generator(seed) {
+  let state = seed;
+  return (below) => {
+    state = (state + 0x6d2b79f5) | 0;
+    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
+    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
+    return ((mixed ^ (mixed >>> 14)) >>> 0) % below;
+  };
+}
+
+/** What the stage shows, or null if a view that should have one shows nothing. */
+const stage = (page) =>
+  page.evaluate(() => {
+    const fingerprint = (canvas) => {
+      if (canvas.height === 0) return "empty";
+      const pixels = new Uint32Array(canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data.buffer);
+      if (!pixels.some(Boolean)) return "empty";
+      let hash = 0;
+      for (let at = 0; at < pixels.length; at += 1) hash = (Math.imul(hash, 31) + pixels[at]) | 0;
+      return `${canvas.width}x${canvas.height} ${hash}`;
+    };
+    const all = (selector) => [...document.querySelectorAll(selector)];
+    if (document.querySelector(".glass")) {
+      // The first and last canvases show which connections were busy lately, which depends on what was played.
+      const [brokers, tiles, clients] = all(".glass canvas").slice(1, 4).map(fingerprint);
+      const listed = all(".glass [role=option]").map((option) => option.textContent);
+      const panel = all("#panel[aria-labelledby=tab-tables], #panel[aria-labelledby=tab-records]").map((it) => it.textContent);
+      return brokers === "empty" ? null : { brokers, tiles, clients, listed, panel };
+    }
+    if (document.querySelector(".course, .handout")) return { heading: document.querySelector("h1")?.textContent };
+    const pictures = all(".topic-picture, .picture-of-hall").map((it) => it.textContent);
+    const canvases = all(".its-cluster canvas:nth-child(2)").map(fingerprint).filter((it) => it !== "empty");
+    return pictures.length + canvases.length > 0 ? { pictures, canvases } : null;
+  });
+
+/** Waits until the stage is drawn and has stopped changing, and returns it. */
+async function drawn(page) {
+  const until = Date.now() + 45_000;
+  for (let before = null; Date.now() < until; ) {
+    await shown(page);
+    const now = await stage(page);
+    if (now && isDeepStrictEqual(now, before)) return now;
+    before = now;
+  }
+  return assert.fail("the stage is blank");
+}
+
+/** Notices and hints take room from the stage, and a reload doesn't bring them back. */
+async function dismissMessages(page) {
+  const close = page.locator("button[aria-label^='Put this']");
+  while ((await close.count()) > 0) {
+    await close.first().dispatchEvent("click");
+    await shown(page);
+  }
+  if ((await page.locator(".hint").count()) > 0) await page.keyboard.press("Escape");
+}
+
+const zoomLevel = (page) => page.evaluate(() => document.querySelector(".glass canvas")?.style.width);
+
+/** Loads the page's address in `fresh`, which is in another browser profile, with a copy of its storage. */
+async function loadFresh(fresh, page, unsaved) {
+  await page.evaluate(() => window.terrarium.save());
+  // This closes the previous load's database.
+  await fresh.goto(new URL("www/icon.svg", page.url()).href);
+  await fresh.context().setStorageState(await page.context().storageState({ indexedDB: true }));
+  await fresh.goto(page.url());
+  await drawn(fresh);
+  for (const { find } of unsaved) {
+    await find(fresh).first().click();
+    await drawn(fresh);
+  }
+  while ((await zoomLevel(fresh)) !== (await zoomLevel(page))) {
+    await button("Zoom in")(fresh).dispatchEvent("click");
+    await shown(fresh);
+  }
+  return drawn(fresh);
+}
+
+/** The moves that a user can make now, each with its targets. */
+async function available(page) {
+  const look = async (move) => {
+    const targets = move.find(page).filter({ visible: true });
+    const countUsable = (all) => all.filter((it) => !it.disabled && (document.querySelector(".dialog, .menu") ?? document).contains(it)).length;
+    if (move.name !== "back") return { move, targets, count: await targets.evaluateAll(countUsable) };
+    // Going back from the course could leave the page, and a menu isn't in the browser's history.
+    return { move, targets, count: (await page.locator(".hero, .menu").count()) > 0 ? 0 : 1 };
+  };
+  return (await Promise.all(MOVES.map(look))).filter(({ count }) => count > 0);
+}
+
+/** Usually picks a move that is new, or that leads to a new one, so that the walk reaches everything soon. */
+function pick(moves, missing, draw) {
+  const wanted = new Set();
+  for (let name of missing) {
+    while (name && !moves.some(({ move }) => move.name === name)) name = MOVES.find((move) => move.name === name).via;
+    wanted.add(name);
+  }
+  const useful = moves.filter(({ move }) => wanted.has(move.name));
+  const candidates = useful.length > 0 && draw(6) > 0 ? useful : moves;
+  return candidates[draw(candidates.length)];
+}
+
+/** What decides the picture. Clicks that leave it unchanged don't need another fresh load. */
+async function identity(page, unsaved) {
+  const address = new URL(page.url());
+  if (!address.searchParams.get("dialog")?.startsWith("compare")) address.searchParams.delete("dialog");
+  if (!["tables", "records"].includes(address.searchParams.get("tab"))) address.searchParams.delete("tab");
+  const rest = await page.evaluate(() => {
+    const { seed, traceHash, time, branches } = window.terrarium.state() ?? {};
+    const terminal = document.querySelector(".frame")?.className;
+    return [seed, traceHash, time, branches, terminal, document.documentElement.dataset.theme];
+  });
+  return JSON.stringify([address.search, rest, await zoomLevel(page), unsaved.map(({ name }) => name)]);
+}
+
+test(`a random walk by clicking always shows what a fresh load shows (seed ${SEED})`, (t) =>
+  withPage(
+    async (page) => {
+      page.on("dialog", (dialog) => dialog.accept("A copy"));
+      await opened(page);
+      const fresh = await page.context().browser().newPage(options);
+      t.after(() => fresh.close());
+      const draw = generator(SEED);
+      const missing = new Set(MOVES.map(({ name }) => name));
+      const [path, known] = [[], new Map()];
+      let unsaved = [];
+      while (missing.size > 0) {
+        assert.ok(path.length < MOST_CLICKS, `never reached: ${[...missing].join(", ")}`);
+        const { move, targets, count } = pick(await available(page), missing, draw);
+        const target = targets.nth(move.any ? draw(count) : 0);
+        path.push(move.name);
+        missing.delete(move.name);
+        try {
+          const before = query(page).get("lesson");
+          await (move.act ? move.act(page, target) : target.click());
+          await paused(page);
+          await drawn(page);
+          await dismissMessages(page);
+          if (query(page).get("lesson") !== before) unsaved = [];
+          if (move.unsaved) unsaved.push(move);
+          const key = await identity(page, unsaved);
+          if (!known.has(key)) known.set(key, await loadFresh(fresh, page, unsaved));
+          await becomes(() => stage(page), known.get(key));
+        } catch (error) {
+          throw new Error(`at ${page.url()} after: ${path.join(" > ")}\n${error.message}`, { cause: error });
+        }
+      }
+      t.diagnostic(`${path.length} clicks, ${known.size} fresh loads`);
+    },
+    { ...options, front: true, path: "?course&seed=1" },
+  ));
