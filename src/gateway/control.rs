@@ -32,6 +32,8 @@ pub(super) enum Asked {
     End,
     /// A command longer than any script.
     TooLong,
+    /// An HTTP or HTTPS request. Any web page can make a browser send one here, with commands in its body.
+    Http,
 }
 
 impl Control {
@@ -82,6 +84,9 @@ impl Control {
     /// The next command. `scratch` is room to read into.
     pub(super) fn next_command(&mut self, scratch: &mut [u8]) -> Asked {
         loop {
+            if looks_like_http(&self.read) {
+                return Asked::Http;
+            }
             if let Some(command) = take_command(&mut self.read) {
                 return command.map_or_else(Asked::Refused, Asked::Command);
             }
@@ -102,6 +107,20 @@ impl Control {
             }
         }
     }
+}
+
+/// Whether `read` starts with an HTTP request line, a `Host` header, or a TLS handshake. No command starts that way.
+///
+/// Only the first line of a command is checked, so a here-document or `input` can still carry HTTP text as data.
+fn looks_like_http(read: &[u8]) -> bool {
+    const TLS_HANDSHAKE: [u8; 2] = [0x16, 0x03];
+    let line = read.split(|byte| *byte == b'\n').next().unwrap_or_default().trim_ascii();
+    let mut words = line.split(|byte| *byte == b' ');
+    let first = words.next().unwrap_or_default();
+    let is_method = first.iter().all(u8::is_ascii_uppercase);
+    let is_request_line = is_method && words.any(|word| word.starts_with(b"/") || word.starts_with(b"HTTP/"));
+    let is_host_header = line.get(..5).is_some_and(|name| name.eq_ignore_ascii_case(b"host:"));
+    is_request_line || is_host_header || read.starts_with(&TLS_HANDSHAKE)
 }
 
 /// Takes the first whole command out of what was read: a line, or more where it goes on. Blank lines and comments are

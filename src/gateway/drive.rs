@@ -596,7 +596,7 @@ impl Driver {
                 }
                 Asked::Refused(refusal) => control.answer(&Err(refusal)),
                 Asked::Nothing => return,
-                Asked::End => return self.part_control(token),
+                Asked::End | Asked::Http => return self.part_control(token),
                 Asked::TooLong => {
                     let message = "a command longer than any script".to_owned();
                     control.answer(&Err(Refusal { message, column: 1 }));

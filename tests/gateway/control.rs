@@ -192,3 +192,37 @@ fn a_command_without_end_is_refused() {
     control.send("yyyyyyyyyyyyy");
     assert_eq!(control.answer()["error"]["message"], "a command longer than any script");
 }
+
+#[test]
+fn http_requests_close_the_connection_and_run_nothing() {
+    let (_gateway, address) = gateway();
+    let body = "\nkafka-topics.sh --create --topic from-a-page\n";
+    let heads = [
+        "POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: text/plain\r\n\r\n",
+        "POST /?q=\"<<END HTTP/1.0\r\n\r\n",
+        "OPTIONS * HTTP/1.1\r\n\r\n",
+        "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
+        "GET /\r\n",
+        "host: 127.0.0.1\r\n\r\n",
+        "\x16\x03\x01\x02\x00\n",
+    ];
+    for head in heads {
+        let mut control = Control::connect(address);
+        control.send(&format!("{head}{body}"));
+        let mut line = String::new();
+        match control.lines.read_line(&mut line) {
+            Ok(_) => assert_eq!(line, "", "{head:?}"),
+            Err(error) => assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset, "{head:?}"),
+        }
+    }
+    assert_eq!(Control::connect(address).ask("kafka-topics.sh --list")["ok"]["out"], "orders\n");
+}
+
+#[test]
+fn a_command_can_carry_http_text_as_data() {
+    let (_gateway, address) = gateway();
+    let mut control = Control::connect(address);
+    let written = control.ask("kafka-console-producer.sh --topic orders <<END\nGET / HTTP/1.1\nHost: shop\nEND");
+    assert_eq!(written["ok"]["exit"], 0, "{written}");
+    assert_eq!(control.ask("show leo(orders-0)")["ok"]["value"], 2);
+}
