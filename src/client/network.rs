@@ -224,6 +224,20 @@ impl<T: Clone> NetworkClient<T> {
         events
     }
 
+    /// Blocks in `poll` (see [`network::NetworkClient::block`]), unless a metadata refresh is waiting for a node. In that
+    /// case, Java's `poll` returns every `reconnect.backoff.ms`.
+    pub(super) fn block(&mut self, now: SimTime) {
+        if self.metadata_in_flight || self.due_at() > now {
+            self.net.block(now);
+        }
+    }
+
+    /// Returns from a blocking `poll`, and fails the requests that have expired in the meantime.
+    pub(super) fn unblock(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
+        let told = self.net.unblock(ctx);
+        self.sort(told, ctx)
+    }
+
     /// Keeps what concerns metadata, and hands on the rest.
     fn sort(&mut self, told: Vec<network::NetEvent<Purpose<T>>>, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
         let sorted = |event| match event {

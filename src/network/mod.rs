@@ -107,6 +107,8 @@ pub struct NetworkClient<T> {
     login_failure: Option<Box<LoginFailure>>,
     /// The nodes that have told it to wait, and until when.
     throttled: SortedMap<NodeId, SimTime>,
+    /// Expired requests go unnoticed until this time. See [`NetworkClient::block`].
+    blocked_until: SimTime,
 }
 
 #[derive(Clone, Debug)]
@@ -163,6 +165,7 @@ impl<T: Clone> NetworkClient<T> {
             transaction_version: None,
             login_failure: None,
             throttled: SortedMap::new(),
+            blocked_until: SimTime::ZERO,
         }
     }
 
@@ -268,11 +271,28 @@ impl<T: Clone> NetworkClient<T> {
         events
     }
 
+    /// Starts a `poll` that blocks for up to `request.timeout.ms`.
+    ///
+    /// Java's `NetworkClient` has no timer for a request. It only looks for expired requests when `poll` returns, so it can
+    /// notice one up to a full `request.timeout.ms` late.
+    pub fn block(&mut self, now: SimTime) {
+        self.blocked_until = now + self.config.request_timeout + PATIENCE;
+    }
+
+    /// Returns from the `poll` that [`NetworkClient::block`] started, and fails the requests that have expired.
+    pub fn unblock(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetEvent<T>> {
+        let mut events = Vec::new();
+        if std::mem::take(&mut self.blocked_until) > ctx.now() {
+            self.time_out(ctx, &mut events);
+        }
+        events
+    }
+
     /// When it wants to be woken.
     pub fn next_deadline(&self) -> Option<SimTime> {
         let deadlines = self.nodes.values().map(|node| match node.link {
             Link::Connecting { deadline, .. } => Some(deadline),
-            _ => node.in_flight.front().map(|request| request.deadline),
+            _ => node.in_flight.front().map(|request| request.deadline.max(self.blocked_until)),
         });
         deadlines.fold(self.throttled.values().min().copied(), earlier)
     }
@@ -447,7 +467,7 @@ impl<T: Clone> NetworkClient<T> {
         let now = ctx.now();
         let late = |node: &Node<T>| match node.link {
             Link::Connecting { deadline, .. } => deadline <= now,
-            _ => node.in_flight.front().is_some_and(|request| request.deadline <= now),
+            _ => node.in_flight.front().is_some_and(|request| request.deadline.max(self.blocked_until) <= now),
         };
         if !self.nodes.values().any(late) {
             return;

@@ -307,19 +307,23 @@ impl Producer {
         let mut wake = !woken || self.net.is_throttled() || self.sender_at.is_some_and(|at| at <= ctx.now());
         for event in self.net.handle(input, ctx) {
             wake = true;
-            match event {
-                NetEvent::Metadata => {}
-                NetEvent::LoginFailed(failure) => self.login_failed(&failure, ctx),
-                NetEvent::Response(tied, response) => match (tied, &response.body) {
-                    (Tied::Produce(sent), ResponseKind::Produce(body)) => self.answered(&sent, body, ctx),
-                    (Tied::Transactional(request), body) => self.transaction_answered(request, body, ctx),
-                    (_, other) => panic!("a response of another kind than its request: {other:?}"),
-                },
-                NetEvent::Failed(Tied::Produce(sent), error) => self.unanswered(&sent, error, ctx),
-                NetEvent::Failed(Tied::Transactional(request), _) => self.transaction_unanswered(request),
-            }
+            self.handle_event(event, ctx);
         }
         self.act(wake, ctx);
+    }
+
+    fn handle_event(&mut self, event: NetEvent<Tied>, ctx: &mut Ctx<'_>) {
+        match event {
+            NetEvent::Metadata => {}
+            NetEvent::LoginFailed(failure) => self.login_failed(&failure, ctx),
+            NetEvent::Response(tied, response) => match (tied, &response.body) {
+                (Tied::Produce(sent), ResponseKind::Produce(body)) => self.answered(&sent, body, ctx),
+                (Tied::Transactional(request), body) => self.transaction_answered(request, body, ctx),
+                (_, other) => panic!("a response of another kind than its request: {other:?}"),
+            },
+            NetEvent::Failed(Tied::Produce(sent), error) => self.unanswered(&sent, error, ctx),
+            NetEvent::Failed(Tied::Transactional(request), _) => self.transaction_unanswered(request),
+        }
     }
 
     /// Lets the application and the sender go on; the sender only if something is to be done.
@@ -332,6 +336,9 @@ impl Producer {
                 break;
             }
             let available = self.accumulator.available_memory();
+            for event in self.net.unblock(ctx) {
+                self.handle_event(event, ctx);
+            }
             self.run_sender(ctx);
             // What was given up may have made room for others.
             wake = !self.sends.is_empty() && self.accumulator.available_memory() > available || self.has_answer();

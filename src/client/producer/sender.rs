@@ -78,6 +78,7 @@ impl Producer {
                 next = earlier(next, self.net.retry_at(node));
             }
         }
+        let has_ready_node = !requests.is_empty();
         requests.retain(|(_, batches): &(_, Vec<BatchId>)| !batches.is_empty());
         for id in requests.iter().flat_map(|(_, batches)| batches) {
             let partition = self.accumulator.batches.get(*id).partition.clone();
@@ -92,6 +93,10 @@ impl Producer {
         let sent = !prepared.is_empty();
         prepared.into_iter().for_each(|(node, (sent, data))| self.send_request(node, sent, data, ctx));
         self.sender_at = earlier(next, next_expiry);
+        // While any node is ready, Java's sender polls with a timeout of zero.
+        if !has_ready_node && !expired {
+            self.net.block(ctx.now());
+        }
         sent || expired
     }
 
