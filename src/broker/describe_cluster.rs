@@ -13,8 +13,7 @@ impl Broker {
     pub(super) fn describe_cluster(&self, pending: &Pending, request: &DescribeClusterRequest) -> Served {
         if pending.version >= 1 && request.endpoint_type != BROKERS {
             let message = StrBytes::from_static_str(
-                "The given endpoint type is not supported yet: the request was sent to a broker, but asks for \
-                 controllers.",
+                "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER",
             );
             let refused = DescribeClusterResponse::default()
                 .with_error_code(ErrorCode::MISMATCHED_ENDPOINT_TYPE.0)

@@ -72,7 +72,7 @@ impl Controller {
         let mut records = Vec::new();
         let mut create = |asked: &AclCreation| {
             let acl = to_create(asked);
-            let result = AclCreationResult::default().with_error_message(None);
+            let result = AclCreationResult::default();
             if let Err(refused) = check(&acl) {
                 return result.with_error_code(refused.error.0).with_error_message(refused.text());
             }
@@ -143,7 +143,7 @@ impl Controller {
                 ),
             }
         }
-        DescribeAclsResponse::default().with_error_message(None).with_resources(resources)
+        DescribeAclsResponse::default().with_resources(resources)
     }
 }
 
@@ -204,6 +204,10 @@ fn check(acl: &Acl) -> Result<(), ApiError> {
         Acl { permission: AclPermission::Unknown | AclPermission::Any, .. } => {
             invalid(format!("Invalid permissionType {}", permission.name()))
         }
+        _ if !acl.principal.contains(':') => invalid(format!(
+            "Could not parse principal from `{}` (no colon is present separating the principal type from the principal name)",
+            &*acl.principal
+        )),
         _ => Ok(()),
     }
 }

@@ -262,7 +262,7 @@ impl Controller {
     fn check_resource_exists(&self, kind: ResourceType, name: &str) -> Result<(), ApiError> {
         match kind {
             ResourceType::Topic if self.topics.by_name(name).is_none() => {
-                Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.into())
+                Err(ApiError::new(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, format!("The topic '{name}' does not exist.")))
             }
             ResourceType::Broker if !name.is_empty() => {
                 let registered = name.parse().is_ok_and(|id| self.brokers.has_node(id));

@@ -39,7 +39,8 @@ impl Controller {
             results.push(refused(topic, ApiError::new(ErrorCode::INVALID_REQUEST, "Duplicate topic name.")));
         }
         for topic in request.topics.iter().filter(|topic| !is_twice(topic)) {
-            results.push(match self.add_partitions(topic, records.len(), quota, random) {
+            let in_time = self.check_deadline(request.timeout_ms);
+            results.push(match in_time.and_then(|()| self.add_partitions(topic, records.len(), quota, random)) {
                 Ok(mut added) => {
                     records.append(&mut added);
                     CreatePartitionsTopicResult::default().with_name(topic.name.clone()).with_error_message(None)
@@ -154,7 +155,8 @@ impl Controller {
             }
             let answer = DeletableTopicResult::default().with_name(topic.name.clone()).with_topic_id(topic.topic_id);
             let twice = asked[at + 1..].iter().any(same);
-            let found = check_named_once(topic, twice).and_then(|()| self.find_to_delete(topic, &asked));
+            let checked = check_named_once(topic, twice).and_then(|()| self.check_deadline(request.timeout_ms));
+            let found = checked.and_then(|()| self.find_to_delete(topic, &asked));
             let found = found.and_then(|found| quota.take(found.partitions.len()).map(|()| found));
             responses.push(match found {
                 Ok(found) => {

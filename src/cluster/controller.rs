@@ -8,6 +8,7 @@ use super::{
     AclControl, ClientQuotas, ClusterControl, ConfigControl, Outcome, PlacementRandom, ReplicationControl, ResourceType,
 };
 use crate::base::SortedMap;
+use crate::wire::ErrorCode;
 use crate::wire::metadata_records::{MetadataRecord, ProducerIdsRecord};
 use std::sync::Arc;
 use uuid::Uuid;
@@ -74,6 +75,7 @@ pub struct Controller {
     /// What decides by the ACLs, if the node's file names it.
     pub(super) authorizer: Option<Arc<Authorizer>>,
     next_producer_id: i64,
+    pub(super) is_on_zookeeper: bool,
 }
 
 impl Controller {
@@ -90,7 +92,19 @@ impl Controller {
             configs: ConfigControl::default(),
             topics: ReplicationControl::default(),
             next_producer_id: 0,
+            is_on_zookeeper: false,
         }
+    }
+
+    /// Checks that a request with this `TimeoutMs` still has time left when the controller gets to it.
+    ///
+    /// A KRaft controller drops an operation whose deadline passes while it's queued, which always happens with a timeout of
+    /// zero or less. In ZooKeeper mode the operation runs anyway, and the timeout only limits the wait for its result.
+    ///
+    /// # Errors
+    /// REQUEST_TIMED_OUT.
+    pub fn check_deadline(&self, timeout_ms: i32) -> Result<(), ApiError> {
+        if timeout_ms > 0 || self.is_on_zookeeper { Ok(()) } else { Err(ErrorCode::REQUEST_TIMED_OUT.into()) }
     }
 
     /// The features' levels.

@@ -36,7 +36,9 @@ impl Controller {
         let accepted = || request.topics.iter().filter(|topic| !is_twice(topic) && !is_internal(topic));
         let excessive = accepted().map(|topic| self.asked_partitions(topic)).sum::<i64>() > MAX_PARTITIONS_PER_BATCH;
         for topic in accepted() {
-            let created = if excessive {
+            let created = if let Err(expired) = self.check_deadline(request.timeout_ms) {
+                Err(expired)
+            } else if excessive {
                 let message = "Excessively large number of partitions per request.";
                 Err(ApiError::new(ErrorCode::POLICY_VIOLATION, message))
             } else {

@@ -20,6 +20,7 @@ impl Controller {
     /// The metadata of a node in ZooKeeper mode that has heard nothing yet.
     pub fn on_zookeeper(settings: ControllerSettings) -> Self {
         let mut metadata = Self::new(settings);
+        metadata.is_on_zookeeper = true;
         let level = MetadataVersion::from_name(RULES_OF).expect("Kafka has this level");
         metadata.features.replay(&FeatureLevelRecord { name: text(MetadataVersion::FEATURE), feature_level: level.0 });
         metadata

@@ -7,9 +7,10 @@ use crate::network::{Pending, envelope};
 use crate::quorum::{RaftManager, Replica, Turn};
 use crate::wire::acl::Caller;
 use crate::wire::messages::{
-    AllocateProducerIdsResponse, AlterPartitionResponse, AssignReplicasToDirsResponse, BrokerHeartbeatRequest,
-    BrokerHeartbeatResponse, BrokerRegistrationRequest, BrokerRegistrationResponse, ControllerRegistrationRequest,
-    ControllerRegistrationResponse, EnvelopeResponse, UnregisterBrokerResponse, UpdateFeaturesRequest,
+    AllocateProducerIdsResponse, AlterPartitionReassignmentsResponse, AlterPartitionResponse,
+    AssignReplicasToDirsResponse, BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest,
+    BrokerRegistrationResponse, ControllerRegistrationRequest, ControllerRegistrationResponse, EnvelopeResponse,
+    UnregisterBrokerResponse, UpdateFeaturesRequest,
 };
 use crate::wire::metadata_records::{ControllerEndpoint, ControllerFeature, RegisterControllerRecord};
 use crate::wire::quota::CONTROLLER_MUTATION_RATE;
@@ -143,12 +144,22 @@ impl QuorumController {
             RequestKind::CreatePartitions(body) => {
                 Ok(state.create_partitions(body, quota, node.ctx.rng()).map(ResponseKind::CreatePartitions))
             }
-            RequestKind::ElectLeaders(body) => Ok(state.elect_leaders(body)?.map(ResponseKind::ElectLeaders)),
+            RequestKind::ElectLeaders(body) => {
+                // Kafka never queues a request with an empty list, so it can't time out.
+                if body.topic_partitions.as_ref().is_none_or(|topics| !topics.is_empty()) {
+                    state.check_deadline(body.timeout_ms)?;
+                }
+                Ok(state.elect_leaders(body)?.map(ResponseKind::ElectLeaders))
+            }
             RequestKind::AlterConfigs(body) => Ok(state.alter_configs(body).map(ResponseKind::AlterConfigs)),
             RequestKind::IncrementalAlterConfigs(body) => {
                 Ok(state.incremental_alter_configs(body).map(ResponseKind::IncrementalAlterConfigs))
             }
+            RequestKind::AlterPartitionReassignments(body) if body.topics.is_empty() => {
+                Ok(Outcome::unchanged(AlterPartitionReassignmentsResponse::default().into()))
+            }
             RequestKind::AlterPartitionReassignments(body) => {
+                state.check_deadline(body.timeout_ms)?;
                 Ok(state.alter_partition_reassignments(body).map(ResponseKind::AlterPartitionReassignments))
             }
             RequestKind::ListPartitionReassignments(body) => {

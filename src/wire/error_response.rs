@@ -25,7 +25,10 @@ use kafka_protocol::protocol::StrBytes;
 /// For a request that no controller answers.
 pub fn error_response(request: &RequestKind, version: i16, error: ErrorCode, message: Option<&str>) -> ResponseKind {
     let code = error.0;
-    let text = || Some(StrBytes::from_string(message.map_or_else(|| error.message().to_owned(), str::to_owned)));
+    // Kafka sends these two with a null message (`ApiError.fromThrowable`).
+    let has_default = !matches!(error, ErrorCode::REQUEST_TIMED_OUT | ErrorCode::UNKNOWN_SERVER_ERROR);
+    let message = message.or_else(|| has_default.then(|| error.message()));
+    let text = || message.map(|message| StrBytes::from_string(message.to_owned()));
     match request {
         RequestKind::BrokerRegistration(_) => {
             ResponseKind::BrokerRegistration(BrokerRegistrationResponse::default().with_error_code(code))

@@ -149,7 +149,10 @@ fn decide(
             (image.create_partitions(body, quota, ctx.rng()).map(Into::into), body.timeout_ms)
         }
         RequestKind::DeleteTopics(body) => {
-            (image.delete_topics(body, quota, request.version)?.map(Into::into), body.timeout_ms)
+            let mut outcome = image.delete_topics(body, quota, request.version)?;
+            // ZooKeeper mode never sets an error message here.
+            outcome.response.responses.iter_mut().for_each(|topic| topic.error_message = None);
+            (outcome.map(Into::into), body.timeout_ms)
         }
         RequestKind::AlterConfigs(body) => (image.alter_configs(body).map(Into::into), 0),
         RequestKind::IncrementalAlterConfigs(body) => (image.incremental_alter_configs(body).map(Into::into), 0),

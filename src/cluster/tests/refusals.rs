@@ -23,7 +23,7 @@ fn refusals_are_kafkas() {
     let conflict = "conflict topic config setting min.compaction.lag.ms (200) > max.compaction.lag.ms (100)";
     assert_eq!(topic("min.compaction.lag.ms", "200"), conflict);
     let missing = cluster.alter_config(ResourceType::Topic, "nosuch", "retention.ms", Some("1")).1;
-    assert_eq!(missing, "UNKNOWN_TOPIC_OR_PARTITION");
+    assert_eq!(missing, "The topic 'nosuch' does not exist.");
     let group = cluster.alter_config(ResourceType::Group, "g", "consumer.session.timeout.ms", Some("1")).1;
     let bound = "consumer.session.timeout.ms must be greater than or equal to group.consumer.min.session.timeout.ms";
     assert_eq!(group, bound);
@@ -155,7 +155,7 @@ fn create_partitions() {
             .with_name(TopicName(text(name)))
             .with_count(count)
             .with_assignments(assignments.map(|list| list.iter().map(assigned).collect()));
-        let request = CreatePartitionsRequest::default().with_topics(vec![topic]);
+        let request = CreatePartitionsRequest::default().with_timeout_ms(30_000).with_topics(vec![topic]);
         let outcome =
             cluster.controller.create_partitions(&request, &mut Default::default(), &mut cluster.random.clone());
         let result = &outcome.response.results[0];
@@ -180,7 +180,8 @@ fn delete_topics() {
         let state = |(name, id): &(Option<&str>, Uuid)| {
             DeleteTopicState::default().with_name(name.map(|name| TopicName(text(name)))).with_topic_id(*id)
         };
-        let request = DeleteTopicsRequest::default().with_topics(topics.iter().map(state).collect());
+        let request =
+            DeleteTopicsRequest::default().with_timeout_ms(30_000).with_topics(topics.iter().map(state).collect());
         let outcome = cluster.controller.delete_topics(&request, &mut Default::default(), 6).unwrap();
         let messages = outcome.response.responses.iter();
         (messages.map(|r| r.error_message.as_deref().unwrap_or("deleted").to_string()).collect(), outcome.records.len())

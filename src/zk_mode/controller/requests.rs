@@ -59,6 +59,8 @@ impl KafkaController {
 
     pub(super) fn serve(&mut self, delegated: Delegated, io: &mut Io<'_, '_>) {
         let (request, image) = (delegated.request.clone(), &self.image);
+        // Where KRaft sends a null error message, ZooKeeper mode sends an empty one.
+        let no_error = Some(text(""));
         let done = match &request.body {
             RequestKind::AllocateProducerIds(body) => {
                 match image.brokers().check_epoch(body.broker_id.0, body.broker_epoch) {
@@ -73,10 +75,11 @@ impl KafkaController {
             RequestKind::AlterPartition(body) => alter_partition(image, body),
             RequestKind::ElectLeaders(body) => image.elect_leaders(body).map(|outcome| outcome.map(Into::into)),
             RequestKind::AlterPartitionReassignments(body) => {
-                Ok(image.alter_partition_reassignments(body).map(Into::into))
+                let outcome = image.alter_partition_reassignments(body);
+                Ok(outcome.map(|response| response.with_error_message(no_error).into()))
             }
             RequestKind::ListPartitionReassignments(body) => {
-                Ok(Outcome::unchanged(image.list_partition_reassignments(body).into()))
+                Ok(Outcome::unchanged(image.list_partition_reassignments(body).with_error_message(no_error).into()))
             }
             _ => Err(ErrorCode::UNSUPPORTED_VERSION.into()),
         };

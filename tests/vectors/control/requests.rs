@@ -67,7 +67,7 @@ pub(crate) fn create_partitions(entry: &Value) -> CreatePartitionsRequest {
             .with_count(index(&t["count"]))
             .with_assignments((!t["assignments"].is_null()).then(|| list(&t["assignments"], assignment)))
     };
-    CreatePartitionsRequest::default().with_topics(list(&entry["input"]["topics"], topic))
+    CreatePartitionsRequest::default().with_timeout_ms(30_000).with_topics(list(&entry["input"]["topics"], topic))
 }
 
 pub(crate) fn alter_partition(start: &Start, entry: &Value) -> Result<Outcome<Value>, ApiError> {
