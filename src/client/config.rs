@@ -4,6 +4,7 @@ use super::avro::AvroConfig;
 use super::network::NetworkConfig;
 use crate::base::{Endpoint, SimDuration, nearest};
 use crate::network::Login;
+use crate::wire::MAX_STRING_BYTES;
 use crate::wire::sasl::{Jaas, Mechanism};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -171,7 +172,10 @@ impl CommonClientConfigs {
     /// A value that Kafka refuses.
     pub(super) fn set_own(&mut self, name: &str, value: &str) -> Result<bool, ConfigError> {
         match name {
-            "client.id" => self.client_id = Some(value.into()),
+            "client.id" => {
+                check_length(name, Some(value))?;
+                self.client_id = Some(value.into());
+            }
             "request.timeout.ms" => self.request_timeout = int_millis(name, value)?,
             "retry.backoff.ms" => self.retry_backoff = millis(name, value)?,
             "retry.backoff.max.ms" => self.retry_backoff_max = millis(name, value)?,
@@ -244,6 +248,18 @@ impl CommonClientConfigs {
 /// Kafka's message for a value that a config cannot take (`ConfigException`).
 pub(super) fn invalid(name: &str, value: &str, why: &str) -> ConfigError {
     ConfigError(format!("Invalid value {value} for configuration {name}: {why}"))
+}
+
+/// Rejects a config value that is sent in requests and is too long for the protocol.
+///
+/// Java's clients accept such a value, and then fail to serialize every request that contains it.
+pub(super) fn check_length(name: &str, value: Option<&str>) -> Result<(), ConfigError> {
+    match value.map(str::len).filter(|length| *length > MAX_STRING_BYTES) {
+        Some(length) => Err(ConfigError(format!(
+            "invalid {name}: the value is {length} bytes long, but Kafka's protocol allows at most {MAX_STRING_BYTES}"
+        ))),
+        None => Ok(()),
+    }
 }
 
 /// What is said of a config that Kafka has and this build has not.

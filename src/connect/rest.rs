@@ -14,8 +14,8 @@ use super::worker::Worker;
 use crate::base::{ConnId, Endpoint, Json, SimDuration, SimTime, earlier};
 use crate::client::HttpCall;
 use crate::machine::{ConnectFact, Ctx, Input};
-use crate::wire::Message;
 use crate::wire::http::{HttpRequest, HttpResponse, Url};
+use crate::wire::{MAX_STRING_BYTES, Message};
 use std::sync::Arc;
 
 /// `DEFAULT_REST_REQUEST_TIMEOUT_MS`.
@@ -299,6 +299,13 @@ fn checked(name: &str, config: &Json) -> Result<Properties, String> {
     let mut config = Properties::from_json(config).ok_or("A connector's config must be an object of strings")?;
     if let Some(other) = config.get("name").filter(|other| *other != name) {
         return Err(format!("Connector name configuration ({other}) doesn't match connector name in the URL ({name})"));
+    }
+    // Workers send connector names to each other in the group's assignment.
+    if name.len() > MAX_STRING_BYTES {
+        return Err(format!(
+            "Invalid connector name: it is {} bytes long, but the limit is {MAX_STRING_BYTES}",
+            name.len()
+        ));
     }
     config.set("name", name);
     let class = config.get("connector.class").ok_or("Connector config contains no connector type")?;

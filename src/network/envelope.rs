@@ -90,9 +90,11 @@ pub fn open(
 
 /// The response in its Envelope.
 pub(super) fn wrap(envelope: Enveloped, response: Response) -> Response {
-    let body = match error_of(&response.body) == ErrorCode::NOT_CONTROLLER {
-        true => EnvelopeResponse::default().with_response_data(None).with_error_code(ErrorCode::NOT_CONTROLLER.0),
-        false => EnvelopeResponse::default().with_response_data(Some(response.frame().slice(4..))),
+    let failed = |error: ErrorCode| EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
+    let body = match error_of(&response.body) {
+        ErrorCode::NOT_CONTROLLER => failed(ErrorCode::NOT_CONTROLLER),
+        _ if !response.body.fits(response.version) => failed(ErrorCode::UNKNOWN_SERVER_ERROR),
+        _ => EnvelopeResponse::default().with_response_data(Some(response.frame().slice(4..))),
     };
     let (version, correlation_id) = (envelope.version, envelope.correlation_id);
     Response { api: ApiKey::Envelope, version, correlation_id, body: ResponseKind::Envelope(body) }

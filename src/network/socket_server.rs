@@ -6,8 +6,10 @@
 use crate::base::{ConnId, Endpoint, OrdMap, SimTime, SortedMap};
 use crate::machine::{Ctx, Fact};
 use crate::wire::acl::Caller;
+use crate::wire::messages::JoinGroupResponse;
 use crate::wire::{
-    ApiKey, ApiRange, FrameError, Message, Request, RequestKind, Response, ResponseKind, StrBytes, api_versions_refusal,
+    ApiKey, ApiRange, ErrorCode, FrameError, MAX_STRING_BYTES, Message, Request, RequestKind, Response, ResponseKind,
+    StrBytes, api_versions_refusal,
 };
 use bytes::Bytes;
 use std::collections::VecDeque;
@@ -224,22 +226,36 @@ impl SocketServer {
         }
     }
 
-    /// Whether a request is served here at its version; a frame's was checked when it was decoded.
+    /// Applies the checks of [`Request::decode_for`] to a request that didn't arrive as bytes.
     fn check(apis: &[ApiRange], request: Arc<Request>) -> Result<Arc<Request>, FrameError> {
         let range = crate::wire::range_in(apis, request.api).ok_or(FrameError::UnknownApi(request.api as i16))?;
         match (range.min..=range.max).contains(&request.version) {
+            true if request.client_id.len() > MAX_STRING_BYTES
+                || (may_have_long_strings(request.api) && !request.body.fits(request.version)) =>
+            {
+                Err(FrameError::Malformed("a string is longer than 32,767 bytes".into()))
+            }
             true => Ok(request),
             false if request.api == ApiKey::ApiVersions => Err(FrameError::ApiVersionsVersion(request.correlation_id)),
             false => Err(FrameError::UnsupportedVersion(request.api as i16, request.version)),
         }
     }
 
-    /// Answers a request; the connection is unmuted.
+    /// Sends the response to a request and unmutes the connection.
+    ///
+    /// A response can be too long to serialize, for example when an error message quotes a very long name. Kafka sends
+    /// UNKNOWN_SERVER_ERROR instead. We do that for forwarded requests and JoinGroup, and close the connection otherwise.
     pub fn respond(&mut self, pending: &Pending, body: ResponseKind, ctx: &mut Ctx<'_>) {
-        let response = pending.response(body);
         let response = match pending.envelope {
-            None => response,
-            Some(envelope) => super::envelope::wrap(envelope, response),
+            Some(envelope) => super::envelope::wrap(envelope, pending.response(body)),
+            None if !may_have_long_strings(pending.api) || body.fits(pending.version) => pending.response(body),
+            None if pending.api == ApiKey::JoinGroup => {
+                let failed = JoinGroupResponse::default().with_error_code(ErrorCode::UNKNOWN_SERVER_ERROR.0);
+                pending.response(failed.with_protocol_name((pending.version < 7).then(StrBytes::default)).into())
+            }
+            None => {
+                return self.hang_up(pending.conn, "the response has a string longer than 32,767 bytes".into(), ctx);
+            }
         };
         ctx.send(pending.conn, Message::Response(Arc::new(response)));
         match self.connections.get_mut(&pending.conn) {
@@ -287,6 +303,11 @@ impl SocketServer {
         ctx.close(conn);
         self.remove(conn);
     }
+}
+
+/// Skips the length check on the two busiest APIs. They only carry names that have already been checked.
+fn may_have_long_strings(api: ApiKey) -> bool {
+    !matches!(api, ApiKey::Produce | ApiKey::Fetch)
 }
 
 /// What Kafka says of a request that lacks a permission on the cluster: the request, as its class prints it, with the

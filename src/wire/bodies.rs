@@ -1,7 +1,7 @@
 //! Bodies of requests and responses: one case for each API that a machine of the world speaks. The `kafka-protocol`
 //! crate has an enum of its own with all APIs that Kafka knows; what nobody speaks would only make the page's worker larger.
 
-use super::codec::{Reader, Structure, Writer};
+use super::codec::{Reader, Structure, Writer, Written};
 use super::message::FrameError;
 use super::schema::Direction;
 use crate::base::SimDuration;
@@ -22,15 +22,23 @@ macro_rules! bodies {
             /// Writes it at a version.
             pub(super) fn encode(&self, out: &mut BytesMut, version: i16) {
                 let start = out.len();
-                Writer::message(self.message(), version, self.fields(), Some(out));
-                debug_assert_eq!(out[start..], self.written_by_the_crate(version), "{self:?} at version {version}");
+                if Writer::message(self.message(), version, self.fields(), Some(out)).fits {
+                    debug_assert_eq!(out[start..], self.written_by_the_crate(version), "{self:?} at version {version}");
+                }
             }
 
             /// How many bytes it is at a version.
             pub fn size(&self, version: i16) -> usize {
-                let size = Writer::message(self.message(), version, self.fields(), None);
-                debug_assert_eq!(size, self.written_by_the_crate(version).len(), "{self:?} at version {version}");
+                let Written { size, fits } = Writer::message(self.message(), version, self.fields(), None);
+                if fits {
+                    debug_assert_eq!(size, self.written_by_the_crate(version).len(), "{self:?} at version {version}");
+                }
                 size
+            }
+
+            /// Whether every string is short enough for the protocol ([`super::MAX_STRING_BYTES`]).
+            pub fn fits(&self, version: i16) -> bool {
+                Writer::message(self.message(), version, self.fields(), None).fits
             }
 
             /// Reads it at a version.

@@ -49,26 +49,38 @@ pub(super) trait Structure {
 
 const FIELD: &str = "fields.rs has every field of the definition";
 
+/// The longest string that Kafka reads or writes, even in versions whose encoding could hold more.
+pub const MAX_STRING_BYTES: usize = i16::MAX as usize;
+
+/// The result of writing or counting a message.
+#[derive(Clone, Copy)]
+pub(super) struct Written {
+    pub(super) size: usize,
+    /// `false` if a string is longer than [`MAX_STRING_BYTES`]. The bytes aren't a valid message then.
+    pub(super) fits: bool,
+}
+
 /// Where a message's bytes go.
 pub(super) struct Writer<'a> {
     out: Option<&'a mut BytesMut>,
     size: usize,
+    fits: bool,
     version: i16,
     flexible: bool,
 }
 
 impl<'a> Writer<'a> {
-    /// Writes a message at a version, or without a place to write it to counts its bytes; how many they are.
+    /// Writes a message at a version, or without a place to write it to counts its bytes.
     pub(super) fn message(
         message: (i16, Direction),
         version: i16,
         fields: &dyn Structure,
         out: Option<&'a mut BytesMut>,
-    ) -> usize {
+    ) -> Written {
         let schema = schema(message).filter(|schema| schema.valid.contains(&version)).expect("Kafka has this version");
-        let mut writer = Writer { out, size: 0, version, flexible: schema.flexible.contains(&version) };
+        let mut writer = Writer { out, size: 0, fits: true, version, flexible: schema.flexible.contains(&version) };
         writer.fields(&schema.fields, fields);
-        writer.size
+        Written { size: writer.size, fits: writer.fits }
     }
 
     fn fields(&mut self, definitions: &Fields, fields: &dyn Structure) {
@@ -135,6 +147,7 @@ impl<'a> Writer<'a> {
         let mut count = Writer { out: None, size: 0, ..*self };
         field.write(definition, &mut count);
         let size = count.size;
+        self.fits &= count.fits;
         self.unsigned_varint(tag as usize);
         self.unsigned_varint(size);
         match self.out {
@@ -176,6 +189,11 @@ impl<'a> Writer<'a> {
     fn bytes(&mut self, definition: &Definition, bytes: Option<&[u8]>, width: usize) {
         self.length(definition, bytes.map(<[u8]>::len), width);
         self.put(bytes.unwrap_or_default());
+    }
+
+    fn text(&mut self, definition: &Definition, text: Option<&StrBytes>) {
+        self.fits &= text.is_none_or(|text| text.len() <= MAX_STRING_BYTES);
+        self.bytes(definition, text.map(|text| text.as_bytes()), 2);
     }
 }
 
@@ -301,6 +319,9 @@ impl Reader {
 
     fn text(&mut self, definition: &Definition) -> Result<Option<StrBytes>, FrameError> {
         let Some(bytes) = self.bytes(definition, 2)? else { return Ok(None) };
+        if bytes.len() > MAX_STRING_BYTES {
+            return Err(self.wrong("a string is longer than 32,767 bytes"));
+        }
         StrBytes::from_utf8(bytes).map(Some).map_err(|_| self.wrong("a text is not UTF-8"))
     }
 
@@ -463,7 +484,7 @@ impl Item for Uuid {
 
 impl Item for StrBytes {
     fn write(&self, definition: &Definition, out: &mut Writer<'_>) {
-        out.bytes(definition, Some(self.as_bytes()), 2);
+        out.text(definition, Some(self));
     }
 
     fn read(&mut self, definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
@@ -478,7 +499,7 @@ impl Item for StrBytes {
 
 impl Item for Option<StrBytes> {
     fn write(&self, definition: &Definition, out: &mut Writer<'_>) {
-        out.bytes(definition, self.as_ref().map(|text| text.as_bytes()), 2);
+        out.text(definition, self.as_ref());
     }
 
     fn read(&mut self, definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {
@@ -547,7 +568,7 @@ macro_rules! named_or_null {
     ($($type:ident)*) => {
         $(impl Item for Option<$type> {
             fn write(&self, definition: &Definition, out: &mut Writer<'_>) {
-                out.bytes(definition, self.as_ref().map(|text| text.as_bytes()), 2);
+                out.text(definition, self.as_deref());
             }
 
             fn read(&mut self, definition: &Definition, input: &mut Reader) -> Result<(), FrameError> {

@@ -210,15 +210,15 @@ impl ControlMessage {
         let (api, direction, body) = self.parts();
         let header = if self.is_response() {
             let header = ResponseHeader::default().with_correlation_id(self.correlation_id);
-            Writer::message((RESPONSE_HEADER, Direction::Header), HEADER_VERSIONS.1, &header, out.as_deref_mut())
+            Writer::message((RESPONSE_HEADER, Direction::Header), HEADER_VERSIONS.1, &header, out.as_deref_mut()).size
         } else {
             let header = RequestHeader::default()
                 .with_request_api_key(api)
                 .with_request_api_version(self.version())
                 .with_correlation_id(self.correlation_id)
                 .with_client_id(Some(StrBytes::from_string(self.asker.to_string())));
-            Writer::message((REQUEST_HEADER, Direction::Header), HEADER_VERSIONS.0, &header, out.as_deref_mut())
+            Writer::message((REQUEST_HEADER, Direction::Header), HEADER_VERSIONS.0, &header, out.as_deref_mut()).size
         };
-        header + Writer::message((api, direction), self.version(), body, out)
+        header + Writer::message((api, direction), self.version(), body, out).size
     }
 }

@@ -102,7 +102,7 @@ impl Request {
         header.request_api_version = self.version;
         header.correlation_id = self.correlation_id;
         header.client_id = Some(self.client_id.clone());
-        Writer::message(HEADER_OF_REQUEST, self.api.request_header_version(self.version), &header, out)
+        Writer::message(HEADER_OF_REQUEST, self.api.request_header_version(self.version), &header, out).size
     }
 
     /// The request as it goes over a socket, length prefix included.
@@ -173,7 +173,7 @@ impl Response {
     /// Writes its header, or counts its bytes; how many they are.
     fn header(&self, out: Option<&mut BytesMut>) -> usize {
         let header = ResponseHeader::default().with_correlation_id(self.correlation_id);
-        Writer::message(HEADER_OF_RESPONSE, self.api.response_header_version(self.version), &header, out)
+        Writer::message(HEADER_OF_RESPONSE, self.api.response_header_version(self.version), &header, out).size
     }
 }
 

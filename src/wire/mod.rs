@@ -49,6 +49,7 @@ pub use api::{
     api_versions_refusal, negotiate, range_in, zookeeper_broker_apis,
 };
 pub use bodies::{RequestKind, ResponseKind};
+pub use codec::MAX_STRING_BYTES;
 pub use compression::{CODECS, Compression, MAX_DECOMPRESSED};
 pub use error::{ErrorCode, Treatment};
 pub use error_response::error_response;

@@ -4,6 +4,7 @@
 use super::{Client, batch, fetch_body, orders, produce_body, versions};
 use kafka_terrarium::sim::{ClusterSpec, Command};
 use kafka_terrarium::tools::Invocation;
+use kafka_terrarium::wire::messages::create_acls_request::AclCreation;
 use kafka_terrarium::wire::messages::create_partitions_request::CreatePartitionsTopic;
 use kafka_terrarium::wire::messages::delete_topics_request::DeleteTopicState;
 use kafka_terrarium::wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -11,9 +12,10 @@ use kafka_terrarium::wire::messages::list_offsets_request::{ListOffsetsPartition
 use kafka_terrarium::wire::messages::metadata_request::MetadataRequestTopic;
 use kafka_terrarium::wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use kafka_terrarium::wire::messages::{
-    CreatePartitionsRequest, DeleteGroupsRequest, DeleteTopicsRequest, DescribeAclsRequest, DescribeConfigsRequest,
-    DescribeGroupsRequest, DescribeTransactionsRequest, EndTxnRequest, FindCoordinatorRequest, GroupId,
-    InitProducerIdRequest, JoinGroupRequest, ListOffsetsRequest, MetadataRequest, OffsetCommitRequest, TransactionalId,
+    CreateAclsRequest, CreatePartitionsRequest, DeleteGroupsRequest, DeleteTopicsRequest, DescribeAclsRequest,
+    DescribeConfigsRequest, DescribeGroupsRequest, DescribeTransactionsRequest, EndTxnRequest, FindCoordinatorRequest,
+    GroupId, InitProducerIdRequest, JoinGroupRequest, ListOffsetsRequest, MetadataRequest, OffsetCommitRequest,
+    TransactionalId,
 };
 use kafka_terrarium::wire::{ApiKey, ErrorCode, RequestKind, ResponseKind, StrBytes};
 
@@ -86,6 +88,7 @@ fn what_is_alices_is_refused_to_others() {
             ApiKey::DeleteTopics,
             6,
             DeleteTopicsRequest::default()
+                .with_timeout_ms(1_000)
                 .with_topics(vec![DeleteTopicState::default().with_name(Some(orders()))])
                 .into(),
             ErrorCode::NONE,
@@ -167,5 +170,29 @@ fn acls_are_told_at_every_version() {
         };
         let found = answer.resources.iter().map(|resource| (resource.resource_type, &*resource.resource_name));
         assert_eq!(found.collect::<Vec<_>>(), [(2, "orders"), (3, "g"), (5, "x")]);
+        assert_eq!(answer.error_message.as_deref(), Some(""));
     }
+}
+
+#[test]
+fn create_acls_has_an_empty_error_message_on_success() {
+    let mut client = client();
+    let acl = AclCreation::default()
+        .with_resource_type(2)
+        .with_resource_name(orders().0)
+        .with_principal(StrBytes::from_static_str("User:bob"))
+        .with_host(StrBytes::from_static_str("*"))
+        .with_operation(3)
+        .with_permission_type(3);
+    for version in versions(ApiKey::CreateAcls) {
+        let request = CreateAclsRequest::default().with_creations(vec![acl.clone()]);
+        let ResponseKind::CreateAcls(response) = client.ask(ApiKey::CreateAcls, version, request.into()) else {
+            panic!()
+        };
+        assert_eq!((response.results[0].error_code, response.results[0].error_message.as_deref()), (0, Some("")));
+    }
+    let request =
+        CreateAclsRequest::default().with_creations(vec![acl.with_principal(StrBytes::from_static_str("bob"))]);
+    let ResponseKind::CreateAcls(response) = client.ask(ApiKey::CreateAcls, 3, request.into()) else { panic!() };
+    assert_eq!(ErrorCode(response.results[0].error_code), ErrorCode::INVALID_REQUEST, "the principal has no type");
 }

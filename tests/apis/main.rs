@@ -5,6 +5,7 @@ mod authorized;
 mod coordinated;
 mod fetching;
 mod groups;
+mod limits;
 mod logins;
 mod quotas;
 mod switched_off;
@@ -24,9 +25,10 @@ use kafka_terrarium::wire::messages::metadata_request::MetadataRequestTopic;
 use kafka_terrarium::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kafka_terrarium::wire::messages::produce_response::PartitionProduceResponse;
 use kafka_terrarium::wire::messages::{
-    ApiVersionsRequest, CreateTopicsRequest, DescribeConfigsRequest, DescribeLogDirsRequest, FetchRequest,
-    IncrementalAlterConfigsRequest, InitProducerIdRequest, ListConfigResourcesRequest, ListOffsetsRequest,
-    ListPartitionReassignmentsRequest, MetadataRequest, ProduceRequest, ProducerId, TransactionalId,
+    ApiVersionsRequest, CreateTopicsRequest, DescribeClusterRequest, DescribeConfigsRequest, DescribeLogDirsRequest,
+    FetchRequest, IncrementalAlterConfigsRequest, InitProducerIdRequest, ListConfigResourcesRequest,
+    ListOffsetsRequest, ListPartitionReassignmentsRequest, MetadataRequest, ProduceRequest, ProducerId,
+    TransactionalId,
 };
 use kafka_terrarium::wire::records::{self, ProducerStamp, Record};
 use kafka_terrarium::wire::{
@@ -682,4 +684,22 @@ fn a_pool_of_threads_grows_to_twice_its_size_at_most() {
     assert_eq!(set("1", "num.io.threads", "16"), None);
     assert_eq!(set("1", "num.io.threads", "32"), None, "what counts is what it has now");
     assert_eq!(set("", "num.io.threads", "3"), None, "the broker's own value covers it");
+}
+
+#[test]
+fn error_messages_match_kafka() {
+    let mut client = Client::connect();
+    let unknown =
+        AlterConfigsResource::default().with_resource_type(2).with_resource_name(StrBytes::from_static_str("nope"));
+    let request = IncrementalAlterConfigsRequest::default().with_resources(vec![unknown]).into();
+    let ResponseKind::IncrementalAlterConfigs(response) = client.ask(ApiKey::IncrementalAlterConfigs, 1, request)
+    else {
+        panic!()
+    };
+    assert_eq!(response.responses[0].error_message.as_deref(), Some("The topic 'nope' does not exist."));
+
+    let request = DescribeClusterRequest::default().with_endpoint_type(2).into();
+    let ResponseKind::DescribeCluster(response) = client.ask(ApiKey::DescribeCluster, 2, request) else { panic!() };
+    let expected = "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER";
+    assert_eq!(response.error_message.as_deref(), Some(expected));
 }

@@ -61,3 +61,15 @@ fn a_worker_survives_strange_requests_and_records() {
     script += &connector("b", "FileStreamSource", r#""file":"f","topic":"t""#);
     passes(&format!("{script}echo x > f\nrun until copied(b) = 1 within 20s"), 1);
 }
+
+#[test]
+fn a_connector_name_that_is_too_long_for_an_assignment_is_rejected() {
+    let create = |name: &str| connector(name, "FileStreamSource", r#""file":"f","topic":"t""#);
+    let script = format!(
+        "{ONE}worker w1\nrun 10s\n{}expect output matches \"Invalid connector name: it is 32768 bytes long\"\n\
+         {}echo x > f\nrun until copied(b) = 1 within 20s",
+        create(&"x".repeat(32_768)).replace("-sf", "-s"),
+        create("b"),
+    );
+    passes(&script, 1);
+}

@@ -3,7 +3,9 @@
 use super::application::{ApplicationConfig, Commits};
 use crate::base::SimDuration;
 use crate::client::assignor::{Assignor, RebalanceProtocol};
-use crate::client::config::{CommonClientConfigs, ConfigError, OwnConfigs, boolean, int, int_millis, invalid, one_of};
+use crate::client::config::{
+    CommonClientConfigs, ConfigError, OwnConfigs, boolean, check_length, int, int_millis, invalid, one_of,
+};
 use serde::{Deserialize, Serialize};
 
 /// A consumer's configs.
@@ -223,6 +225,8 @@ impl ConsumerConfig {
     /// Kafka's message.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.common.login()?;
+        check_length("group.id", self.group_id.as_deref())?;
+        check_length("client.rack", Some(&self.client_rack))?;
         let refuse = |text: &str| Err(ConfigError(text.into()));
         match &self.group_id {
             None if self.enable_auto_commit == Some(true) => {

@@ -2,7 +2,7 @@
 
 use crate::base::SimDuration;
 use crate::client::config::{
-    CommonClientConfigs, ConfigError, OwnConfigs, boolean, int, int_millis, invalid, long, millis, one_of,
+    CommonClientConfigs, ConfigError, OwnConfigs, boolean, check_length, int, int_millis, invalid, long, millis, one_of,
 };
 use crate::wire::{CODECS, Compression};
 use serde::{Deserialize, Serialize};
@@ -171,6 +171,7 @@ impl ProducerConfig {
     /// Kafka's message.
     pub fn validate(&self) -> Result<(), ConfigError> {
         self.common.login()?;
+        check_length("transactional.id", self.transactional_id.as_deref())?;
         self.common.avro.validate_for_producer()?;
         let refuse = |text: String| Err(ConfigError(text));
         let (asked_for, enabled) = (self.enable_idempotence == Some(true), self.enable_idempotence.unwrap_or(true));

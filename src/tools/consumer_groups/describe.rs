@@ -1,6 +1,6 @@
 //! `kafka-consumer-groups.sh --describe`.
 
-use super::super::java::hash_order;
+use super::super::java::{hash_order, padded};
 use super::super::out::Out;
 use super::table::{MISSING, or_missing, row, titles, widest};
 use super::{ConsumerGroups, future, print_error, unchecked};
@@ -244,7 +244,7 @@ fn print_members(group: &GroupDescription, verbose: bool, out: &mut Out) -> Resu
         "UPGRADED",
     ]);
     let mut first = title.clone();
-    first[0] = format!("\n{:<width$}", title[0], width = widths[0]);
+    first[0] = format!("\n{}", padded(&title[0], widths[0]));
     print(&first);
     all.iter().for_each(|cells| print(cells));
     Ok(())

@@ -15,7 +15,10 @@ use crate::client::admin::Throwable;
 
 /// `%-Ns`: a text padded on its right to `width` characters.
 pub(super) fn padded(text: impl std::fmt::Display, width: usize) -> String {
-    format!("{:<width$}", text.to_string())
+    // `format!` panics on a width above 65,535, and the width often comes from a user's longest name.
+    let text = text.to_string();
+    let spaces = " ".repeat(width.saturating_sub(text.chars().count()));
+    text + &spaces
 }
 
 /// `Integer.parseInt`.
