@@ -228,7 +228,7 @@ impl World {
     fn begin_closing(&mut self, host: HostId, cause: EventId) {
         self.with_host(host, Some(cause), |host, ctx| match &mut host.node {
             Node::Producer(producer) => producer.close(ctx),
-            Node::Consumer(consumer) => consumer.close(ctx),
+            Node::Consumer(consumer) => consumer.shut_down(ctx),
             Node::Copier(copier) => copier.close(ctx),
             Node::Program(program) => program.terminate(ctx.now()),
             _ => {}

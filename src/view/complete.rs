@@ -78,6 +78,7 @@ const COMMANDS: [Known; 48] = [
             ("--work", "how long it works on each record"),
             ("--commit", "when it commits: sync, async, each, first or never"),
             ("--manual", "it polls only when told to"),
+            ("--on-close", "finish (default) or drop the rest of its batch when it shuts down"),
             ("--in", "where it runs: docker or host"),
             ("--cluster", "the cluster that it talks to, if there are two"),
             ("--consumer-property", "a config: name=value"),

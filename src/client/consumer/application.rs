@@ -26,6 +26,20 @@ pub struct ApplicationConfig {
     pub poison: Option<String>,
     /// When its process dies by itself.
     pub dies: Option<Death>,
+    /// What happens to the rest of the current batch when the application shuts down.
+    pub on_close: OnClose,
+    /// Whether each wait for records is a single long `poll` call. Otherwise, it stands for a loop of short calls.
+    pub long_polls: bool,
+}
+
+/// What an application does with the records it has polled but not yet processed when it shuts down.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum OnClose {
+    /// Processes them and commits as usual, then closes the consumer. This is the usual `wakeup()` pattern.
+    #[default]
+    Finish,
+    /// Closes the consumer immediately. With auto-commit, `close()` commits past them and the group skips them.
+    Drop,
 }
 
 /// When an application commits.
@@ -151,6 +165,15 @@ enum Doing {
     Idle,
 }
 
+/// Why the application leaves its loop after the current batch.
+#[derive(Clone, Debug)]
+enum Exit {
+    /// It was told to shut down (`wakeup()`).
+    Shutdown,
+    /// The next `poll` throws an exception with this message.
+    Exception(String),
+}
+
 /// What the application is at.
 #[derive(Clone, Debug)]
 pub(super) struct Application {
@@ -159,6 +182,8 @@ pub(super) struct Application {
     /// A poll gave something, and the commit after its work is still to come.
     owes_commit: bool,
     calls: VecDeque<Call>,
+    /// Set when the application will leave its loop instead of polling again.
+    exit: Option<Exit>,
     /// Records given and records worked on, since the start.
     given: u64,
     worked: u64,
@@ -167,7 +192,15 @@ pub(super) struct Application {
 impl Application {
     pub(super) fn new(config: &ApplicationConfig) -> Self {
         let doing = if config.by_hand { Doing::Idle } else { Doing::Polling(None) };
-        Self { doing, in_hand: VecDeque::new(), owes_commit: false, calls: VecDeque::new(), given: 0, worked: 0 }
+        Self {
+            doing,
+            in_hand: VecDeque::new(),
+            owes_commit: false,
+            calls: VecDeque::new(),
+            exit: None,
+            given: 0,
+            worked: 0,
+        }
     }
 
     /// Whether it is inside `poll`: only then does the consumer do anything but send heartbeats.
@@ -178,6 +211,11 @@ impl Application {
     /// Whether it polls by hand and has nothing to do.
     pub(super) fn is_idle(&self) -> bool {
         self.doing == Doing::Idle && self.calls.is_empty()
+    }
+
+    /// Whether it has anything to do before its next `poll`.
+    fn is_busy(&self) -> bool {
+        matches!(self.doing, Doing::Working { .. } | Doing::Committing) || !self.in_hand.is_empty()
     }
 
     /// It drops what it has not worked on yet, and does nothing until it is told to.
@@ -221,6 +259,31 @@ impl Consumer {
         self.application.calls.push_back(call);
         self.drive(ctx);
         Ok(())
+    }
+
+    /// Shuts the application down gracefully. Unless it's set to [`OnClose::Drop`], it finishes its current batch before it
+    /// closes the consumer.
+    pub fn shut_down(&mut self, ctx: &mut Ctx<'_>) {
+        if self.config.application.on_close == OnClose::Finish && self.application.is_busy() && !self.is_closing() {
+            self.application.exit.get_or_insert(Exit::Shutdown);
+        } else {
+            self.close(ctx);
+        }
+    }
+
+    /// Throws an exception from `poll`. The application doesn't catch it, and closes its consumer.
+    ///
+    /// An error that arrives in the middle of a batch has to wait for the next `poll`, as it does in Java. Otherwise, the
+    /// commit in `close()` would skip the rest of the batch.
+    pub(super) fn throw(&mut self, message: String, ctx: &mut Ctx<'_>) {
+        if !self.application.in_hand.is_empty() && !self.is_closing() {
+            self.application.exit.get_or_insert(Exit::Exception(message));
+        } else if !self.failed {
+            self.last_error = Some(message.clone());
+            ctx.fact(Fact::ClientError { message });
+            self.failed = true;
+            self.again = true;
+        }
     }
 
     /// The same for an application that reads what is in its records. When it has as many as this, it closes its consumer;
@@ -278,6 +341,7 @@ impl Consumer {
     pub(super) fn work(&mut self, ctx: &mut Ctx<'_>) -> bool {
         while !self.is_closing() {
             match self.application.doing {
+                Doing::Polling(_) | Doing::Idle if self.application.exit.is_some() => self.leave_loop(ctx),
                 Doing::Polling(_) if self.has_enough() => {
                     self.begin_closing(ctx);
                     self.again = true;
@@ -288,7 +352,12 @@ impl Consumer {
                         continue;
                     }
                     if until.is_some_and(|until| until <= ctx.now()) {
+                        let is_blocked = self.waits_for_coordinator();
                         self.application.doing = Doing::Idle;
+                        // A blocked poll still checks for records once before it returns.
+                        if is_blocked {
+                            self.poll_for_fetches(ctx);
+                        }
                         continue;
                     }
                     until.into_iter().for_each(|until| self.wake(until));
@@ -314,6 +383,18 @@ impl Consumer {
             }
         }
         false
+    }
+
+    /// Finishes any remaining work and calls, then closes the consumer.
+    fn leave_loop(&mut self, ctx: &mut Ctx<'_>) {
+        if self.application.is_busy() || !self.application.calls.is_empty() {
+            return self.go_on(ctx);
+        }
+        match self.application.exit.take() {
+            Some(Exit::Exception(message)) => self.throw(message, ctx),
+            _ => self.begin_closing(ctx),
+        }
+        self.again = true;
     }
 
     /// Goes on with what is next in the application's loop.

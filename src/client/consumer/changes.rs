@@ -1,6 +1,6 @@
 //! What a consumer is told to be: all of it when it starts, and what is to be different when it is started again.
 
-use super::{Commits, Consumer, ConsumerConfig, Death, GroupProtocol, Reads};
+use super::{Commits, Consumer, ConsumerConfig, Death, GroupProtocol, OnClose, Reads};
 use crate::base::{Endpoint, SimDuration};
 use crate::client::ConfigError;
 use serde::{Deserialize, Serialize};
@@ -22,6 +22,8 @@ pub struct ConsumerChanges {
     pub poison: Option<String>,
     /// When its process dies by itself. That happens once: one that is started again does not, unless it is told to.
     pub dies: Option<Death>,
+    /// What happens to the rest of the current batch when the application shuts down.
+    pub on_close: Option<OnClose>,
     /// Configs under Kafka's names.
     pub properties: Vec<(String, String)>,
     /// Whether it runs in a container or on the host.
@@ -53,6 +55,8 @@ impl ConsumerChanges {
         application.work = self.work.unwrap_or(application.work);
         application.commits = self.commits.unwrap_or(application.commits);
         application.by_hand |= self.by_hand;
+        application.long_polls |= self.by_hand;
+        application.on_close = self.on_close.unwrap_or(application.on_close);
         application.poison = self.poison.clone().or(application.poison.take());
         application.dies = self.dies;
         config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);

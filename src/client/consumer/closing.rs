@@ -30,7 +30,7 @@ enum Stage {
 }
 
 impl Consumer {
-    /// Ends it.
+    /// Calls `close()` immediately, whatever the application is doing. See [`Consumer::shut_down`] for a graceful shutdown.
     pub fn close(&mut self, ctx: &mut Ctx<'_>) {
         if self.closing.is_none() {
             self.begin_closing(ctx);

@@ -32,7 +32,7 @@ mod subscription;
 mod unsent;
 mod validation;
 
-pub use application::{ApplicationConfig, Call, Commits, ConsumerRecord, Death, SeekTo};
+pub use application::{ApplicationConfig, Call, Commits, ConsumerRecord, Death, OnClose, SeekTo};
 pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
 pub use driven::RebalanceStep;
@@ -43,9 +43,9 @@ use super::earlier;
 use super::metadata::Wanted;
 use super::network::{NetEvent, NetworkClient, NetworkConfig};
 use crate::base::{ConnId, Countdown, Endpoint, OrdMap, SimTime, SortedMap, SortedSet, TopicPartition, Vector};
-use crate::machine::{Ctx, Fact, Input};
+use crate::machine::{Ctx, Input};
 use crate::network::{FetchSession, NodeId};
-use crate::wire::{ErrorCode, Response, ResponseKind, StrBytes, TopicName, Treatment};
+use crate::wire::{ErrorCode, MAX_STRING_BYTES, Response, ResponseKind, StrBytes, TopicName, Treatment};
 use application::Application;
 use classic_member::Generation;
 use commits::{Commit, Offsets};
@@ -303,6 +303,9 @@ impl Consumer {
         if matches!(input, Input::Started) {
             self.commits.auto_due = self.next_auto_commit(ctx.now());
             self.name_member(ctx);
+            if self.subscription.topics.iter().any(|topic| topic.len() > MAX_STRING_BYTES) {
+                self.throw("'name' field is too long to be serialized".into(), ctx);
+            }
         }
         if self.deserializer.as_mut().is_some_and(|deserializer| deserializer.handle(&input, ctx)) {
             return self.drive(ctx);
@@ -498,12 +501,30 @@ impl Consumer {
         if self.has_rebalance_step() {
             return self.wake_up();
         }
+        if self.waits_for_coordinator() {
+            return;
+        }
         if is_member {
             if self.membership.is_some() {
                 self.auto_commit(ctx);
             }
             self.update_positions(ctx);
         }
+        self.poll_for_fetches(ctx);
+    }
+
+    /// Whether `poll` is blocked until it finds the group's coordinator or times out (`ensureCoordinatorReady`).
+    ///
+    /// Only a subscribed member of a classic group blocks. A loop of short polls times out often enough to keep reading.
+    fn waits_for_coordinator(&self) -> bool {
+        self.config.application.long_polls
+            && self.subscription.is_by_group()
+            && self.membership.as_ref().and_then(Membership::classic).is_some()
+            && self.named_coordinator().is_none()
+    }
+
+    /// Returns buffered records to the application and sends the next fetches (`pollForFetches`).
+    fn poll_for_fetches(&mut self, ctx: &mut Ctx<'_>) {
         let records = self.collect(ctx);
         self.fetch(ctx);
         if !records.is_empty() {
@@ -527,16 +548,6 @@ impl Consumer {
         if self.fetch_committed(ctx) {
             self.reset_initializing(ctx);
             self.look_up(ctx);
-        }
-    }
-
-    /// An exception comes out of `poll`. Nobody catches it: the application closes its consumer.
-    fn throw(&mut self, message: String, ctx: &mut Ctx<'_>) {
-        if !self.failed {
-            self.last_error = Some(message.clone());
-            ctx.fact(Fact::ClientError { message });
-            self.failed = true;
-            self.again = true;
         }
     }
 

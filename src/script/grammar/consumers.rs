@@ -4,14 +4,14 @@ use super::flags::{self, Flag};
 use super::{listeners, parse_duration};
 use crate::base::{SimDuration, TopicPartition};
 use crate::client::{
-    Call, Commits, ConfigError, ConsumerChanges, ConsumerConfig, Death, Reads, SeekTo, compile_pattern,
+    Call, Commits, ConfigError, ConsumerChanges, ConsumerConfig, Death, OnClose, Reads, SeekTo, compile_pattern,
 };
 use crate::script::ast::Statement;
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::sim::Command;
 
-const FLAGS: [&str; 12] = [
+const FLAGS: [&str; 13] = [
     "--topic",
     "--include",
     "--assign",
@@ -21,6 +21,7 @@ const FLAGS: [&str; 12] = [
     "--manual",
     "--poison",
     "--dies",
+    "--on-close",
     "--consumer-property",
     "--in",
     "--cluster",
@@ -99,6 +100,7 @@ impl Given {
             "--manual" => flag.no_value().and_then(|()| flags::once(&mut self.manual, (), &name)),
             "--poison" => flags::once(&mut changes.poison, flag.value(cursor, "a record's value")?.text, &name),
             "--dies" => flags::once(&mut changes.dies, death(&flag.value(cursor, DEATH)?)?, &name),
+            "--on-close" => flags::once(&mut changes.on_close, on_close(&flag.value(cursor, ON_CLOSE)?)?, &name),
             _ => {
                 let (key, value) = flags::pair(&flag.value(cursor, "KEY=VALUE")?)?;
                 self.config.set(&key, &value.text).map_err(|error| value.error(error.to_string()))?;
@@ -111,6 +113,15 @@ impl Given {
 
 const COMMITS: &str = "sync, async, each, first or never";
 const DEATH: &str = "`before-commit:N` or `after-commit:N`";
+const ON_CLOSE: &str = "`finish` or `drop`";
+
+fn on_close(word: &Word) -> Result<OnClose, Error> {
+    match word.text.as_str() {
+        "finish" => Ok(OnClose::Finish),
+        "drop" => Ok(OnClose::Drop),
+        other => Err(word.error(format!("unknown `--on-close` mode `{other}`: expected {ON_CLOSE}"))),
+    }
+}
 
 fn commits(word: &Word) -> Result<Commits, Error> {
     Ok(match word.text.as_str() {

@@ -222,7 +222,8 @@ impl Reader for ConsoleConsumer {
         if get(&properties, "client.id").is_none() {
             put(&mut properties, "client.id", "console-consumer");
         }
-        let config = servers::consumer_config(&properties, brokers)?;
+        let mut config = servers::consumer_config(&properties, brokers)?;
+        config.application.long_polls = true;
         let (reads, seek) = self.reads()?;
         let timeout = self.options.long("timeout-ms")?.and_then(|ms| u64::try_from(ms).ok());
         let at_most = self.options.int("max-messages")?.and_then(|most| usize::try_from(most).ok());

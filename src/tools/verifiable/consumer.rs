@@ -104,6 +104,7 @@ impl Reader for VerifiableConsumer {
         }
         let mut config = servers::consumer_config(&all, brokers)?;
         config.application.commits = if by_itself { Commits::Never } else { Commits::Sync };
+        config.application.long_polls = true;
         let at_most = self.arguments.number("--max-messages").and_then(|most| usize::try_from(most).ok());
         let reads = Reads::Topics(vec![one("--topic", "")]);
         Ok(Plan { reads, config, seek: None, at_most, whole_polls: false, timeout: None })
