@@ -127,7 +127,8 @@ impl Class {
         let line = |(_, results): &(String, Results)| {
             let count = |counts: fn(&Had) -> bool| results.lessons.iter().filter(|had| counts(had)).count().to_string();
             let saved = results.saved.get(..16).unwrap_or(&results.saved).replace('T', " ");
-            let first = [typed(&results.name), saved, count(|_| true), count(|had| had.held), count(|had| had.solved)];
+            let first =
+                [as_text(&results.name), saved, count(|_| true), count(|had| had.held), count(|had| had.solved)];
             let yes = |is: bool| if is { "yes" } else { "no" }.to_owned();
             let lesson = |id: &&str| match had(results, id) {
                 Some(it) => [it.answer.map(letter).map(String::from).unwrap_or_default(), yes(it.held), yes(it.solved)],
@@ -137,7 +138,10 @@ impl Class {
         };
         let mut lines = vec![first.chain(heads).collect::<Vec<_>>()];
         lines.extend(self.files.iter().map(line));
-        let written = |line: Vec<String>| line.join(separator.encode_utf8(&mut [0; 4])) + "\r\n";
+        let written = |line: Vec<String>| {
+            let fields: Vec<String> = line.iter().map(|field| escaped(field)).collect();
+            fields.join(separator.encode_utf8(&mut [0; 4])) + "\r\n"
+        };
         // Excel takes the text for UTF-8 when it begins with this mark.
         std::iter::once("\u{feff}".to_owned()).chain(lines.into_iter().map(written)).collect()
     }
@@ -147,12 +151,17 @@ fn had<'a>(results: &'a Results, id: &str) -> Option<&'a Had> {
     results.lessons.iter().find(|had| had.id == id)
 }
 
-/// A cell with what somebody typed. A spreadsheet would compute what begins like a formula, and make `007` a 7: an apostrophe
-/// keeps it text.
-fn typed(text: &str) -> String {
+/// Prefixes a name such as `007` with an apostrophe, so that a spreadsheet doesn't turn it into a number.
+fn as_text(name: &str) -> String {
+    let is_number = name.contains(|c: char| c.is_ascii_digit()) && !name.contains(char::is_alphabetic);
+    if is_number { format!("'{name}") } else { name.to_owned() }
+}
+
+/// Quotes a CSV field, and adds an apostrophe if a spreadsheet would run it as a formula. Every field needs this, including
+/// the header: names, times, and lesson IDs all come from the learners' files.
+fn escaped(text: &str) -> String {
     let is_formula = text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
-    let is_number = text.contains(|c: char| c.is_ascii_digit()) && !text.contains(char::is_alphabetic);
-    let guard = if is_formula || is_number || text.starts_with(char::is_control) { "'" } else { "" };
+    let guard = if is_formula || text.starts_with(char::is_control) { "'" } else { "" };
     format!("\"{guard}{}\"", text.replace('"', "\"\""))
 }
 
@@ -194,11 +203,11 @@ mod tests {
         assert_eq!(bars[0].answers[0].1, "Nothing");
         assert_eq!(counts(&bars[2]), [('A', 0, false), ('B', 0, false), ('C', 1, true)], "a lesson that is not here");
         let csv = class.csv(',');
-        let lines: Vec<&str> = csv.trim_start_matches('\u{feff}').lines().collect();
-        assert!(csv.starts_with('\u{feff}') && lines.len() == 4);
-        assert!(lines[0].starts_with("Name,Saved,Bets,Right,Tasks,1.1 bet,1.1 right,1.1 task,"));
-        assert_eq!(lines[2], "\"Bo\",2026-03-04 10:16,2,1,0,A,no,no,,,,C,yes,no");
-        assert!(class.csv(';').contains("\"Bo\";2026-03-04 10:16;2;1;0;"));
+        assert!(csv.starts_with('\u{feff}') && csv.lines().count() == 4);
+        let rows = cells(csv.trim_start_matches('\u{feff}'), ',');
+        assert_eq!(rows[0][..8], ["Name", "Saved", "Bets", "Right", "Tasks", "1.1 bet", "1.1 right", "1.1 task"]);
+        assert_eq!(rows[2].join(","), "Bo,2026-03-04 10:16,2,1,0,A,no,no,,,,C,yes,no");
+        assert_eq!(cells(&class.csv(';'), ';')[2], rows[2]);
     }
 
     #[test]
@@ -252,13 +261,25 @@ mod tests {
     }
 
     #[test]
+    fn a_results_file_cannot_add_formulas_or_columns() {
+        let lessons = [("x,=2+2;=3,y", 0, true, false), ("@SUM(\"1\")", 0, true, false)];
+        let class = class(&[("eve", Results { saved: "=1+1".into(), ..of(2, "007", "10", &lessons) })]);
+        for separator in [',', ';'] {
+            let rows = cells(class.csv(separator).trim_start_matches('\u{feff}'), separator);
+            assert_eq!((rows[0].len(), rows[1].len()), (11, 11), "{rows:?}");
+            assert_eq!([&rows[0][5], &rows[0][8]], ["'@SUM(\"1\") bet", "x,=2+2;=3,y bet"]);
+            assert_eq!(rows[1][..3], ["'007", "'=1+1", "2"]);
+        }
+    }
+
+    #[test]
     fn any_text_stays_text_in_a_spreadsheet() {
         let letters = ['=', '+', '-', '@', '\t', '\r', '\n', '"', ',', ';', ' ', 'ö', '1', '木', '＝', '\''];
         let mut rng = Rng::stream(7, "cells");
         for n in 0..3_000 {
             let text: String = (0..rng.below(8)).map(|_| letters[rng.below(letters.len() as u64) as usize]).collect();
             let separator = if n % 2 == 0 { ',' } else { ';' };
-            let found = cells(&format!("{}{separator}{}\r\n", typed(&text), typed("x")), separator);
+            let found = cells(&format!("{}{separator}{}\r\n", escaped(&text), escaped("x")), separator);
             let read = &found[0][0];
             assert_eq!(found[0].len(), 2, "{text:?}");
             assert!(*read == text || *read == format!("'{text}"), "{text:?} is {read:?}");
