@@ -4,7 +4,7 @@ use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::lesson::lessons;
 use kafka_terrarium::session::{LoadError, Session, Tree, link_of, retitled, save_of_link};
 use kafka_terrarium::view::{
-    BranchEdit, Branches, BranchesLoader, Goal, Hall, Owner, Pair, PairPlayer, PairWish, Position, Sought, Watch,
+    BranchEdit, Branches, BranchesLoader, Goal, Owner, Pair, PairPlayer, PairWish, Position, Sought, Subject, Watch,
     WhatIf, position,
 };
 
@@ -204,13 +204,11 @@ fn a_what_if_runs_the_later_commands_again_and_the_comparison_says_what_it_did()
     assert_eq!(log(0), log(1)[1..]);
     let (mut pair, mut player) = compare(&branches);
     let it = player.comparison.clone();
-    assert_eq!(it.sentence, "With `acks=1`, Kafka loses 6 orders. With `acks=all`, it loses none.");
+    assert_eq!(it.sentence, "In this run, Kafka lost 6 orders with `acks=1` and none with `acks=all`.");
     assert!(it.contrasts.is_sorted_by_key(|row| row.at));
     assert!(it.contrasts.iter().any(|row| row.sides == ["Writes go on", "Writes to `orders-0` stop"]), "{it:#?}");
     assert!(it.contrasts.iter().all(|row| !row.sides.concat().contains("crash")), "both have it");
-    let (tp, left) = (TopicPartition::new("orders", 0), &player.players()[0]);
-    let mut hall = Hall::new(it.subject.as_ref().expect("a partition"), left.scene(), &[], &[], left.now());
-    hall.show_stragglers(&tp, left.scene(), left.now());
+    let hall = player.hall(0, true).expect("a partition");
     assert_eq!(hall.rows[0].tape.as_ref().map(|tape| tape.lost.len()), Some(6), "it opens where the loss is seen");
     player.seek(SimTime::ZERO);
     player.toggle();
@@ -220,7 +218,51 @@ fn a_what_if_runs_the_later_commands_again_and_the_comparison_says_what_it_did()
     }
     assert!(player.players().iter().map(|side| side.position().hash).eq(ends(&branches).iter().map(|end| end.hash)));
     fork(&mut branches, 35, "crash broker 2");
-    assert!(compare(&branches).1.comparison.sentence.starts_with("In “main”"), "the setting is not all that differs");
+    assert!(
+        compare(&branches).1.comparison.sentence.contains(" in “main” and "),
+        "the setting is not all that differs"
+    );
+}
+
+#[test]
+fn a_what_if_without_a_loss_says_that_it_describes_one_run() {
+    let mut branches = start(CLUSTER);
+    play(&mut branches, second(12));
+    assert_eq!(what_if(&mut branches, &acks("all")), None);
+    let it = compare(&branches).1.comparison;
+    assert_eq!(it.sentence, "In this run, Kafka lost no orders either way.");
+    assert!(it.detail.ends_with("Different faults or timing can change the result."), "{}", it.detail);
+}
+
+#[test]
+fn both_sides_show_the_same_clients() {
+    let others = "producer app --topic orders --rate 5/s\nconsumer billing --topic orders\nrun 1s\n";
+    let crash = |client: &str| WhatIf::command(second(8), &format!("crash {client}"));
+    for (what, producer) in
+        [(acks("all"), "shop"), (crash("producer shop"), "shop"), (crash("consumer billing"), "app")]
+    {
+        let mut branches = start(&format!("{CLUSTER}{others}"));
+        play(&mut branches, second(10));
+        assert_eq!(what_if(&mut branches, &what), None);
+        let (mut pair, mut player) = compare(&branches);
+        let partition = Subject::Partition(TopicPartition::new("orders", 0));
+        player.seek(SimTime::ZERO);
+        player.toggle();
+        while player.playing() {
+            frame(&mut pair, &mut player);
+            for (subject, expected) in
+                [(partition.clone(), vec![producer]), (Subject::Topic("orders".into()), vec!["app", "billing", "shop"])]
+            {
+                player.comparison.subject = Some(subject);
+                for side in 0..2 {
+                    let hall = player.hall(side, true).expect("a picture");
+                    let mut names: Vec<&str> = hall.clients.iter().chain(&hall.readers).map(|it| &*it.name).collect();
+                    names.sort_unstable();
+                    assert_eq!(names, expected, "side {side} at {} after `{}`", player.now(), what.line);
+                }
+            }
+        }
+    }
 }
 
 #[test]

@@ -15,6 +15,7 @@ pub(super) fn run(arguments: &CompareArguments, console: &mut Console<'_>) -> St
         };
         let (members, partitions, seed) = (trial.members, trial.partitions, trial.seed);
         console.out(&format!("{what} a group of {members} that reads {partitions} partitions (seed {seed}).\n"));
+        console.out("These results describe one run. Another seed can give different numbers.\n");
     }
     for how in Rebalancing::ALL {
         let course = trial.run(how);

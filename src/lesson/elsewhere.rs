@@ -116,6 +116,7 @@ impl Lesson {
             sides,
             contrasts: Vec::new(),
             subject: Some(told.stage),
+            producer: None,
             from,
             fork: from,
             start: end,

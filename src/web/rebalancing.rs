@@ -90,7 +90,7 @@ fn told(course: &Course) -> String {
     let (stopped, moved) = (count(|fate| fate.unread.0 > 0), count(Fate::has_moved));
     let again: u64 = course.partitions.iter().map(|fate| fate.again).sum();
     let all = course.partitions.len();
-    let mut text = format!("{moved} of {all} partitions moved. ");
+    let mut text = format!("In this run, {moved} of {all} partitions moved. ");
     match stopped {
         0 => text.push_str("None was without a reader"),
         _ => {

@@ -14,7 +14,7 @@ test("a what-if is compared, shared and undone", () =>
     await press(page, "What if …?");
     await page.getByLabel("New value").fill("2");
     await press(page, "Run and compare");
-    const sentence = { name: /^With 1, Kafka loses \d+ orders\. With 2, it loses none\.$/ };
+    const sentence = { name: /^In this run, Kafka lost \d+ orders with 1 and none with 2\.$/ };
     await page.getByRole("heading", sentence).waitFor();
     const row = page.getByRole("button", { name: /Writes go on/ });
     await row.click();

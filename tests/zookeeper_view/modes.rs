@@ -32,7 +32,8 @@ fn a_leader_is_missed_later_with_zookeeper() {
         let [zookeeper, kraft] = seconds(&it);
         assert!((12.0..=21.0).contains(&zookeeper) && (7.0..=10.5).contains(&kraft), "{}", it.sentence);
         assert!(
-            it.sentence.contains("new leader") && it.detail.starts_with("With ZooKeeper, writes stop for"),
+            it.sentence.starts_with("In this run, a new leader")
+                && it.detail.starts_with("In this run, writes stopped for"),
             "{it:#?}"
         );
     }
@@ -43,7 +44,7 @@ fn only_with_zookeeper_do_writes_wait_for_a_new_controller() {
     let (it, _) = compared(CLUSTER, &["crash controller()"]).expect("it can be compared");
     let [zookeeper, kraft] = seconds(&it);
     assert!((12.0..=21.0).contains(&zookeeper) && kraft < 5.0, "{}", it.sentence);
-    assert!(it.sentence.contains("new controller") && it.detail.ends_with("With KRaft, they never stop."), "{it:#?}");
+    assert!(it.sentence.contains("new controller") && it.detail.ends_with("and never stopped with KRaft."), "{it:#?}");
 }
 
 #[test]

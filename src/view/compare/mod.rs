@@ -19,6 +19,7 @@ use super::{Branches, Chapter, Frame, MarkKind, Position, Scene, Selection, Soug
 use crate::base::{SimDuration, SimTime};
 use crate::session::{Fork, Typed};
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// So much is shown before two branches part, in microseconds.
 const BEFORE: u64 = 1_000_000;
@@ -73,6 +74,8 @@ pub struct Comparison {
     pub contrasts: Vec<Contrast>,
     /// Where the differences show best.
     pub subject: Option<Subject>,
+    /// The producer that matters most to the result, if one stands out.
+    pub producer: Option<Arc<str>>,
     /// The first moment that is shown.
     pub from: SimTime,
     /// Where the two part.
@@ -104,7 +107,7 @@ pub struct Pair {
     tracks: [Track; 2],
     comparison: Comparison,
     /// How the sentence names each side, while it is still to be made.
-    openings: Option<[String; 2]>,
+    names: Option<[String; 2]>,
     /// What is still to be done to the sides, if they are two modes.
     modes: Option<modes::Modes>,
 }
@@ -124,28 +127,28 @@ impl Pair {
             end,
             ..Side::default()
         });
-        let mut openings = [0, 1].map(|n| format!("In “{}”", sides[n].name));
+        let mut names = [0, 1].map(|n| format!("in “{}”", sides[n].name));
         let change = sole_change(&tracks, &own);
         if let Some(setting) = change.and_then(|fork| fork.setting.as_ref()) {
             for (n, value) in setting.values.iter().enumerate() {
                 (sides[n].change, sides[n].value) = (setting.name.clone(), value.clone());
                 // A long name stands right below the sentence.
-                openings[n] = if setting.name.len() > 12 {
-                    format!("With {value}")
+                names[n] = if setting.name.len() > 12 {
+                    format!("with {value}")
                 } else {
-                    format!("With `{}={value}`", setting.name)
+                    format!("with `{}={value}`", setting.name)
                 };
             }
             if setting.values.iter().any(|value| value.len() > 12) {
-                openings = ["With the old value", "With the new one"].map(Into::into);
+                names = ["with the old value", "with the new one"].map(Into::into);
             }
         } else if let Some(fork) = change {
             let words = if fork.line.len() > 30 { "the command".into() } else { format!("`{}`", fork.line) };
-            openings = [format!("Without {words}"), "With it".into()];
+            names = [format!("without {words}"), "with it".into()];
         }
         let from = SimTime(fork.0.saturating_sub(BEFORE));
         let comparison = Comparison { sides, from, fork, end, ..Comparison::default() };
-        Some(Self { tracks, comparison, openings: Some(openings), modes: None })
+        Some(Self { tracks, comparison, names: Some(names), modes: None })
     }
 
     /// A branch in ZooKeeper mode and in KRaft. If nothing fails in it, a leader crashes in both.
@@ -154,12 +157,12 @@ impl Pair {
     /// Why it cannot run in the other mode, in a sentence.
     pub fn of_modes(branch: &Track) -> Result<Self, String> {
         let (modes, tracks, comparison) = modes::Modes::of(branch)?;
-        Ok(Self { tracks, comparison, openings: Some(modes::OPENINGS.map(Into::into)), modes: Some(modes) })
+        Ok(Self { tracks, comparison, names: Some(modes::IN_SENTENCE.map(Into::into)), modes: Some(modes) })
     }
 
     /// Two runs that stand at their ends, of which all is said but their differences.
     pub fn of_runs(tracks: [Track; 2], comparison: Comparison) -> Self {
-        Self { tracks, comparison, openings: None, modes: None }
+        Self { tracks, comparison, names: None, modes: None }
     }
 
     /// Does a little of what is to be computed first; the comparison once it is there.
@@ -174,8 +177,9 @@ impl Pair {
             }
         }
         it.contrasts = contrasts::between(&self.tracks, it.fork);
-        if let Some(openings) = self.openings.take() {
-            outcome::tell(&self.tracks, &openings, it);
+        it.producer = main_producer(&self.tracks);
+        if let Some(names) = self.names.take() {
+            outcome::tell(&self.tracks, &names, it);
             let shown = it.contrasts.iter().rev().filter(|row| row.about.as_ref().and_then(subject).is_some());
             // A loss is seen best where a log is cut back.
             let loses = self.tracks.iter().any(|track| track.watch.session().world().lost() > 0);
@@ -228,6 +232,17 @@ fn before_loss(track: &Track, to: SimTime) -> SimTime {
     let mut cuts = track.chronicle.marks().iter().filter(|mark| mark.kind == MarkKind::Cut && !mark.is_internal());
     let cut = cuts.find(|mark| mark.at <= to && to < mark.at + FALLING);
     cut.filter(|_| track.watch.whole().world().lost() > 0).map_or(to, |mark| SimTime(mark.at.0.saturating_sub(1)))
+}
+
+/// The producer that the what-if changed, or else the one that lost the most records.
+fn main_producer(tracks: &[Track; 2]) -> Option<Arc<str>> {
+    let names = || tracks.iter().flat_map(|track| track.watch.scene().producers.keys());
+    let words: Vec<&str> = tracks[1].branch.fork.iter().flat_map(|fork| fork.line.split_whitespace()).collect();
+    let changed = names().find(|name| words.windows(2).any(|pair| pair == ["producer", &***name]));
+    let lost = |name: &&Arc<str>| -> u64 {
+        tracks.iter().filter_map(|track| track.watch.session().world().lost_of(name)).sum()
+    };
+    changed.or_else(|| names().filter(|name| lost(name) > 0).max_by_key(lost)).cloned()
 }
 
 fn subject(about: &Selection) -> Option<Subject> {

@@ -12,9 +12,9 @@ use crate::sim::{ClusterSpec, Controllers, FIRST_CONTROLLER_ID};
 use crate::view::{Mark, MarkKind, Selection, Track, Unwatched, Verdict, Watch, is_system_topic, long};
 use std::collections::VecDeque;
 
-/// The sides' names, and how a sentence begins that speaks of them.
+/// The sides' names, and how a sentence refers to them.
 const NAMES: [&str; 2] = ["ZooKeeper", "KRaft"];
-pub(super) const OPENINGS: [&str; 2] = ["With ZooKeeper", "With KRaft"];
+pub(super) const IN_SENTENCE: [&str; 2] = ["with ZooKeeper", "with KRaft"];
 
 /// How long the last fault is followed at least: a session ends up to 20 s after a crash.
 const AFTERMATH: SimDuration = SimDuration::from_secs(26);
@@ -178,9 +178,9 @@ fn other_nodes(line: &str, spec: &ClusterSpec) -> String {
 
 /// What a cluster does about a fault, the most telling first: its kind of mark, its label, and its words in a sentence.
 const REACTIONS: [(MarkKind, &str, &str); 3] = [
-    (MarkKind::Controller, "new controller after", "there is a new controller"),
-    (MarkKind::Election, "new leader after", "there is a new leader"),
-    (MarkKind::Fenced, "out of service after", "a broker is out of service"),
+    (MarkKind::Controller, "new controller after", "a new controller took over"),
+    (MarkKind::Election, "new leader after", "a new leader took over"),
+    (MarkKind::Fenced, "out of service after", "a broker was taken out of service"),
 ];
 
 /// Puts in front of all else how long each side took to react, if both did the same about the same fault.
@@ -194,7 +194,10 @@ pub(super) fn tell(tracks: &[Track; 2], it: &mut Comparison) {
         // There one side has reacted, and the other still waits.
         it.start = (fault.at + spans[0].min(spans[1]) + SimDuration::from_secs(1)).min(it.end);
         let [left, right] = spans.map(|span| long(span).replace(' ', "\u{a0}"));
-        let sentence = format!("With ZooKeeper, {clause} {left} after `{}`. With KRaft, after {right}.", fault.text);
+        let sentence = format!(
+            "In this run, {clause} {left} after `{}` with ZooKeeper and {right} after it with KRaft.",
+            fault.text
+        );
         it.detail = std::mem::replace(&mut it.sentence, sentence);
         for (side, value) in it.sides.iter_mut().zip([left, right]) {
             (side.change, side.value) = (label.into(), value);

@@ -1,10 +1,12 @@
-//! What a change did, in a sentence: the gravest figure that differs at the end, and then the next one.
+//! Summarizes a comparison: the most serious figure that differs at the end, and then the next one.
+//!
+//! A comparison is one run, so its sentences use the past tense and must never read as a rule about Kafka.
 
 use super::Comparison;
 use super::lane::outages;
 use crate::base::{SimTime, SortedMap};
 use crate::session::External;
-use crate::view::narrate::count;
+use crate::view::narrate::{capital, count};
 use crate::view::{MarkKind, Tone, Track};
 
 /// A figure by which two histories are compared, the gravest first.
@@ -80,21 +82,26 @@ impl Measure {
     fn words(self, n: u64, noun: &str) -> [String; 3] {
         let some = |what: &str| if n == 0 { format!("no {what}s") } else { count(n as i64, what) };
         let bare = if n == 0 { "none".to_owned() } else { n.to_string() };
-        let told = |first: &str, second: &str, what: &str, label: &str| {
-            [format!("{first} {}", some(what)), format!("{second} {bare}"), format!("{}{label}", count(n as i64, what))]
+        let told = |verb: &str, what: &str, label: &str| {
+            [format!("{verb} {}", some(what)), bare.clone(), format!("{}{label}", count(n as i64, what))]
         };
         match self {
-            Lost => told("Kafka loses", "it loses", noun, " lost"),
-            Skipped => told("consumers skip", "they skip", noun, " skipped"),
-            Repeated => told("consumers repeat", "they repeat", noun, " repeated"),
-            BrokenLaws => told("Kafka breaks", "it breaks", "law", " broken"),
-            GivenUp => told("producers give up", "they give up", noun, " given up"),
-            Committed => told("Kafka commits", "it commits", noun, " committed"),
-            Lag => told("consumers lag by", "by", noun, " behind"),
-            Rebalances => told("consumers go through", "through", "rebalance", ""),
-            Elections => told("Kafka elects", "it elects", "new leader", ""),
-            Outage if n == 0 => ["writes never stop", "they never stop", "writes never stop"].map(Into::into),
-            Outage => ["writes", "they", "writes"].map(|who| format!("{who} stop for {}.{}\u{a0}s", n / 10, n % 10)),
+            Lost => told("Kafka lost", noun, " lost"),
+            Skipped => told("consumers skipped", noun, " skipped"),
+            Repeated => told("consumers reprocessed", noun, " repeated"),
+            BrokenLaws => told("Kafka broke", "law", " broken"),
+            GivenUp => told("producers failed to send", noun, " failed"),
+            Committed => told("Kafka committed", noun, " committed"),
+            Lag => told("consumers lagged by", noun, " behind"),
+            Rebalances => told("consumers went through", "rebalance", ""),
+            Elections => told("Kafka elected", "new leader", ""),
+            Outage => {
+                let stopped = match n {
+                    0 => "never stopped".to_owned(),
+                    _ => format!("stopped for {}.{}\u{a0}s", n / 10, n % 10),
+                };
+                [format!("writes {stopped}"), stopped.clone(), format!("writes {stopped}")]
+            }
         }
     }
 }
@@ -105,8 +112,8 @@ pub(super) fn outside_differs(tracks: &[Track; 2]) -> bool {
     sent(&tracks[0]) != sent(&tracks[1])
 }
 
-/// Fills in the sentence, the detail and each side's result. `openings` name the sides.
-pub(super) fn tell(tracks: &[Track; 2], openings: &[String; 2], it: &mut Comparison) {
+/// Fills in the sentence, the detail and each side's result. `names` identify the sides, as in "with KRaft".
+pub(super) fn tell(tracks: &[Track; 2], names: &[String; 2], it: &mut Comparison) {
     let topics = tracks.iter().flat_map(|track| track.watch.scene().topics.keys());
     let noun = if topics.filter(|name| !crate::view::is_system_topic(name)).all(|name| &**name == "orders") {
         "order"
@@ -122,15 +129,18 @@ pub(super) fn tell(tracks: &[Track; 2], openings: &[String; 2], it: &mut Compari
     let mut different = all.into_iter().filter(is_news);
     let sentence = |(measure, [left, right]): (Measure, [u64; 2])| {
         let (left, right) = (measure.words(left, noun), measure.words(right, noun));
-        format!("{}, {}. {}, {}.", openings[0], left[0], openings[1], right[1])
+        format!("{} {} and {} {}.", left[0], names[0], right[1], names[1])
     };
     // That the change saves nothing matters more than what else it does.
     let first = if lost[0] == lost[1] && lost[0] > 0 { None } else { different.next() };
-    it.sentence = first.map_or_else(|| format!("Either way, {}.", Lost.words(lost[0], noun)[0]), sentence);
+    let result = first.map_or_else(|| format!("{} either way.", Lost.words(lost[0], noun)[0]), sentence);
+    it.sentence = format!("In this run, {result}");
     it.detail = match different.next() {
         _ if outside_differs(tracks) => "What real clients sent after the fork is in only one of the two.".into(),
-        Some(second) => sentence(second),
-        None => format!("Both run until {:.1} s.", it.end.0 as f64 / 1e6),
+        Some(second) => capital(&sentence(second)),
+        None => {
+            format!("Both ran until {:.1} s. Different faults or timing can change the result.", it.end.0 as f64 / 1e6)
+        }
     };
     let (measure, values) = first.unwrap_or(all[0]);
     for (side, value) in it.sides.iter_mut().zip(values) {

@@ -1,8 +1,9 @@
 //! One playhead over two pictures.
 
 use super::{Comparison, PairLane, PairNews, PairWish};
-use crate::base::SimTime;
-use crate::view::{Frame, Player, Scene, Speed, Subject};
+use crate::base::{SimTime, TopicPartition};
+use crate::view::{Frame, Hall, Player, Scene, Speed, Subject};
+use std::sync::Arc;
 
 /// How long the whole comparison takes as a story, and how long it rests at each difference, in milliseconds.
 const STORY_MS: f64 = 14_000.0;
@@ -169,6 +170,40 @@ impl PairPlayer {
     /// The pictures, left and right.
     pub fn players(&self) -> &[Player] {
         &self.players
+    }
+
+    /// The picture of one side, or `None` if the whole cluster is shown. Both sides get the same producers, and the same
+    /// consumers of a topic. `still` leaves out the messages in flight.
+    pub fn hall(&self, side: usize, still: bool) -> Option<Hall> {
+        let subject = self.comparison.subject.as_ref()?;
+        let draw = |player: &Player| {
+            let flights = if still { &[] } else { player.flights() };
+            Hall::new(subject, player.scene(), player.waits(), flights, player.now())
+        };
+        let player = &self.players[side];
+        let mut hall = draw(player);
+        match subject {
+            Subject::Partition(tp) => {
+                hall.show_stragglers(tp, player.scene(), player.now());
+                if let Some(name) = self.producer(tp) {
+                    hall.show_producer(name, player.scene());
+                }
+            }
+            Subject::Topic(_) => hall.add_clients_of(&draw(&self.players[1 - side])),
+            // Which consumers are in a group is part of the result.
+            Subject::Group(_) => {}
+        }
+        Some(hall)
+    }
+
+    /// The producer that both sides show next to a partition.
+    fn producer(&self, tp: &TopicPartition) -> Option<&Arc<str>> {
+        // The final scenes come first, so that the choice doesn't change during playback.
+        let scenes = self.last.iter().chain(self.players.iter().map(Player::scene));
+        let best = scenes.flat_map(|scene| scene.producers.iter()).min_by_key(|(name, view)| {
+            (view.topic != tp.topic, self.comparison.producer.as_ref() != Some(*name), view.acked == 0)
+        });
+        best.map(|(name, _)| name)
     }
 
     /// What can be shown of both, with its name.

@@ -221,6 +221,29 @@ impl Hall {
         }
     }
 
+    /// Shows the producer called `name` next to a partition's replicas, whether or not it is running.
+    pub(in crate::view) fn show_producer(&mut self, name: &Arc<str>, scene: &Scene) {
+        if self.rows.is_empty() {
+            return;
+        }
+        let leads = self.rows.iter().position(|row| row.role == "leader");
+        self.clients = vec![scene.producers.get(name).map_or_else(|| absent(name), |view| writer(name, view, leads))];
+    }
+
+    /// Adds the clients that only `other` has, marked as not running, as far as there is room.
+    pub(in crate::view) fn add_clients_of(&mut self, other: &Self) {
+        if self.rows.is_empty() {
+            return;
+        }
+        for (own, others) in [(&mut self.clients, &other.clients), (&mut self.readers, &other.readers)] {
+            for client in others {
+                if own.len() < ROWS && own.iter().all(|known| known.name != client.name) {
+                    own.push(absent(&client.name));
+                }
+            }
+        }
+    }
+
     /// What matters in a picture while nothing happens, in one sentence.
     pub fn headline(&self, name: &str) -> String {
         match self.shape {
@@ -354,7 +377,18 @@ fn producer(tp: &TopicPartition, scene: &Scene, leads: Option<usize>) -> Option<
     let waits = |view: &ProducerView| view.oldest.as_ref().is_some_and(|(of, _)| of == tp);
     let up = |view: &ProducerView| scene.hosts.get(&view.host).is_some_and(|host| host.process.is_up());
     let running = scene.producers.iter().filter(|(_, view)| up(view));
-    let (name, view) = running.min_by_key(|(_, view)| (!waits(view), view.acked == 0))?;
+    let (name, view) = running.min_by_key(|(_, view)| (!waits(view), view.topic != tp.topic, view.acked == 0))?;
+    Some(writer(name, view, leads))
+}
+
+/// A client that exists only on the other side of a comparison, or at another time.
+fn absent(name: &Arc<str>) -> HallClient {
+    let (name, does) = (name.clone(), "not running".into());
+    HallClient { of: None, name, does, tone: Tone::Quiet, rows: Vec::new(), wait: None }
+}
+
+/// A producer next to a partition's replicas. `leads` is the leader's row.
+fn writer(name: &Arc<str>, view: &ProducerView, leads: Option<usize>) -> HallClient {
     let (does, tone) = match (leads, view.acks) {
         (None, _) => ("cannot write".into(), Tone::Bad),
         _ if view.failed > 0 => (format!("gave up {}", count(view.failed as i64, "record")), Tone::Bad),
@@ -363,7 +397,7 @@ fn producer(tp: &TopicPartition, scene: &Scene, leads: Option<usize>) -> Option<
         _ => (format!("{} written", view.acked), Tone::Quiet),
     };
     let (of, name) = (Some(Selection::Client(view.host)), name.clone());
-    Some(HallClient { of, name, does, tone, rows: leads.into_iter().collect(), wait: None })
+    HallClient { of, name, does, tone, rows: leads.into_iter().collect(), wait: None }
 }
 
 /// The last seconds, as a presentation shows them below the picture. Places are fractions of its width, from 0 to 1.

@@ -1,7 +1,7 @@
 //! One side of a comparison: its name, how it ends, and its picture.
 
 use super::Around;
-use crate::view::{Hall, HallShape, PairPlayer, Player, Room, Subject, Tone};
+use crate::view::{HallShape, PairPlayer, Player, Room, Tone};
 use crate::web::icons::icon;
 use crate::web::lesson::{narrow, plain_prose};
 use crate::web::paint::{BELOW, Look, Painter};
@@ -55,12 +55,7 @@ impl Stage {
             };
             html! { <span class={classes!("ending", class)} title="How it ends">{ for sign.map(|it| icon(it, 14)) }<span>{ plain_prose(text) }</span></span> }
         });
-        let picture = pair.comparison.subject.as_ref().map(|subject| {
-            let flights = if around.still { &[] } else { player.flights() };
-            let mut hall = Hall::new(subject, player.scene(), player.waits(), flights, player.now());
-            if let Subject::Partition(tp) = subject {
-                hall.show_stragglers(tp, player.scene(), player.now());
-            }
+        let picture = pair.hall(n, around.still).map(|hall| {
             match (hall.shape, around.size.0 < PHONE) {
                 _ if hall.rows.is_empty() && hall.clients.is_empty() => {
                     html! { <p>{ "It is not there at this moment." }</p> }
