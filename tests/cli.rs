@@ -409,6 +409,20 @@ fn a_shell_takes_one_command_after_the_other() {
 }
 
 #[test]
+fn a_run_reports_the_count_and_the_cause_of_a_loss() {
+    let script = include_str!("../www/scenarios/unclean-election.terra");
+    let ran = terrarium(&["run", "-", "--json", "--show", "lost()"], script);
+    let object: serde_json::Value = serde_json::from_str(&ran.out).expect("one object");
+    let (lost, loss) = (&object["show"]["lost()"], &object["losses"][0]);
+    assert!(lost.as_u64() > Some(100) && [&object["lost"], &loss["records"]] == [lost, lost], "{object}");
+    assert_eq!((&loss["partition"], &loss["causes"]), (&"orders-0".into(), &serde_json::json!(["ForcedElection"])));
+    let out = run(script).out;
+    let line = out.lines().rev().nth(2).expect("a line before the summary");
+    assert!(line.starts_with(&format!("Data loss: {lost} acknowledged records were lost from orders-0")), "{out}");
+    assert!(line.contains("forced by an operator"), "{line}");
+}
+
+#[test]
 fn a_loss_that_is_allowed_is_no_failure() {
     let script = include_str!("golden/losses-on-purpose.terra");
     let unsaid: Vec<&str> = script.lines().filter(|line| !line.starts_with("allow ")).collect();

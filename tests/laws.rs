@@ -7,6 +7,8 @@ mod copiers;
 mod jepsen;
 #[path = "laws/losses.rs"]
 mod losses;
+#[path = "laws/reports.rs"]
+mod reports;
 #[path = "laws/transactions.rs"]
 mod transactions;
 
@@ -205,13 +207,13 @@ fn loss(script: &str) -> (u64, String) {
 fn a_loss_names_what_allowed_it() {
     let cut_off = "cut broker 1 broker 2\ncut broker 1 broker 3\nrun 1s\ncrash broker 1\nheal\nrun 20s\n";
     let (lost, what) = loss(&three("", "1", cut_off));
-    assert!((30..=70).contains(&lost) && what.contains("allowed by acks=1"), "{lost}: {what}");
+    assert!((30..=70).contains(&lost) && what.contains("due to acks=1"), "{lost}: {what}");
 
     let alone = "crash broker 2\ncrash broker 3\nrun 15s\ncrash broker 1\nrun 15s\nstart broker 2\nrun 15s\n\
                  start broker 1\nrun 15s\n";
     let (lost, what) = loss(&three("--set unclean.leader.election.enable=true", "all", alone));
     assert!(lost > 100 && what.contains("unclean.leader.election.enable=true"), "{lost}: {what}");
-    assert!(what.contains("one replica alone was in sync"), "{what}");
+    assert!(what.contains("only one replica was in sync"), "{what}");
 
     let script = "cluster --brokers 1 --controllers 1 --network datacenter\nkafka-topics.sh --create --topic t\n\
                   producer p --topic t --rate 50/s --producer-property acks=all\nrun 3s\npower-loss broker 1\n\

@@ -25,6 +25,11 @@ pub trait Evidence {
     /// Whether a host is a consumer with `isolation.level=read_committed`.
     fn reads_committed(&self, host: HostId) -> bool;
 
+    /// Whether a broker's process is running but not in service yet.
+    fn is_starting(&self, _broker: i32) -> bool {
+        false
+    }
+
     /// `unclean.leader.election.enable` of a topic.
     fn allows_unclean_election(&self, topic: &str) -> bool;
 }

@@ -58,9 +58,9 @@ mod writers;
 pub use compaction::newest_committed;
 pub use connectors::CONNECT_LAW;
 pub use evidence::Evidence;
-pub use loss::Allowance;
+pub use loss::{Allowance, Loss};
 pub use mirrors::Failover;
-pub use verdicts::{Breach, LAWS, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
+pub use verdicts::{Breach, LAWS, LOSS_LAW, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, MirrorFact};
@@ -134,7 +134,28 @@ impl Laws {
         self.topics.get(topic).map(|_| self.verdicts.lost_in.get(topic).copied().unwrap_or(0))
     }
 
-    /// The first loss of acknowledged records, whatever allowed it.
+    /// Every loss of acknowledged records, oldest first. Their counts add up to [`Laws::lost`].
+    pub fn losses(&self) -> &[Loss] {
+        &self.verdicts.losses
+    }
+
+    /// How many lost records a follower removed from its log when it truncated at `event`.
+    pub fn lost_in_truncation(&self, tp: &TopicPartition, event: EventId) -> u64 {
+        let Some(truncation) = self.partitions.get(tp).and_then(|law| law.truncation(event)) else { return 0 };
+        self.losses().iter().filter(|loss| loss.partition == *tp).map(|loss| loss.removed_by(truncation)).sum()
+    }
+
+    /// Why the election that started a partition's leader epoch was unclean, if it was.
+    pub fn unclean_election(&self, tp: &TopicPartition, epoch: i32) -> Option<Allowance> {
+        self.partitions.get(tp)?.unclean_election(epoch)
+    }
+
+    /// The last high watermark that a broker reported for a partition since it started.
+    pub fn last_high_watermark(&self, tp: &TopicPartition, broker: i32) -> Option<i64> {
+        self.partitions.get(tp)?.last_high_watermark(broker)
+    }
+
+    /// The breach of `acked-lost`, allowed or not: the event of the first loss, and a summary of all losses.
     pub fn first_loss(&self) -> Option<&Breach> {
         self.verdicts.breach_of(Law::AckedLost)
     }
@@ -390,8 +411,9 @@ impl Laws {
                 Fact::BecameLeader { leader_epoch, start_offset, .. } => {
                     law.became_leader(broker, *leader_epoch, *start_offset, look);
                 }
-                Fact::BecameFollower { leader_epoch, .. } => law.became_follower(broker, *leader_epoch),
-                _ => law.truncated(look),
+                Fact::BecameFollower { leader_epoch, .. } => law.became_follower(broker, *leader_epoch, look),
+                Fact::Truncated { from, to, .. } => law.truncated(broker, *to..*from, look),
+                _ => {}
             }
             true
         });

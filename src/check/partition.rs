@@ -1,11 +1,12 @@
 //! The laws of one partition: what the cluster says of it, what its brokers hold themselves for, and what was promised.
 
 use super::evidence::Evidence;
-use super::loss::{Allowance, Cut, Missing};
+use super::loss::{Allowance, Cut, Loss, Missing, Truncation, due_to};
 use super::verdicts::{Law, Verdicts};
 use super::window::{Span, Window};
-use crate::base::{HostId, OrdMap, Sort, TopicPartition};
+use crate::base::{EventId, HostId, OrdMap, Sort, TopicPartition};
 use crate::storage::Log;
+use std::ops::Range;
 use uuid::Uuid;
 
 /// Of how many leader epochs it is remembered who led, and of how many unclean elections and power losses that they
@@ -21,7 +22,11 @@ pub(super) struct PartitionLaw {
     known: Known,
     /// Who led in which epoch.
     leaders: Vec<(i32, i32)>,
+    /// The current leader, or the previous one while the partition has none.
+    last_leader: Option<i32>,
     views: Vec<View>,
+    /// The last high watermark that each broker's process reported. Its disk has only a periodic checkpoint.
+    high_watermarks: Vec<(i32, i64)>,
     /// The epoch whose leader's log has been looked through.
     looked_through: i32,
     /// Some replica was cleaned below this offset: what lies there may differ from copy to copy.
@@ -32,8 +37,9 @@ pub(super) struct PartitionLaw {
     /// The checksums in the log of batches that a leader did not store as they came, by place and the producer's checksum.
     rewritten: OrdMap<(i64, u32), u32>,
     missing: OrdMap<(i64, u64), Missing>,
-    /// Acknowledged records that count as lost, while a replica may still have them.
-    lost: OrdMap<(i64, u64), Span>,
+    /// Acknowledged records that count as lost, while a replica may still have them, with the index of their [`Loss`].
+    lost: OrdMap<(i64, u64), (Span, usize)>,
+    truncations: Vec<Truncation>,
     unclean: Vec<(i32, Allowance)>,
     cuts: Vec<Cut>,
     /// Members of the ELR whose replica a reassignment has deleted.
@@ -58,6 +64,8 @@ struct View {
     leads: bool,
     high_watermark: i64,
     next_offset: i64,
+    /// The newest leader epoch in its log when it took on this role.
+    log_epoch: i32,
 }
 
 /// Where a partition's laws look, and what they find.
@@ -81,9 +89,11 @@ impl PartitionLaw {
     pub(super) fn new(topic_id: Uuid, known: Known) -> Self {
         Self {
             topic_id,
+            last_leader: known.leader,
             known,
             leaders: Vec::new(),
             views: Vec::new(),
+            high_watermarks: Vec::new(),
             looked_through: -1,
             cleaned: 0,
             window: Window::default(),
@@ -91,6 +101,7 @@ impl PartitionLaw {
             rewritten: OrdMap::new(),
             missing: OrdMap::new(),
             lost: OrdMap::new(),
+            truncations: Vec::new(),
             unclean: Vec::new(),
             cuts: Vec::new(),
             emptied: Vec::new(),
@@ -104,8 +115,7 @@ impl PartitionLaw {
             && !self.known.isr.contains(&leader)
             && !self.known.elr.contains(&leader)
         {
-            let enabled = look.evidence.allows_unclean_election(&look.tp.topic);
-            let why = if enabled { Allowance::UncleanElection } else { Allowance::LastKnownLeader };
+            let why = self.unclean_cause(leader, look);
             remember(&mut self.unclean, (new.leader_epoch, why));
         }
         if new.leader.is_some_and(|leader| self.emptied.contains(&leader)) {
@@ -113,19 +123,51 @@ impl PartitionLaw {
         }
         let is_emptied = |id: &&i32| self.emptied.contains(id) || !new.replicas.contains(id);
         self.emptied = new.elr.iter().filter(is_emptied).copied().collect();
+        self.last_leader = new.leader.or(self.last_leader);
         self.known = new;
         self.look_through(look);
+    }
+
+    /// Works out why the controller elected a broker outside the ISR and the ELR, in the order that it tries its options.
+    fn unclean_cause(&self, leader: i32, look: &Look<'_>) -> Allowance {
+        // When the last ELR member registers after a crash, a single change removes it and elects the last known leader.
+        let has_no_elr = match self.known.elr[..] {
+            [] => true,
+            [last] => look.evidence.is_starting(last),
+            _ => false,
+        };
+        // The ISR never becomes empty without ELR, so this can't match in ZooKeeper mode.
+        if self.known.isr.is_empty() && has_no_elr && self.last_leader == Some(leader) {
+            Allowance::LastKnownLeader
+        } else if look.evidence.allows_unclean_election(&look.tp.topic) {
+            Allowance::UncleanElection
+        } else {
+            Allowance::ForcedElection
+        }
+    }
+
+    /// Why the election that started `epoch` was unclean, if it was.
+    pub(super) fn unclean_election(&self, epoch: i32) -> Option<Allowance> {
+        self.unclean.iter().find(|(known, _)| *known == epoch).map(|(_, why)| *why)
     }
 
     /// A broker has learned that it leads.
     pub(super) fn became_leader(&mut self, broker: i32, epoch: i32, start_offset: i64, look: &mut Look<'_>) {
         self.leads(broker, epoch, look);
-        self.set_view(View { broker, epoch, leads: true, high_watermark: 0, next_offset: start_offset });
+        self.set_view(View {
+            broker,
+            epoch,
+            leads: true,
+            high_watermark: 0,
+            next_offset: start_offset,
+            log_epoch: epoch,
+        });
         self.look_through(look);
     }
 
-    pub(super) fn became_follower(&mut self, broker: i32, epoch: i32) {
-        self.set_view(View { broker, epoch, leads: false, high_watermark: 0, next_offset: 0 });
+    pub(super) fn became_follower(&mut self, broker: i32, epoch: i32, look: &Look<'_>) {
+        let log_epoch = look.log(broker, self.topic_id).and_then(|log| log.epochs().latest()).unwrap_or(-1);
+        self.set_view(View { broker, epoch, leads: false, high_watermark: 0, next_offset: 0, log_epoch });
     }
 
     fn set_view(&mut self, view: View) {
@@ -136,6 +178,7 @@ impl PartitionLaw {
     /// A broker's process has begun again, and what it held itself for is over.
     pub(super) fn restarted(&mut self, broker: i32, look: &mut Look<'_>) {
         self.views.retain(|view| view.broker != broker);
+        self.high_watermarks.retain(|(known, _)| *known != broker);
         if let Some(log) = look.evidence.log(broker, look.tp) {
             // Recovery cuts off a torn end.
             let cuts = self.cuts.iter_mut().filter(|cut| cut.broker == broker);
@@ -167,6 +210,11 @@ impl PartitionLaw {
     /// The offset below which its records are committed.
     pub(super) fn committed_end(&self) -> i64 {
         self.window.end()
+    }
+
+    /// The last high watermark that a broker reported since it started.
+    pub(super) fn last_high_watermark(&self, broker: i32) -> Option<i64> {
+        self.high_watermarks.iter().find(|(known, _)| *known == broker).map(|(_, offset)| *offset)
     }
 
     /// Whether an unclean election, a power loss or a new disk can have taken committed records.
@@ -204,12 +252,14 @@ impl PartitionLaw {
                 }
                 view.next_offset = next_offset;
             }
-            _ => self.set_view(View { broker, epoch, leads: true, high_watermark: 0, next_offset }),
+            _ => self.set_view(View { broker, epoch, leads: true, high_watermark: 0, next_offset, log_epoch: epoch }),
         }
     }
 
     /// A replica's high watermark moved.
     pub(super) fn high_watermark(&mut self, broker: i32, from: i64, to: i64, look: &mut Look<'_>) {
+        self.high_watermarks.retain(|(known, _)| *known != broker);
+        self.high_watermarks.push((broker, to));
         let Some(view) = self.views.iter_mut().find(|view| view.broker == broker) else { return };
         if !view.leads {
             let epoch = view.epoch;
@@ -293,8 +343,17 @@ impl PartitionLaw {
     }
 
     /// A follower cut its log off.
-    pub(super) fn truncated(&mut self, look: &mut Look<'_>) {
+    pub(super) fn truncated(&mut self, broker: i32, offsets: Range<i64>, look: &mut Look<'_>) {
+        if let Some(view) = self.views.iter().find(|view| view.broker == broker) {
+            let truncation = Truncation { event: look.verdicts.event, offsets, epochs: view.log_epoch..view.epoch };
+            remember(&mut self.truncations, truncation);
+        }
         self.judge(look);
+    }
+
+    /// The truncation at `event`, if it is recent enough to be remembered.
+    pub(super) fn truncation(&self, event: EventId) -> Option<&Truncation> {
+        self.truncations.iter().find(|truncation| truncation.event == event)
     }
 
     /// The topic's id.
@@ -376,19 +435,19 @@ impl PartitionLaw {
     /// A new leader that was out of sync may have records in whose place others were committed meanwhile.
     fn look_for_lost(&mut self, leaders: &Log, look: &mut Look<'_>) {
         let logs = look.evidence.logs(look.tp);
-        for (_, span) in std::mem::take(&mut self.lost) {
+        for (_, (span, loss)) in std::mem::take(&mut self.lost) {
             let (back, gone) = match span.split_by(leaders) {
                 Some((head, tail)) => (Some(head), Some(tail)),
                 None if span.is_whole_in(leaders) => (Some(span), None),
                 None => (None, Some(span)),
             };
             if let Some(span) = back {
-                look.verdicts.came_back(&look.tp.topic, &span.acked);
+                look.verdicts.came_back(loss, &span.acked);
                 self.found(span, leaders);
             }
             let is_held = |span: &Span| logs.iter().any(|log| span.is_whole_in(log) || span.split_by(log).is_some());
             if let Some(span) = gone.filter(is_held) {
-                self.lost.insert((span.base, span.digest), span);
+                self.lost.insert((span.base, span.digest), (span, loss));
             }
         }
     }
@@ -421,6 +480,8 @@ impl PartitionLaw {
         let logs: Vec<&Log> = look.evidence.logs(look.tp);
         let logs: Vec<&Log> = logs.into_iter().filter(|log| log.topic_id() == Some(self.topic_id)).collect();
         let leaders = self.seated().and_then(|leader| look.log(leader, self.topic_id));
+        // A log that conflicts with committed records gets truncated from that point, so nothing later in it is safe either.
+        let logs: Vec<&Log> = logs.into_iter().filter(|log| leaders.is_none_or(|it| !conflicts(log, it))).collect();
         for (_, Missing { mut span, committed }) in std::mem::take(&mut self.missing) {
             if let Some(log) = leaders.filter(|log| span.is_in(log, self.cleaned)) {
                 self.found(span, log);
@@ -455,18 +516,31 @@ impl PartitionLaw {
         allowed.extend(self.cuts.iter().filter(|cut| cut.took(span)).map(|cut| cut.why));
         allowed.order();
         allowed.dedup();
-        let explained = missing.explained(&allowed);
         if missing.committed && allowed.is_empty() {
-            let what = format!("committed records of {} @{} are gone: {explained}", look.tp, span.base);
+            let what = format!("committed records of {} @{} are gone, {}", look.tp, span.base, due_to(&allowed));
             look.breach(Law::CommittedStable, what);
         }
-        let records = span.acked.records();
-        if records > 0 {
-            let what = format!("{records} acknowledged records at {} @{} are lost: {explained}", look.tp, span.base);
-            look.verdicts.lost(&look.tp.topic, &span.acked, &allowed, what);
-            self.lost.insert((span.base, span.digest), missing.span);
+        if span.acked.records() > 0 {
+            let loss = Loss {
+                event: look.verdicts.event,
+                partition: look.tp.clone(),
+                offsets: span.base..span.last + 1,
+                records: span.acked.records().into(),
+                single_replica: span.isr == 1 && !allowed.is_empty(),
+                causes: allowed,
+                epochs: span.epoch..self.known.leader_epoch,
+            };
+            let index = look.verdicts.lost(&span.acked, loss);
+            self.lost.insert((span.base, span.digest), (missing.span, index));
         }
     }
+}
+
+/// Whether `log` has a record from a different epoch at the last offset that the leader has committed.
+fn conflicts(log: &Log, leaders: &Log) -> bool {
+    let offset = leaders.high_watermark() - 1;
+    let epoch = |log: &Log| log.batch_at(offset).filter(|it| it.base_offset <= offset).map(|it| it.leader_epoch);
+    offset >= 0 && epoch(log).zip(epoch(leaders)).is_some_and(|(own, committed)| own != committed)
 }
 
 /// ISR, ELR and leader are what they must be to each other. (Kafka 4.1 leaves brokers in the ELR that a reassignment has

@@ -1,6 +1,6 @@
 //! What the laws have found so far.
 
-use super::loss::Allowance;
+use super::loss::Loss;
 use super::writers::Writers;
 use crate::base::{EventId, HostId, OrdMap};
 use serde::{Deserialize, Serialize};
@@ -33,6 +33,9 @@ pub(super) enum Law {
 /// How many laws there are.
 pub(super) const COUNT: usize = 19;
 
+/// The name of the guarantee that no acknowledged record is lost.
+pub const LOSS_LAW: &str = "acked-lost";
+
 /// The law that only a cluster in KRaft mode has.
 pub const METADATA_LAW: &str = "metadata-agrees";
 
@@ -44,7 +47,7 @@ pub const STREAMS_LAW: &str = "counted-once";
 
 /// Every law by name, with its promise in a few words; in the order of `Law`.
 pub const LAWS: [(&str, &str); COUNT] = [
-    ("acked-lost", "No acknowledged record lost"),
+    (LOSS_LAW, "No acknowledged record lost"),
     ("committed-stable", "Committed data stays"),
     ("hw-monotonic", "HW never regresses"),
     ("no-divergence", "Replicas agree below HW"),
@@ -70,7 +73,7 @@ pub const LAWS: [(&str, &str); COUNT] = [
 pub struct Breach {
     /// The event that broke it.
     pub event: EventId,
-    /// What happened, in a sentence.
+    /// What happened, in a sentence. For `acked-lost`, this covers every loss so far, so it changes as more are found.
     pub what: String,
 }
 
@@ -85,6 +88,8 @@ pub(super) struct Verdicts {
     pub(super) lost_by: OrdMap<HostId, u64>,
     /// How many of those each topic had.
     pub(super) lost_in: OrdMap<Arc<str>, u64>,
+    /// Every loss, oldest first. Each one takes a leader election, so the list stays short.
+    pub(super) losses: Arc<Vec<Loss>>,
     pub(super) unexplained: Option<Box<Breach>>,
 }
 
@@ -96,6 +101,7 @@ impl Default for Verdicts {
             lost: 0,
             lost_by: OrdMap::new(),
             lost_in: OrdMap::new(),
+            losses: Arc::default(),
             unexplained: None,
         }
     }
@@ -107,18 +113,35 @@ impl Verdicts {
         self.breaches[law as usize].get_or_insert_with(|| Box::new(Breach { event: self.event, what }));
     }
 
-    /// Notes that acknowledged records of a topic are lost.
-    pub(super) fn lost(&mut self, topic: &Arc<str>, records: &Writers, allowed: &[Allowance], what: String) {
-        self.count(topic, records, |sum, records| sum + records);
-        if allowed.is_empty() {
-            self.unexplained.get_or_insert_with(|| Box::new(Breach { event: self.event, what: what.clone() }));
+    /// Records that `writers` lost acknowledged records. Returns the index of the loss that they were added to.
+    pub(super) fn lost(&mut self, writers: &Writers, loss: Loss) -> usize {
+        self.count(&loss.partition.topic, writers, |sum, records| sum + records);
+        if loss.causes.is_empty() {
+            self.unexplained.get_or_insert_with(|| Box::new(Breach { event: loss.event, what: loss.without_count() }));
         }
-        self.breach(Law::AckedLost, what);
+        let losses = Arc::make_mut(&mut self.losses);
+        let latest = losses.iter().rposition(|known| known.partition == loss.partition);
+        let index = latest.filter(|index| losses[*index].epochs.end == loss.epochs.end).unwrap_or(losses.len());
+        match losses.get_mut(index) {
+            Some(known) => known.add(&loss),
+            None => losses.push(loss),
+        }
+        self.describe_losses();
+        index
     }
 
-    /// Notes that records which were lost are in the leader's log again. The law stays broken.
-    pub(super) fn came_back(&mut self, topic: &Arc<str>, records: &Writers) {
-        self.count(topic, records, |sum, records| sum - records);
+    /// Records that some records of the loss at `index` are in the leader's log again. The guarantee stays broken.
+    pub(super) fn came_back(&mut self, index: usize, writers: &Writers) {
+        let loss = &mut Arc::make_mut(&mut self.losses)[index];
+        loss.records -= u64::from(writers.records());
+        let topic = loss.partition.topic.clone();
+        self.count(&topic, writers, |sum, records| sum - records);
+        self.describe_losses();
+    }
+
+    fn describe_losses(&mut self) {
+        let breach = Loss::summary(&self.losses).map(|what| Box::new(Breach { event: self.losses[0].event, what }));
+        self.breaches[Law::AckedLost as usize] = breach;
     }
 
     fn count(&mut self, topic: &Arc<str>, records: &Writers, change: fn(u64, u64) -> u64) {

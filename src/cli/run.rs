@@ -7,6 +7,7 @@ use super::trace;
 use super::wire::WireLog;
 use super::{Console, Status};
 use crate::base::SimTime;
+use crate::check::Loss;
 use crate::check::jepsen::KindOfAnomaly;
 use crate::gateway::value_json;
 use crate::script::{Line, Output, Reply, Said, Statement, Summary, Value, text_of_file};
@@ -167,8 +168,13 @@ impl Run<'_, '_> {
         let difference = self.saved.as_ref().and_then(Session::difference).map(ToString::to_string);
         let summary = self.session.summary();
         let judgement = self.history.take().map(|history| history.judge(self.session.world()));
+        let world = self.session.world();
         if self.quiet {
             let mut object = json(&summary);
+            if !world.losses().is_empty() {
+                object["lost"] = world.lost().into();
+                object["losses"] = world.losses().iter().map(loss).collect();
+            }
             if let Some(judgement) = &judgement {
                 object["anomalies"] = judgement.kinds.iter().map(anomaly).collect();
             }
@@ -186,7 +192,8 @@ impl Run<'_, '_> {
             }
             let judged = judgement.as_ref().map(ToString::to_string).unwrap_or_default();
             let differs = difference.map(|sentence| format!("{sentence}\n")).unwrap_or_default();
-            self.console.out(&format!("{judged}{differs}{summary}\n"));
+            let lost = world.first_loss().map(|loss| format!("Data loss: {}.\n", loss.what)).unwrap_or_default();
+            self.console.out(&format!("{lost}{judged}{differs}{summary}\n"));
         }
         let is_good = summary.is_good() && judgement.is_none_or(|judgement| judgement.is_good());
         Ok(if is_good { Status::Good } else { Status::Failed })
@@ -209,6 +216,16 @@ impl Run<'_, '_> {
         let message = format!("not reached: --until ended the run at {}", self.session.world().now());
         self.console.err(&format!("{}:{}:{}: {message}\n", self.name, line.at.line, line.at.column));
     }
+}
+
+/// A loss of acknowledged records as a JSON object.
+fn loss(loss: &Loss) -> serde_json::Value {
+    serde_json::json!({
+        "partition": loss.partition.to_string(),
+        "first_offset": loss.offsets.start,
+        "records": loss.records,
+        "causes": loss.causes,
+    })
 }
 
 /// Anomalies of a kind as a JSON object.

@@ -28,6 +28,7 @@ Exit status: 0 all well; 1 an expectation failed, a law broke, or `check` or `ex
 pub(super) const HELP_RUN: &str = "\
 Runs a script in a world of its own and prints what its tools print, each under its command.
 The last two lines tell how the run went; the same script and seed always give the same trace.
+If acknowledged records were lost, an earlier line gives the count and the cause (`lost` and `losses` in --json).
 A saved session is played to where it stood; if its history differs now, the line before those two tells since when.
 `check` does the same, and judges what clients sent and read as Jepsen does: values that are lost, there
 twice, read out of order, in circles. At the end it reads every partition from its beginning.

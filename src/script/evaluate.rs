@@ -202,6 +202,10 @@ impl<'a> Looker<'a> {
             Query::Replicas(tp) => self.partition(tp, at, |p| ids(&p.replicas)),
             Query::Epoch(tp) => self.partition(tp, at, |p| number(p.leader_epoch)),
             Query::PartitionEpoch(tp) => self.partition(tp, at, |p| number(p.partition_epoch)),
+            Query::HighWatermark(tp, None) if let Some((_, hw)) = committed_log(self.world, tp) => Value::Number(hw),
+            Query::LastStable(tp, None) if let Some((log, hw)) = committed_log(self.world, tp) => {
+                Value::Number(log.last_stable_offset_at(hw))
+            }
             Query::HighWatermark(tp, broker) => self.log(tp, *broker, at, Log::high_watermark),
             Query::LastStable(tp, broker) => self.log(tp, *broker, at, Log::last_stable_offset),
             Query::OpenTransactions(tp, broker) => self.log(tp, *broker, at, |log| log.open_transactions() as i64),
@@ -474,13 +478,17 @@ fn committed(world: &World, group: &GroupInfo, tp: &TopicPartition) -> Option<i6
     group.committed.iter().find(|(partition, _)| is_same(world, partition, tp)).map(|(_, offset)| *offset)
 }
 
+/// The leader's log and the partition's high watermark, which doesn't fall back to a checkpoint when the leader dies.
+fn committed_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<(&'a Log, i64)> {
+    let leader = world.partition(tp)?.leader?;
+    let log = world.replica(leader, tp)?;
+    Some((log, world.shown_high_watermark(leader, tp, log)))
+}
+
 /// How many records lie between what a group has committed and the leader's high watermark: of one partition, or of all
 /// for which it has committed an offset. None where it has not.
 fn lag(world: &World, group: &GroupInfo, tp: Option<&TopicPartition>) -> Value {
-    let of = |(partition, offset): &(TopicPartition, i64)| {
-        let leader = world.partition(partition)?.leader?;
-        Some(world.replica(leader, partition)?.high_watermark() - offset)
-    };
+    let of = |(partition, offset): &(TopicPartition, i64)| Some(committed_log(world, partition)?.1 - offset);
     let asked = group.committed.iter().filter(|(partition, _)| tp.is_none_or(|tp| is_same(world, partition, tp)));
     let lags: Vec<Option<i64>> = asked.map(of).collect();
     match lags.is_empty() {

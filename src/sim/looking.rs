@@ -6,7 +6,7 @@ use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::{GroupShard, coordinator_partition};
-use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
+use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, Loss, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
 use crate::client::{Consumer, Producer};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::machine::qualified;
@@ -340,13 +340,28 @@ impl World {
         self.host(host).disk.log(&tp)
     }
 
-    /// The high watermark that people are shown of a broker's log. The disk of a leader that is down has only its last
-    /// checkpoint, but the records that were committed after that stay committed.
+    /// A partition's leader, if it is running, has taken over in the current epoch, and can use its log. Otherwise the
+    /// leader's log says nothing about the partition's future, because another replica may be elected instead.
+    pub fn acting_leader(&self, tp: &TopicPartition) -> Option<i32> {
+        let known = self.known_partition(tp).filter(|known| known.has_leader())?;
+        let host = self.host_of_node(known.leader).filter(|host| self.is_running(*host))?;
+        let own = self.broker(known.leader)?.partition(&self.split_partition(tp).1)?;
+        let leads = own.leader().is_some() && own.metadata.leader_epoch == known.leader_epoch;
+        (leads && !self.is_log_offline(host, tp)).then_some(known.leader)
+    }
+
+    /// The high watermark to display for a broker's log.
+    ///
+    /// A dead broker's disk has only an old checkpoint, so this returns the last value that the broker knew. For a leader
+    /// that isn't [acting](Self::acting_leader), it returns the partition's committed offset. After a power loss, that can
+    /// be past the end of the leader's log.
     pub fn shown_high_watermark(&self, broker_id: i32, tp: &TopicPartition, log: &Log) -> i64 {
+        let laws = self.law_state();
         let is_down = self.host_of_node(broker_id).is_some_and(|host| !self.is_running(host));
-        let is_dead_leader = is_down && self.partition(tp).is_some_and(|info| info.leader == Some(broker_id));
-        let committed = if is_dead_leader { self.law_state().committed_end(tp) } else { None };
-        committed.unwrap_or(0).min(log.log_end_offset()).max(log.high_watermark())
+        let last_known = if is_down { laws.last_high_watermark(tp, broker_id) } else { None };
+        let own = last_known.unwrap_or(0).min(log.log_end_offset()).max(log.high_watermark());
+        let is_leader = self.known_partition(tp).is_some_and(|known| known.leader == broker_id);
+        if is_leader && self.acting_leader(tp).is_none() { own.max(laws.committed_end(tp).unwrap_or(0)) } else { own }
     }
 
     /// What a tool printed and how it ended, once it has.
@@ -428,7 +443,12 @@ impl World {
         self.law_state().unexplained_loss()
     }
 
-    /// The first loss of acknowledged records, allowed or not.
+    /// Every loss of acknowledged records, oldest first. Their counts add up to [`World::lost`].
+    pub fn losses(&self) -> &[Loss] {
+        self.law_state().losses()
+    }
+
+    /// The breach of `acked-lost`, allowed or not: the event of the first loss, and a summary of all losses.
     pub fn first_loss(&self) -> Option<&Breach> {
         self.law_state().first_loss()
     }
@@ -484,6 +504,10 @@ impl Evidence for World {
 
     fn reads_committed(&self, host: HostId) -> bool {
         self.host(host).node.consumer().is_some_and(Consumer::reads_committed)
+    }
+
+    fn is_starting(&self, broker: i32) -> bool {
+        self.host_of_node(broker).is_some_and(|host| self.is_running(host)) && !self.takes_connections(broker)
     }
 
     fn allows_unclean_election(&self, topic: &str) -> bool {

@@ -118,8 +118,13 @@ impl Transactions {
 impl Log {
     /// Offset below which everything is committed and every transaction is decided: how far `read_committed` reads.
     pub fn last_stable_offset(&self) -> i64 {
-        let unstable = self.producers.first_unstable_offset(self.high_watermark);
-        unstable.map_or(self.high_watermark, |first| first.clamp(self.log_start_offset, self.high_watermark))
+        self.last_stable_offset_at(self.high_watermark)
+    }
+
+    /// What the last stable offset would be with a high watermark that is at least the log's own.
+    pub fn last_stable_offset_at(&self, high_watermark: i64) -> i64 {
+        let unstable = self.producers.first_unstable_offset(high_watermark);
+        unstable.map_or(high_watermark, |first| first.clamp(self.log_start_offset, high_watermark))
     }
 
     /// How many transactions have written to it and have no marker yet.

@@ -5,13 +5,12 @@ use super::groups::member_client;
 use super::narrate::{Before, Line, capital};
 use super::scene::{Health, Move, PartitionView, Role, Scene};
 use super::select::Selection;
-use super::why::Loss;
 use super::writes::{Write, Writes};
 use super::znodes::registration;
 use crate::base::{EventId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
-use crate::check::LawReport;
+use crate::check::{LOSS_LAW, LawReport};
 use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
-use crate::sim::{TraceEvent, TraceKind};
+use crate::sim::{TraceEvent, TraceKind, World};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -246,9 +245,19 @@ impl Chapter {
     pub fn broken(&mut self, law: &LawReport, at: SimTime) {
         if let Some(breach) = &law.breach {
             let text = format!("{} is broken: {}", law.title, breach.what);
-            let about = Loss::of(&breach.what).map(|loss| Selection::Partition(loss.tp));
-            self.marks.push(Mark { id: breach.event, at, kind: MarkKind::Broken, text, about });
+            self.marks.push(Mark { id: breach.event, at, kind: MarkKind::Broken, text, about: None });
         }
+    }
+
+    /// Adds a mark for a guarantee that just broke in `world`. A mark is written once, while the count of a loss can still
+    /// grow, so the mark for a loss gives only its position and its cause.
+    pub(super) fn broken_in(&mut self, law: &LawReport, world: &World) {
+        let Some(loss) = world.losses().first().filter(|_| law.name == LOSS_LAW && law.breach.is_some()) else {
+            return self.broken(law, world.now());
+        };
+        let text = format!("{} is broken: {}", law.title, loss.without_count());
+        let about = Some(Selection::Partition(loss.partition.clone()));
+        self.marks.push(Mark { id: loss.event, at: world.now(), kind: MarkKind::Broken, text, about });
     }
 
     /// Whether there is nothing in it.

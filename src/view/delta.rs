@@ -108,6 +108,8 @@ pub struct Delta {
     pub processes: MapDelta<u32, crate::client::ProcessReport>,
     /// All laws, if one changed.
     pub laws: Option<Vec<LawView>>,
+    /// All losses, if one changed.
+    pub losses: Option<Vec<crate::check::Loss>>,
 }
 
 impl Delta {
@@ -132,6 +134,7 @@ impl Delta {
             registry: (old.registry != new.registry).then(|| new.registry.clone()),
             processes: MapDelta::between(&old.processes, &new.processes),
             laws: (old.laws != new.laws).then(|| new.laws.clone()),
+            losses: (old.losses != new.losses).then(|| new.losses.clone()),
         }
     }
 
@@ -165,6 +168,9 @@ impl Delta {
         if let Some(laws) = self.laws {
             scene.laws = laws;
         }
+        if let Some(losses) = self.losses {
+            scene.losses = losses;
+        }
     }
 
     /// Whether nothing changed.
@@ -187,6 +193,7 @@ impl Delta {
             && self.processes.is_empty()
             && self.registry.is_none()
             && self.laws.is_none()
+            && self.losses.is_none()
     }
 
     /// Whether it may change where things stand: something came or went, or a partition's state is another.

@@ -154,7 +154,7 @@ fn partition_lead(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> S
 }
 
 fn replicas(scene: &Scene, tp: &TopicPartition, view: &PartitionView) -> Table {
-    let leader = scene.leader_replica(tp).map(|(_, r)| r.leo);
+    let leader = scene.leader_replica(tp).map(|(_, r)| r.known_end());
     let row = |broker: &i32| {
         let replica = scene.replicas.get(&(tp.clone(), *broker));
         let leo = replica.map_or(0, |r| r.leo);

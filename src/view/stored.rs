@@ -55,7 +55,9 @@ impl RecordView {
                     Some(own) if own.crc != batch.crc && record_at(own, offset) != record_at(batch, offset) => {
                         format!("has another record here, of epoch {}", own.leader_epoch)
                     }
-                    Some(_) if offset < log.high_watermark() => "has it, and knows it committed".into(),
+                    Some(_) if offset < world.shown_high_watermark(*broker, tp, log) => {
+                        "has it, and knows it committed".into()
+                    }
                     Some(_) => "has it".into(),
                     None if offset < log.log_start_offset() => "has it no more".into(),
                     None if offset < log.log_end_offset() => COMPACTED.into(),

@@ -547,7 +547,7 @@ impl Unwatched {
         let known: Vec<_> = self.noted.marks.iter().map(|mark| mark.id).collect();
         let fresh = broken.iter().filter(|law| law.breach.as_ref().is_some_and(|b| !known.contains(&b.event)));
         for law in fresh {
-            self.noted.broken(law, world.now());
+            self.noted.broken_in(law, world);
         }
     }
 }

@@ -103,7 +103,7 @@ test("a lost record shows the law that is broken", () =>
       await page.keyboard.press(n === 0 ? "Home" : "PageDown");
       await page.waitForTimeout(500);
     }
-    assert.equal(await headline(page), "At least 1 record of orders-0 is lost.");
+    assert.equal(await headline(page), "1 acknowledged record was lost from orders-0.");
     assert.deepEqual(await hardToRead(page), []);
   }, hall));
 

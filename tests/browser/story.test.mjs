@@ -83,7 +83,7 @@ test("a lost record: the cut links, the promise, the crash, the new leader", () 
     const promise = found.find((text) => text.startsWith("kiosk was told"));
     assert.match(promise, /is stored\. acks=1$/, JSON.stringify(found));
     assert.ok(found.includes("You crashed broker 2."), JSON.stringify(found));
-    assert.match(found.at(-1), /^1 acknowledged record is lost: leader 3 does not have it\.$/);
+    assert.match(found.at(-1), /^1 acknowledged record was lost due to acks=1: leader 3 does not have it\.$/);
   }, wide));
 
 test("a dead consumer: no heartbeat, and who reads its partitions now", () =>

@@ -51,7 +51,7 @@ fn known_failures_shrink_to_at_most_8_lines() {
     let unclean = "--replication-factor 2 --config unclean.leader.election.enable=true";
     let reader = "\nconsumer c --topic orders --group g --work 90ms";
     for (topic, rest, never, kinds, fault, cause) in [
-        (SAFE, ACKS_1, LOSS, &[Cut][..], "cut leader(orders-0)", "allowed by acks=1"),
+        (SAFE, ACKS_1, LOSS, &[Cut][..], "cut leader(orders-0)", "due to acks=1"),
         ("", "", LOSS, &[Crash, PowerLoss], "power-loss leader(orders-0)", "a power loss before a flush"),
         (THREE, "", LOSS, &[Cut, PowerLoss], "power-loss", "a power loss before a flush"),
         (SAFE, "", LOSS, &[PowerLoss], "power-loss", "a power loss before a flush"),

@@ -163,13 +163,11 @@ fn asks_losses(never: &Expression) -> bool {
 /// What is so at the moment when it has come true, and what the laws know of the cause.
 pub(super) fn explained(never: &Expression, world: &World) -> String {
     let mut said = vec![never.findings(world)];
-    // The laws explain the first loss alone, which may be of another topic.
+    // The summary covers all losses, so skip it if the expression counts only some of them.
     let lost = |query: &Query| Expression { kind: ExpressionKind::Query(query.clone()), ..never.clone() };
     let counts_all = |query: &&Query| lost(query).evaluate(world).value == Value::Number(world.lost() as i64);
     if asks_losses(never) && never.queries().iter().any(counts_all) {
-        // It begins with the size of the first lost batch, which would read as a second total.
-        let first = world.first_loss().and_then(|loss| loss.what.split_once(" at "));
-        said.extend(first.map(|(_, rest)| format!("acknowledged records at {rest}")));
+        said.extend(world.first_loss().map(|loss| loss.what.clone()));
     }
     said.extend(groups(never).filter_map(|group| world.duplicate_causes(group).into_iter().next()));
     for query in never.queries() {

@@ -67,6 +67,9 @@ impl Runner {
             let verdict = if law.breach.is_none() { "holds" } else { "is broken" };
             push(&mut text, format_args!("law {} {verdict}", law.name));
         }
+        if let Some(loss) = world.first_loss() {
+            push(&mut text, format_args!("loss · {}", loss.what));
+        }
         text
     }
 
@@ -99,12 +102,13 @@ impl Runner {
 
     fn partition_status(&self, text: &mut String, partition: &TopicPartition) {
         let Some(info) = self.world.partition(partition) else { return };
-        let log = info.leader.and_then(|leader| self.world.replica(leader, partition));
+        let log = info.leader.and_then(|id| Some((id, self.world.replica(id, partition)?)));
         let leader = info.leader.map_or("none".into(), |id| id.to_string());
         match log {
             None => push(text, format_args!("{partition} · leader {leader}")),
-            Some(log) => {
-                let (start, hw, end) = (log.log_start_offset(), log.high_watermark(), log.log_end_offset());
+            Some((id, log)) => {
+                let hw = self.world.shown_high_watermark(id, partition, log);
+                let (start, end) = (log.log_start_offset(), log.log_end_offset());
                 let (epoch, isr) = (info.leader_epoch, join(&info.isr));
                 push(
                     text,

@@ -8,7 +8,6 @@ use crate::view::rebalances::GroupNotes;
 use crate::view::scene::Election;
 use crate::view::why::Causes;
 use std::collections::VecDeque;
-use std::ops::Range;
 
 /// See the module. It hears a trace from its start. Copies are cheap: every snapshot of a session has one.
 #[derive(Clone, Debug, Default)]
@@ -30,14 +29,12 @@ pub struct Annals {
     leaders: OrdMap<TopicPartition, (Option<i32>, i32)>,
     /// What each broker believes: whether it leads, in which epoch.
     pub(super) beliefs: OrdMap<(TopicPartition, HostId), (bool, i32)>,
-    /// The last truncation of each replica: when, from where, to where.
-    pub(super) cuts: OrdMap<(TopicPartition, HostId), (SimTime, i64, i64)>,
+    /// The last truncation of each replica: its event, its time, the first removed offset, and the old log end.
+    pub(super) cuts: OrdMap<(TopicPartition, HostId), (EventId, SimTime, i64, i64)>,
     /// Where each consumer's position was last set otherwise than by reading on.
     pub(super) begun: OrdMap<(HostId, TopicPartition), i64>,
     /// The last batches that leaders wrote, by partition.
     written: OrdMap<TopicPartition, VecDeque<Batch>>,
-    /// The last batches that were acknowledged, by partition.
-    acknowledged: OrdMap<TopicPartition, VecDeque<Batch>>,
     /// What caused what.
     pub(in crate::view) causes: Causes,
     /// What groups' rebalances were made of.
@@ -53,13 +50,11 @@ pub struct Annals {
 struct Batch {
     base: i64,
     last: i64,
-    epoch: i32,
-    crc: u32,
     /// The event that wrote it.
     id: EventId,
 }
 
-/// How many batches of each partition are remembered: more than a log is ever cut back by while somebody looks.
+/// How many batches of each partition are remembered: enough for the records that the page shows.
 const BATCHES: usize = 256;
 
 impl Annals {
@@ -124,18 +119,10 @@ impl Annals {
                 self.begun.insert((host, partition.clone()), *offset);
             }
             Fact::Truncated { partition, from, to } => {
-                self.cuts.insert((partition.clone(), host), (at, *to, *from));
+                self.cuts.insert((partition.clone(), host), (id, at, *to, *from));
             }
-            Fact::Appended { partition, base_offset, last_offset, leader_epoch, crc, .. } => {
-                let batch = Batch { base: *base_offset, last: *last_offset, epoch: *leader_epoch, crc: *crc, id };
-                remember(&mut self.written, partition, batch);
-            }
-            Fact::Acknowledged { partition, base_offset, crc, .. } => {
-                let is_it = |batch: &&Batch| batch.base == *base_offset && batch.crc == *crc;
-                let written = self.written.get(partition).and_then(|all| all.iter().rev().find(is_it)).copied();
-                if let Some(batch) = written {
-                    remember(&mut self.acknowledged, partition, batch);
-                }
+            Fact::Appended { partition, base_offset, last_offset, .. } => {
+                remember(&mut self.written, partition, Batch { base: *base_offset, last: *last_offset, id });
             }
             Fact::MetadataCommitted { base_offset, .. } => self.committed = Some((host, *base_offset)),
             Fact::TopicDeleted { topic } => {
@@ -146,7 +133,6 @@ impl Annals {
                 forget(&mut self.cuts, |(tp, _)| gone(tp));
                 forget(&mut self.begun, |(_, tp)| gone(tp));
                 forget(&mut self.written, gone);
-                forget(&mut self.acknowledged, gone);
             }
             _ => {}
         }
@@ -156,13 +142,6 @@ impl Annals {
     pub(in crate::view) fn written_by(&self, tp: &TopicPartition, offset: i64) -> Option<EventId> {
         let holds = |batch: &&Batch| (batch.base..=batch.last).contains(&offset);
         self.written.get(tp)?.iter().rev().find(holds).map(|batch| batch.id)
-    }
-
-    /// How many of the records that a replica has just cut off had been acknowledged: an earlier leader wrote them.
-    pub(super) fn lost(&self, tp: &TopicPartition, cut: Range<i64>) -> u32 {
-        let (Some(all), Some((_, now))) = (self.acknowledged.get(tp), self.leaders.get(tp)) else { return 0 };
-        let is_lost = |offset: &i64| all.iter().any(|it| it.epoch < *now && (it.base..=it.last).contains(offset));
-        cut.filter(is_lost).count() as u32
     }
 
     fn partition_changed(&mut self, tp: &TopicPartition, leader: Option<i32>, epoch: i32, at: SimTime) {

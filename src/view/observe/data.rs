@@ -63,10 +63,18 @@ impl Observer {
     /// Looks at a partition: what the controllers have written of it, and each of its logs.
     pub(super) fn partition(&mut self, world: &World, tp: &TopicPartition, delta: &mut Delta) {
         let Some(info) = world.partition(tp) else { return };
-        let leader = info.leader.and_then(|id| Some((id, world.replica(id, tp)?)));
+        let leader = world.acting_leader(tp).and_then(|id| Some((id, world.replica(id, tp)?)));
         for broker in &info.replicas {
             let Some(log) = world.replica(*broker, tp) else {
-                delta.replicas.remove(&mut self.scene.replicas, &(tp.clone(), *broker));
+                // A dead leader whose disk was replaced has no log, but the partition keeps its high watermark.
+                let key = (tp.clone(), *broker);
+                match world.law_state().committed_end(tp).filter(|hw| *hw > 0 && info.leader == Some(*broker)) {
+                    Some(hw) => {
+                        let empty = ReplicaView { epoch: info.leader_epoch, hw, lso: hw, ..ReplicaView::default() };
+                        delta.replicas.put(&mut self.scene.replicas, key, empty);
+                    }
+                    None => delta.replicas.remove(&mut self.scene.replicas, &key),
+                }
                 continue;
             };
             let host = self.scene.brokers.get(broker).map(|b| HostId(b.host));
@@ -82,7 +90,7 @@ impl Observer {
             if behind.is_some() {
                 self.lagging.insert((tp.clone(), *broker));
             }
-            self.cut(tp, *broker, host, delta);
+            self.cut(world, tp, *broker, host, delta);
             delta.replicas.put(&mut self.scene.replicas, (tp.clone(), *broker), view);
         }
         let view = PartitionView {
@@ -107,7 +115,7 @@ impl Observer {
     pub(super) fn followers(&mut self, world: &World, delta: &mut Delta) {
         for key in std::mem::take(&mut self.lagging) {
             let (tp, broker) = &key;
-            let leader = self.scene.partitions.get(tp).and_then(|view| view.leader).filter(|id| id != broker);
+            let leader = world.acting_leader(tp).filter(|id| id != broker);
             let log = leader.and_then(|id| Some((world.broker(id)?, world.replica(id, tp)?)));
             let behind = log.and_then(|(leader, log)| behind(leader, &world.split_partition(tp).1, *broker, log));
             let Some(known) = self.scene.replicas.get(&key) else { continue };
@@ -123,20 +131,19 @@ impl Observer {
 
     /// Notes the last truncation of a replica, with the records that were seen before it. Called before the replica's
     /// new tail replaces the old one.
-    fn cut(&mut self, tp: &TopicPartition, broker: i32, host: Option<HostId>, delta: &mut Delta) {
+    fn cut(&mut self, world: &World, tp: &TopicPartition, broker: i32, host: Option<HostId>, delta: &mut Delta) {
         let key = (tp.clone(), broker);
-        let Some((at, from, to)) = host.and_then(|host| self.annals.cuts.get(&(tp.clone(), host)).copied()) else {
-            return;
+        let last = host.and_then(|host| self.annals.cuts.get(&(tp.clone(), host)).copied());
+        let Some((event, at, from, to)) = last else { return };
+        let cells = match self.scene.cuts.get(&key).filter(|cut| (cut.at, cut.from, cut.to) == (at, from, to)) {
+            Some(known) => known.cells.clone(),
+            None => {
+                let seen = self.scene.replicas.get(&key).map(|r| r.tail.as_slice()).unwrap_or_default();
+                seen.iter().filter(|cell| (from..to).contains(&cell.offset)).take(8).cloned().collect()
+            }
         };
-        if self.scene.cuts.get(&key).is_some_and(|cut| (cut.at, cut.from, cut.to) == (at, from, to)) {
-            return;
-        }
-        let seen = self.scene.replicas.get(&key).map(|r| r.tail.as_slice()).unwrap_or_default();
-        let mut cells: Vec<Cell> = seen.iter().filter(|cell| (from..to).contains(&cell.offset)).cloned().collect();
-        let lost = self.annals.lost(tp, from..to);
-        cells.truncate(8);
-        let view = CutView { at, from, to, cells, lost };
-        delta.cuts.put(&mut self.scene.cuts, key, view);
+        let lost = world.law_state().lost_in_truncation(tp, event) as u32;
+        delta.cuts.put(&mut self.scene.cuts, key, CutView { at, from, to, cells, lost });
     }
 
     /// Keeps the brokers' counts of what they lead and hold: `view` is about to replace what is known of a partition.
@@ -234,7 +241,7 @@ fn replica(world: &World, log: &Log, hw: i64) -> ReplicaView {
     tail.truncate(TAIL);
     tail.reverse();
     let (start, leo) = (log.log_start_offset(), log.log_end_offset());
-    let lso = if log.last_stable_offset() < log.high_watermark() { log.last_stable_offset() } else { hw };
+    let lso = log.last_stable_offset_at(hw);
     ReplicaView { start, hw, lso, leo, tail, ..ReplicaView::default() }
 }
 

@@ -88,6 +88,12 @@ impl Observer {
         if touched.topics {
             self.topics(world, &mut delta);
         }
+        if world.losses() != self.scene.losses {
+            // An acknowledgment can arrive after its record was truncated, which changes that truncation's count.
+            touched.partitions.extend(world.losses().iter().map(|loss| loss.partition.clone()));
+            self.scene.losses = world.losses().to_vec();
+            delta.losses = Some(self.scene.losses.clone());
+        }
         let mut before = Before::new();
         for tp in &touched.partitions {
             before.extend(self.scene.partitions.get(tp).map(|view| (tp.clone(), view.clone())));
@@ -104,7 +110,7 @@ impl Observer {
         let reports = world.laws();
         let held = |law: &&LawReport| self.scene.laws.iter().all(|known| known.name != law.name || known.holds);
         let mut broken = Chapter::default();
-        reports.iter().filter(held).for_each(|law| broken.broken(law, world.now()));
+        reports.iter().filter(held).for_each(|law| broken.broken_in(law, world));
         let laws: Vec<LawView> = reports.into_iter().map(law).collect();
         if laws != self.scene.laws {
             self.scene.laws.clone_from(&laws);
@@ -145,6 +151,7 @@ impl Observer {
         self.clients(world, &mut delta);
         self.groups(world, &mut delta);
         self.scene.laws = world.laws().into_iter().map(law).collect();
+        self.scene.losses = world.losses().to_vec();
     }
 
     fn event(&mut self, world: &World, event: &TraceEvent, touched: &mut Touched, delta: &mut Delta) {
@@ -158,7 +165,10 @@ impl Observer {
             || event.host.is_some_and(|host| world.zookeeper_server(host).is_some());
         touched.groups |= self.concerns_groups(event);
         match (&event.kind, event.host) {
-            (TraceKind::Started { .. }, Some(host)) => self.host_started(world, host, delta),
+            (TraceKind::Started { .. }, Some(host)) => {
+                self.host_started(world, host, delta);
+                self.touch_logs(host, touched);
+            }
             (TraceKind::Exited, Some(host)) => {
                 self.process(world, host, delta);
                 self.touch_logs(host, touched);

@@ -107,13 +107,14 @@ pub struct ReplicaView {
     pub epoch: i32,
     /// Offset of the first record that is kept.
     pub start: i64,
-    /// The high watermark: records below it are committed, as far as this replica knows.
+    /// The high watermark: records below it are committed, as far as this replica knows. It can exceed `leo` on a
+    /// leader that lost power.
     pub hw: i64,
     /// The last stable offset: below it no transaction is open, and `read_committed` consumers read no further.
     pub lso: i64,
     /// The log end offset: where the next record goes.
     pub leo: i64,
-    /// From which offset on the log says something else than the leader's, if it does: that suffix will be cut.
+    /// The first offset at which the log differs from a live leader's log. The replica will truncate from there.
     pub diverges: Option<i64>,
     /// While its leader waits for it to catch up: since when, and until when it stays in the ISR.
     pub behind: Option<Countdown>,
@@ -163,7 +164,7 @@ pub struct CutView {
     pub to: i64,
     /// The first dropped records, as far as they were seen.
     pub cells: Vec<Cell>,
-    /// How many of the dropped records that were seen had been acknowledged: those are not cut but lost.
+    /// How many of the dropped records were acknowledged and count as lost.
     pub lost: u32,
 }
 
@@ -274,6 +275,11 @@ impl ReplicaView {
     /// Whether the record at `offset` is committed.
     pub fn committed(&self, offset: i64) -> bool {
         offset < self.hw
+    }
+
+    /// How far the log is known to have reached, even if a power loss has since taken its end.
+    pub fn known_end(&self) -> i64 {
+        self.leo.max(self.hw)
     }
 
     /// Whether a transaction keeps `read_committed` consumers from what others may read.

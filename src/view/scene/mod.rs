@@ -30,6 +30,7 @@ pub use zookeeper::{
 };
 
 use crate::base::{SortedMap, TopicPartition};
+use crate::check::Loss;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -72,6 +73,8 @@ pub struct Scene {
     pub processes: SortedMap<u32, crate::client::ProcessReport>,
     /// The laws that checkers watch.
     pub laws: Vec<LawView>,
+    /// Every loss of acknowledged records so far, oldest first.
+    pub losses: Vec<Loss>,
 }
 
 /// A law and whether it holds.
@@ -195,7 +198,7 @@ impl Scene {
     pub fn standing(&self, tp: &TopicPartition, broker: i32) -> Standing {
         let Some(partition) = self.partitions.get(tp) else { return Standing::Offline { in_elr: false, behind: 0 } };
         let replica = self.replicas.get(&(tp.clone(), broker));
-        let leader = self.leader_replica(tp).map(|(_, r)| r.leo);
+        let leader = self.leader_replica(tp).map(|(_, r)| r.known_end());
         // The controllers may still call it the leader. Nobody reaches it.
         let waits = partition.leader == Some(broker) && self.starts(broker);
         let process = if waits { Process::Stopped } else { self.broker_process(broker) };

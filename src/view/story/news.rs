@@ -4,12 +4,12 @@ use super::calm::{COPIES_FIRST, moves};
 use super::words::{brokers as some_brokers, brokers_are, name, partitions, seconds, seen_at};
 use super::{Now, Story, StoryWeight, zookeeper};
 use crate::base::{SimDuration, Sort, TopicPartition};
+use crate::check::{Allowance, Loss};
 use crate::client::ApplicationKind;
 use crate::view::chronicle::{Mark, MarkKind};
 use crate::view::narrate::{capital, count};
 use crate::view::scene::{BrokerPhase, BrokerView, MemberInfo, Process};
 use crate::view::select::Selection;
-use crate::view::why::Loss;
 use std::sync::Arc;
 
 /// Writing that goes on within so long after a partition has changed had waited for that change.
@@ -23,7 +23,7 @@ pub(super) fn news(now: &Now<'_>) -> Option<Story> {
     let (tps, ids) = (changed(&all), brokers(&all));
     let news = |headline: String, detail: String| Some(Story::new(StoryWeight::News, headline, detail));
     let story = match kind {
-        MarkKind::Broken => Some(broken(&last.text)),
+        MarkKind::Broken => Some(broken(now, last)),
         MarkKind::Cut => cut(now, last.about.as_ref()?),
         MarkKind::UncleanElection | MarkKind::Election => elected(now, &tps),
         MarkKind::IsrShrinks => out_of_sync(now, &tps),
@@ -323,31 +323,46 @@ fn lost(now: &Now<'_>, about: Option<&Selection>) -> u32 {
 fn cut(now: &Now<'_>, about: &Selection) -> Option<Story> {
     let Selection::Replica(tp, broker) = about else { return None };
     let cut = now.scene.cuts.get(&(tp.clone(), *broker))?;
-    let headline = format!("Broker {broker} *cuts off* {} of {}.", count(cut.to - cut.from, "record"), name(tp));
-    Some(match cut.lost {
-        0 => Story::new(StoryWeight::News, headline, "Nobody had been promised anything."),
-        1 => Story::new(StoryWeight::Loss, headline, "1 had been acknowledged, and is lost."),
-        lost => Story::new(StoryWeight::Loss, headline, format!("{lost} had been acknowledged, and are lost.")),
+    let headline = format!("Broker {broker} *truncated* {} from {}.", count(cut.to - cut.from, "record"), name(tp));
+    let (lost, total) = (u64::from(cut.lost), Loss::total(&now.scene.losses));
+    Some(match lost {
+        0 if total == 0 => Story::new(StoryWeight::News, headline, "No acknowledged record has been lost."),
+        0 => Story::new(StoryWeight::News, headline, "Its log now matches the leader’s."),
+        _ if lost == total => Story::new(StoryWeight::Loss, headline, format!("{}.", Loss::counted(lost))),
+        _ => {
+            let detail = format!("That includes {lost} of the {total} acknowledged records lost so far.");
+            Story::new(StoryWeight::Loss, headline, detail)
+        }
     })
 }
 
-/// `No acknowledged record lost is broken: 5 acknowledged records at orders-0 @25 are lost: allowed by acks=1`.
-fn broken(text: &str) -> Story {
-    let what = text.split_once(" is broken: ").map_or(text, |(_, what)| what);
-    let Some(Loss { records: n, tp, allowed, .. }) = Loss::of(what) else {
+/// The caption for a broken guarantee. For a loss, it gives the current total.
+fn broken(now: &Now<'_>, mark: &Mark) -> Story {
+    let losses = &now.scene.losses;
+    let (Some(_), Some(first)) = (&mark.about, losses.iter().find(|loss| loss.records > 0)) else {
+        let what = mark.text.split_once(" is broken: ").map_or(&*mark.text, |(_, what)| what);
         return Story::new(StoryWeight::Loss, "A promise of Kafka’s is *broken*.", format!("{}.", capital(what)));
     };
-    let are = if n == 1 { "is" } else { "are" };
-    let why = match allowed {
-        _ if allowed.contains("replaced disk") => "Kafka had acknowledged that. The last copy went with a disk.",
-        _ if allowed.contains("elect") => "Kafka had acknowledged that. The new leader has an old copy.",
-        _ if allowed.contains("power loss") => "Kafka had acknowledged that. It was not on disk when the power failed.",
-        _ if allowed.contains("acks=1") => "Kafka had acknowledged that. Only the leader had a copy yet.",
-        _ => "Kafka had acknowledged that.",
+    let headline = format!("*{} from {}.*", Loss::counted(Loss::total(losses)), partitions(&Loss::partitions(losses)));
+    // A caption has room for one cause. Electing the last known leader only exposes an earlier loss, so it comes last.
+    let rank = |cause: &&Allowance| match cause {
+        Allowance::DiskReplaced => 0,
+        Allowance::ForcedElection | Allowance::UncleanElection | Allowance::ReassignedBack => 1,
+        Allowance::PowerLoss => 2,
+        Allowance::AcksOne => 3,
+        Allowance::LastKnownLeader => 4,
     };
-    // The law breaks with the first batch that is known to be lost.
-    let headline = format!("*At least {} of {} {are} lost.*", count(n.into(), "record"), name(&tp));
-    Story::new(StoryWeight::Loss, headline, why).about(Some(Selection::Partition(tp)))
+    let why = match first.causes.iter().min_by_key(rank) {
+        Some(Allowance::DiskReplaced) => "The disk of the last in-sync replica was replaced.",
+        Some(Allowance::ForcedElection) => "An operator forced an unclean election, and an out-of-sync replica won.",
+        Some(Allowance::UncleanElection) => "`unclean.leader.election.enable=true` let an out-of-sync replica lead.",
+        Some(Allowance::ReassignedBack) => "A reassignment left an empty replica eligible, and it became the leader.",
+        Some(Allowance::PowerLoss) => "The power failed before the data was flushed to disk.",
+        Some(Allowance::AcksOne) => "With `acks=1`, the old leader didn’t wait for its followers.",
+        Some(Allowance::LastKnownLeader) => "The last known leader was elected with an incomplete log (KIP-966).",
+        None => "No setting allows that.",
+    };
+    Story::new(StoryWeight::Loss, headline, why).about(Some(Selection::Partition(first.partition.clone())))
 }
 
 /// Who reads what, after a group has shared its partitions out.

@@ -2,6 +2,7 @@
 
 use super::{Now, Story, StoryWeight, story};
 use crate::base::{EventId, SimTime};
+use crate::check::Loss;
 use crate::view::chronicle::{Mark, MarkKind};
 use crate::view::player::Player;
 
@@ -22,6 +23,8 @@ pub struct Storyteller {
     shown: Story,
     /// For how long it has been shown, in milliseconds.
     for_ms: f64,
+    /// The marks behind the current caption, and how many records were lost when it was written.
+    source: (Vec<Mark>, u64),
     /// What would be told instead, if nothing new comes, and for how long.
     next: (String, f64),
     /// What has happened and is not told yet, and for how long it has waited.
@@ -60,18 +63,15 @@ impl Storyteller {
         let heard = self.heard.clone();
         let is_elsewhere = self.hear(player);
         self.touched = !player.playing() && (self.touched || self.heard != heard);
+        if !is_elsewhere && self.update_loss(player) {
+            return true;
+        }
         if !player.playing() && !is_elsewhere && !self.touched && self.shown.weight >= StoryWeight::News {
             // A picture that stands keeps its caption.
             self.next.0.clear();
             return false;
         }
-        let next = story(&Now {
-            scene: player.scene(),
-            at: SimTime(player.now() as u64),
-            chronicle: player.chronicle(),
-            waits: player.waits(),
-            news: &self.news,
-        });
+        let next = story_of(player, &self.news);
         let explains_less = next.detail.is_empty() && next.weight <= self.shown.weight;
         if next.headline == self.shown.headline && (explains_less || next.detail == self.shown.detail) {
             // What it tells of goes on.
@@ -93,8 +93,22 @@ impl Storyteller {
         }
         (self.shown, self.for_ms, self.touched) = (next, 0.0, false);
         self.next.0.clear();
-        self.news.clear();
+        self.source = (std::mem::take(&mut self.news), Loss::total(&player.scene().losses));
         true
+    }
+
+    /// Rewrites a caption about a loss when the count changes, even while it's being read. Returns `true` if it did.
+    fn update_loss(&mut self, player: &Player) -> bool {
+        let lost = Loss::total(&player.scene().losses);
+        if self.shown.weight != StoryWeight::Loss || std::mem::replace(&mut self.source.1, lost) == lost {
+            return false;
+        }
+        let updated = story_of(player, &self.source.0);
+        let differs = updated.weight == StoryWeight::Loss && updated != self.shown;
+        if differs {
+            self.shown = updated;
+        }
+        differs
     }
 
     /// Takes in what happened since the last turn. Whether somebody has gone to another moment.
@@ -124,4 +138,10 @@ impl Storyteller {
         (self.now, self.played) = (now, plays);
         is_elsewhere
     }
+}
+
+/// The caption for the player's current moment, given what has just happened.
+fn story_of(player: &Player, news: &[Mark]) -> Story {
+    let at = SimTime(player.now() as u64);
+    story(&Now { scene: player.scene(), at, chronicle: player.chronicle(), waits: player.waits(), news })
 }

@@ -125,7 +125,7 @@ pub(super) fn figure(kind: Picture, moment: &Moment) -> Option<Figure> {
 
 fn tape(label: String, replica: &ReplicaView, leads: bool, first: i64) -> Tape {
     let cells = replica.tail.iter().filter(|cell| cell.offset >= first).cloned().collect();
-    Tape { label, leads, first, end: replica.leo, water: replica.hw, cells }
+    Tape { label, leads, first, end: replica.leo, water: replica.hw.min(replica.leo), cells }
 }
 
 /// The leader's log.

@@ -32,7 +32,6 @@ mod zookeeper;
 pub(in crate::view) use commands::{command_words, fault_words};
 pub use messages::Link;
 pub(crate) use past::long;
-pub(in crate::view) use records::Loss;
 
 use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
 use crate::machine::{Fact, RegistryFact};
@@ -160,9 +159,10 @@ pub enum About {
 }
 
 impl About {
-    /// The record that a breach of the law of losses speaks of.
+    /// The first lost record that the text of an `acked-lost` breach names.
     pub fn loss(breach: &str) -> Option<Self> {
-        Loss::of(breach).map(|loss| Self::Record(loss.tp, loss.offset))
+        let (tp, rest) = breach.split_once(" lost from ")?.1.split_once(" starting at offset ")?;
+        format!("record({tp}, {})", rest.split([' ', ',']).next()?).parse().ok()
     }
 }
 

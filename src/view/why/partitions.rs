@@ -4,6 +4,7 @@ use super::cluster::{ByTime, brokers};
 use super::past::{Note, Partition, Past, What, long};
 use super::{Cause, CauseKind};
 use crate::base::{EventId, HostId, SimDuration, TopicPartition};
+use crate::check::Allowance;
 use crate::machine::Fact;
 use crate::script::Statement;
 use crate::view::narrate::{capital, list};
@@ -116,7 +117,15 @@ impl Past<'_> {
         let is_preferred = now.replicas.first() == Some(&leader);
         let was_fit = before.leader.is_some_and(|old| now.isr.contains(&old));
         let last = |text: String| Cause::new(note.id, note.at, CauseKind::Event, text);
-        let last = if unclean {
+        let cause = self.world.law_state().unclean_election(tp, epoch);
+        let last = if cause == Some(Allowance::ForcedElection) {
+            out.extend(self.election_command(note));
+            last(format!("An operator forced an unclean election, so broker {leader} leads {tp} with epoch {epoch}."))
+        } else if cause == Some(Allowance::LastKnownLeader) {
+            last(format!(
+                "The ISR and ELR were empty, so the last known leader, broker {leader}, leads {tp} with epoch {epoch}."
+            ))
+        } else if unclean {
             let setting = self.topic_setting("unclean.leader.election.enable", &tp.topic, note.id);
             let text = format!("Broker {leader} was out of sync and leads {tp} all the same, with epoch {epoch}.");
             last(text).with(setting)
@@ -153,12 +162,16 @@ impl Past<'_> {
         None
     }
 
-    /// Somebody asked for the preferred leaders, or the controller looked after them by itself.
-    fn preferred_election(&self, note: &Note, leader: i32) -> Cause {
-        let back = SimDuration::from_secs(10);
+    /// The `kafka-leader-election.sh` command that ran shortly before an election, if there was one.
+    fn election_command(&self, note: &Note) -> Option<Cause> {
         let asked =
             |statement: &Statement| matches!(statement, Statement::Tool(tool) if tool.tool == "kafka-leader-election");
-        if let Some(command) = self.command_before(note.id, asked).filter(|command| note.at.since(command.at) < back) {
+        self.command_before(note.id, asked).filter(|command| note.at.since(command.at) < SimDuration::from_secs(10))
+    }
+
+    /// Somebody asked for the preferred leaders, or the controller looked after them by itself.
+    fn preferred_election(&self, note: &Note, leader: i32) -> Cause {
+        if let Some(command) = self.election_command(note) {
             return command;
         }
         let setting = self.node_setting("leader.imbalance.check.interval.seconds", self.id_of(note), note.id);

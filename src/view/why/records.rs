@@ -4,6 +4,7 @@ use super::cluster::{ByTime, are};
 use super::past::{Note, Past, long};
 use super::{Cause, CauseKind, Setting};
 use crate::base::{EventId, HostId, SimDuration, SortedSet, TopicPartition};
+use crate::check::{Allowance, Loss};
 use crate::machine::Fact;
 use crate::view::narrate::{count, offsets};
 use crate::view::scene::acks_label;
@@ -13,66 +14,39 @@ use std::ops::Range;
 /// An acknowledgement that took longer was awaited.
 const LATE: SimDuration = SimDuration::from_secs(1);
 
-/// What a broken law says of records that are lost.
-pub(in crate::view) struct Loss {
-    pub(in crate::view) records: u32,
-    pub(in crate::view) tp: TopicPartition,
-    /// The first of them.
-    pub(in crate::view) offset: i64,
-    /// What allowed it.
-    pub(in crate::view) allowed: String,
-}
-
-impl Loss {
-    /// Reads `5 acknowledged records at orders-0 @25 are lost: allowed by acks=1`.
-    pub(in crate::view) fn of(what: &str) -> Option<Self> {
-        let (records, rest) = what.split_once(" acknowledged records at ")?;
-        let (place, allowed) = rest.split_once(" are lost")?;
-        let (tp, offset) = place.split_once(" @")?;
-        let (topic, partition) = tp.rsplit_once('-')?;
-        let tp = TopicPartition::new(topic, partition.parse().ok()?);
-        Some(Self { records: records.parse().ok()?, tp, offset: offset.parse().ok()?, allowed: allowed.to_owned() })
-    }
-}
-
 impl Past<'_> {
     /// A replica cut its log back to where its leader's parts from it.
     pub(super) fn cut_off(&self, note: &Note, fact: &Fact) -> Vec<Cause> {
         let Fact::Truncated { partition: tp, from, to } = fact else { return Vec::new() };
-        let (mut out, promised) = self.only_copy(note.id, note.host, tp, *to..*from);
+        let lost = self.world.law_state().lost_in_truncation(tp, note.id);
+        let overlaps = |loss: &&Loss| loss.partition == *tp && loss.offsets.start < *from && *to < loss.offsets.end;
+        let loss = self.world.losses().iter().rfind(overlaps).filter(|_| lost > 0);
+        let mut out = self.only_copy(note.id, note.host, tp, *to..*from, loss);
         out.extend(note.host.map_or_else(Vec::new, |host| self.brought_back(host, note.id)));
         out.order_by_time();
-        let lost = match promised {
-            0 => String::new(),
-            1 => " 1 record that had been acknowledged is lost.".into(),
-            n => format!(" {n} records that had been acknowledged are lost."),
-        };
+        let lost = loss.map_or_else(String::new, |loss| format!(" {} {}.", Loss::counted(loss.records), loss.cause()));
         let (what, of) = (offsets(*to, from - 1), self.leader_of(tp, note.id));
         let text = format!("{} cut {what} off: {of} does not have them.{lost}", self.subject(note.host));
         out.push(Cause::new(note.id, note.at, CauseKind::Event, text));
         out
     }
 
-    /// Acknowledged records turned out to be lost; nothing if an event showed nothing of the kind.
+    /// Explains the loss that was detected at an event. Returns nothing if there was none.
     pub(super) fn lost(&self, id: EventId) -> Vec<Cause> {
-        let loss = self.world.first_loss().filter(|breach| breach.event == id);
-        let loss = loss.and_then(|breach| Loss::of(&breach.what));
-        let (Some(Loss { records, tp, offset, .. }), Some(at)) = (loss, self.messages.at(id)) else {
-            return Vec::new();
-        };
-        let epoch = self.partition(&tp, id).map_or(0, |partition| partition.epoch);
+        let loss = self.world.losses().iter().find(|loss| loss.event == id && loss.records > 0);
+        let (Some(loss), Some(at)) = (loss, self.messages.at(id)) else { return Vec::new() };
+        let tp = &loss.partition;
+        let epoch = self.partition(tp, id).map_or(0, |partition| partition.epoch);
         let writer = self.facts_before(id).find(|(_, fact)| match fact {
             Fact::Appended { partition, base_offset, last_offset, leader_epoch, .. } => {
-                *partition == tp && (*base_offset..=*last_offset).contains(&offset) && *leader_epoch < epoch
+                partition == tp && (*base_offset..=*last_offset).contains(&loss.offsets.start) && *leader_epoch < epoch
             }
             _ => false,
         });
-        let end = offset + i64::from(records);
-        let mut out = writer.map_or_else(Vec::new, |(note, _)| self.only_copy(id, note.host, &tp, offset..end).0);
+        let mut out = self.only_copy(id, writer.and_then(|(note, _)| note.host), tp, loss.offsets.clone(), Some(loss));
         out.order_by_time();
-        let (are, them) = if records == 1 { ("is", "it") } else { ("are", "them") };
-        let of = self.leader_of(&tp, id);
-        let text = format!("{} {are} lost: {of} does not have {them}.", count(records.into(), "acknowledged record"));
+        let (them, of) = (if loss.records == 1 { "it" } else { "them" }, self.leader_of(tp, id));
+        let text = format!("{} {}: {of} does not have {them}.", Loss::counted(loss.records), loss.cause());
         out.push(Cause::new(id, at, CauseKind::Event, text));
         out
     }
@@ -83,9 +57,15 @@ impl Past<'_> {
         leader.map_or("the leader".into(), |id| format!("leader {id}"))
     }
 
-    /// Why only one host had some records when another was elected, as far as that was so; and how many of them had been
-    /// acknowledged.
-    fn only_copy(&self, id: EventId, host: Option<HostId>, tp: &TopicPartition, cut: Range<i64>) -> (Vec<Cause>, u32) {
+    /// Explains how `host` came to have records that the next leader didn't. `loss` is set if they count as lost.
+    fn only_copy(
+        &self,
+        id: EventId,
+        host: Option<HostId>,
+        tp: &TopicPartition,
+        cut: Range<i64>,
+        loss: Option<&Loss>,
+    ) -> Vec<Cause> {
         let mut out = Vec::new();
         let written = self.facts_before(id).filter(|(_, fact)| match fact {
             Fact::Appended { partition, base_offset, last_offset, .. } => {
@@ -95,18 +75,20 @@ impl Past<'_> {
         });
         // By this host; another may have written others in their place.
         let written: Vec<(&Note, &Fact)> = written.filter(|(other, _)| other.host == host).collect();
-        let promised = self.promised(id, host, &written);
         if let Some((first, _)) = written.last() {
             let what = offsets(cut.start, cut.end - 1);
-            let text = format!("{} wrote {what} as the leader. No follower had copied them.", self.subject(host));
+            // After a power loss or an unclean election, even replicated records can be lost.
+            let unreplicated = loss.is_none_or(|loss| loss.single_replica || loss.causes == [Allowance::AcksOne]);
+            let alone = if unreplicated { " No follower had copied them." } else { "" };
+            let text = format!("{} wrote {what} as the leader.{alone}", self.subject(host));
             out.extend(self.followers_silenced(first, tp));
             out.push(Cause::new(first.id, first.at, CauseKind::Event, text));
-            out.extend(promised.iter().map(|(_, told)| told.clone()));
+            out.extend(self.promised(id, host, &written));
         }
         if let Some(election) = self.election_before(tp, id) {
             out.extend(self.causes(election));
         }
-        (out, promised.map_or(0, |(records, _)| records))
+        out
     }
 
     /// What kept the followers of a partition from copying what its leader wrote.
@@ -119,26 +101,26 @@ impl Past<'_> {
             .collect()
     }
 
-    /// The records of some batches that a producer had been told are stored: how many, and the first time.
-    fn promised(&self, id: EventId, host: Option<HostId>, written: &[(&Note, &Fact)]) -> Option<(u32, Cause)> {
+    /// The first acknowledgment that a producer got for any of these batches, up to and including event `id`.
+    fn promised(&self, id: EventId, host: Option<HostId>, written: &[(&Note, &Fact)]) -> Option<Cause> {
         let is_written = |base: i64, checksum: u32| {
             written.iter().any(|(_, fact)| {
                 matches!(fact, Fact::Appended { base_offset, crc, .. } if (*base_offset, *crc) == (base, checksum))
             })
         };
-        let (mut count, mut first) = (0, None);
-        for (told, fact) in self.facts_before(id) {
-            if let Fact::Acknowledged { base_offset, records, acks, crc, .. } = fact
+        let mut first = None;
+        for (told, fact) in self.facts_before(EventId(id.0 + 1)) {
+            if let Fact::Acknowledged { base_offset, acks, crc, .. } = fact
                 && is_written(*base_offset, *crc)
                 // Another leader may have stored the same batch since, and said so.
                 && self.messages.sender(told.id) == host
             {
-                (count, first) = (count + records, Some((told, *acks, *base_offset)));
+                first = Some((told, *acks, *base_offset));
             }
         }
         let (told, acks, offset) = first?;
         let text = format!("{} was told that offset {offset} is stored.", self.subject(told.host));
-        Some((count, Cause::new(told.id, told.at, CauseKind::Event, text).with(acks_setting(acks))))
+        Some(Cause::new(told.id, told.at, CauseKind::Event, text).with(acks_setting(acks)))
     }
 
     /// The last change of a partition's leader before an event.

@@ -295,7 +295,7 @@ fn a_loss_is_explained_when_the_law_breaks() {
     let told: Vec<&str> = why.causes.iter().map(|cause| cause.text.as_str()).collect();
     let (first, last) = (told.first().copied(), told.last().copied());
     assert_eq!(first, Some("You cut the link between broker 2 and broker 3."), "{told:#?}");
-    assert_eq!(last, Some("1 acknowledged record is lost: leader 3 does not have it."), "{told:#?}");
+    assert_eq!(last, Some("1 acknowledged record was lost due to acks=1: leader 3 does not have it."), "{told:#?}");
     assert!(told.contains(&"You crashed broker 2.") && told.len() >= 8, "{told:#?}");
 }
 

@@ -69,7 +69,7 @@ impl Motion {
 pub(crate) fn window_start(column: &Column, scene: &Scene) -> i64 {
     let all = || column.tapes.iter().filter_map(|(id, _)| scene.replicas.get(&(column.tp.clone(), *id)));
     let leader = scene.leader_replica(&column.tp).map(|(_, r)| r);
-    let end = leader.map(|r| r.leo).or_else(|| all().map(|r| r.leo).max()).unwrap_or(0);
+    let end = leader.map(ReplicaView::known_end).or_else(|| all().map(|r| r.leo).max()).unwrap_or(0);
     // A log that goes on beyond its leader's end is about to be cut: that end is seen as well.
     let beyond = all().filter(|r| r.diverges.is_some()).map(|r| r.leo).max().unwrap_or(0);
     (end.max(beyond.min(end + 2)) - column.cells as i64).max(0)

@@ -201,6 +201,7 @@ impl Tape<'_> {
     fn bar(&self, b: &Brush) {
         let (p, r) = (b.palette, self.rect);
         let (first, water, end) = (self.x(self.replica.start as f64), self.x(self.shown.hw), self.end());
+        let water = water.min(end);
         b.rect(Rect::new(first, r.y, (water - first).max(0.0), r.h), &p.cell);
         b.rect(Rect::new(water, r.y, (end - water).max(0.0), r.h), &p.cell_open);
         if let Some(from) = self.replica.diverges {
