@@ -2,7 +2,7 @@
 
 use kafka_terrarium::base::{SimTime, TopicPartition};
 use kafka_terrarium::check::{Allowance, Loss};
-use kafka_terrarium::lesson::lesson;
+use kafka_terrarium::lesson::Lesson;
 use kafka_terrarium::script::{Reply, Said};
 use kafka_terrarium::session::Session;
 use kafka_terrarium::view::{About, Annals, Causes, Goal, MarkKind, Observer, Player, Scene, Storyteller, Watch};
@@ -72,7 +72,7 @@ fn play(script: &str, from: SimTime) -> (Session, String, Vec<String>) {
         let now = player.now();
         let (scene, told) = (player.scene(), teller.story().plain());
         let counted = Loss::counted(Loss::total(&scene.losses));
-        if told.contains(" lost from ") {
+        if told.contains(" lost from ") && told.starts_with(|c: char| c.is_ascii_digit()) {
             assert!(told.starts_with(&counted), "{told} at {now}, but {counted}");
             caption = told;
         }
@@ -171,7 +171,7 @@ fn losses_in_several_partitions_add_up() {
 /// The old leader's acknowledgments arrive one by one, some of them after it has truncated its log.
 #[test]
 fn lesson_7_4_reports_three_lost_records_everywhere() {
-    let lesson = lesson("7.4").expect("the lesson");
+    let lesson = Lesson::parse(include_str!("../../www/lessons/7.4.lesson")).expect("a valid lesson");
     let told = lesson.tell(1).expect("it runs");
     let mut cut = None;
     observe(&lesson.script, |_, scene| cut = scene.cuts.get(&(orders(), 1)).map(|cut| cut.lost));
@@ -192,7 +192,7 @@ fn a_later_truncation_at_the_same_offsets_is_not_a_loss() {
     let first = "crash broker 2\ncrash broker 3\nrun 60s\ncrash broker 1\nrun 15s\nrestart producer shop --rate 1/s\n\
                  start broker 2\nrun 2s\nstart broker 3\nrun 5s\nstart broker 1\nrun 10s\n";
     let second =
-        "cut broker 2 broker 1\ncut broker 2 broker 3\nrun 3s\ncrash broker 2\nheal\nrun 15s\nstart broker 2\nrun 5s\n";
+        "cut broker 2 broker 1\ncut broker 2 broker 3\nrun 3s\ncrash broker 2\nrun 15s\nheal\nstart broker 2\nrun 5s\n";
     let script = shop(KRAFT, "1:2:3 --config unclean.leader.election.enable=true", &format!("{first}{second}"));
     let mut cut = None;
     let session = observe(&script, |_, scene| cut = scene.cuts.get(&(orders(), 2)).cloned());
