@@ -134,16 +134,18 @@ fn each_loss_names_its_real_cause() {
     let unclean = "1:2 --config unclean.leader.election.enable=true";
     let behind = "crash broker 2\nrun 25s\ncrash broker 1\nrun 25s\nstart broker 2\nrun 15s\n";
     let power = "power-loss broker 1\nrun 25s\nstart broker 1\nrun 40s\n";
-    // Broker 2 is in the ELR and down, and broker 1, the last leader, is back with an empty disk.
+    // Broker 2 is in the ELR and down, and broker 1, the last leader, is back after a power loss.
     let elr = "1:2 --config min.insync.replicas=2";
-    let wiped = "crash broker 2\nrun 15s\ncrash broker 1\nrun 15s\nreplace disk broker 1\nstart broker 1\nrun 5s\n";
+    let back = "crash broker 2\nrun 15s\npower-loss broker 1\nrun 15s\nstart broker 1\nrun 5s\n";
+    let wiped = "crash broker 1\nrun 15s\nreplace disk broker 1\nstart broker 1\nrun 10s\n";
     for (cluster, topic, rest, causes) in [
         (KRAFT, unclean, behind.to_owned(), &[UncleanElection][..]),
         (ZOOKEEPER, unclean, behind.to_owned(), &[UncleanElection]),
         (KRAFT, "1", power.to_owned(), &[LastKnownLeader, PowerLoss]),
         (ZOOKEEPER, "1", power.to_owned(), &[PowerLoss]),
-        (KRAFT, elr, format!("{wiped}start broker 2\nrun 15s\n"), &[LastKnownLeader, DiskReplaced]),
-        (KRAFT, elr, format!("{wiped}{FORCE}start broker 2\nrun 15s\n"), &[DiskReplaced, ForcedElection]),
+        (KRAFT, elr, format!("{back}start broker 2\nrun 15s\n"), &[LastKnownLeader, PowerLoss]),
+        (KRAFT, "1", wiped.to_owned(), &[LastKnownLeader, DiskReplaced]),
+        (KRAFT, elr, format!("{back}{FORCE}start broker 2\nrun 15s\n"), &[PowerLoss, ForcedElection]),
     ] {
         let script = shop(cluster, topic, &rest);
         let session = observe(&script, |_, _| {});
