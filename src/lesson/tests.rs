@@ -2,20 +2,41 @@ use super::{Begun, Lesson, SEEDS, answer, check, lesson, lessons, text_of};
 use crate::script::Said;
 use crate::view::{Chronicle, Goal, Hall};
 
-// The slowest of the unit tests by far. In two halves, so that two processors share them.
+/// How many seeds the default test tier checks each lesson on.
+const FEW_SEEDS: u64 = 3;
+
+// These are split in halves so that two cores can share them.
 #[test]
-fn every_second_lesson_keeps_its_rules() {
-    lessons().iter().step_by(2).for_each(keeps_its_rules);
+fn even_lessons_keep_their_rules() {
+    check_half(0, FEW_SEEDS);
 }
 
 #[test]
-fn and_so_do_those_between() {
-    lessons().iter().skip(1).step_by(2).for_each(keeps_its_rules);
+fn odd_lessons_keep_their_rules() {
+    check_half(1, FEW_SEEDS);
 }
 
-fn keeps_its_rules(lesson: &Lesson) {
+mod full_tier {
+    use super::{SEEDS, check_half};
+
+    #[test]
+    fn even_lessons_keep_their_rules_on_every_seed() {
+        check_half(0, SEEDS);
+    }
+
+    #[test]
+    fn odd_lessons_keep_their_rules_on_every_seed() {
+        check_half(1, SEEDS);
+    }
+}
+
+fn check_half(first: usize, seeds: u64) {
+    lessons().iter().skip(first).step_by(2).for_each(|lesson| keeps_its_rules(lesson, seeds));
+}
+
+fn keeps_its_rules(lesson: &Lesson, seeds: u64) {
     let id = &lesson.heading.id;
-    let found = check(text_of(id).expect("it has a text"), SEEDS).err().unwrap_or_default();
+    let found = check(text_of(id).expect("it has a text"), seeds).err().unwrap_or_default();
     let found: Vec<String> = found.iter().map(|found| format!("{} (seed {:?})", found.error, found.seed)).collect();
     assert!(found.is_empty(), "lesson {id}:\n{}", found.join("\n"));
 }

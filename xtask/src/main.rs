@@ -52,7 +52,8 @@ Usage: cargo xtask COMMAND
                                           build: --without-node leaves out what needs Node.js: the code lab, wasm-opt, the sizes;
                                           --one-file adds the whole page as one file that needs no server;
                                           --scorm adds the course for a learning platform
-  test [--require-all] [--only PART]      run every check and print one table; --require-all: a skip fails
+  test [--full] [--only PART]             run the checks and print one table; --full adds the slow parts, all seeds,
+                                          and all client combinations; with --require-all, a skipped part fails
   swarm [--seeds N] [--from S] [--jobs J] explore random clusters, loads and faults under all laws
   clients [--client C] [--scenario S]     run real Kafka clients against the gateway
   clients --suites[=NAME]                 run the clients' own tests against it

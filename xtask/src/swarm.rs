@@ -3,6 +3,7 @@
 use crate::project::Project;
 use crate::report::Outcome;
 use crate::steps::{output, run, step};
+use crate::test::Tier;
 use anyhow::{Context, Result, bail};
 use lexopt::prelude::*;
 use std::path::{Path, PathBuf};
@@ -14,9 +15,6 @@ const PROFILE: &str = "swarm";
 
 /// How many seeds a process explores: few enough that a failure is soon seen.
 const SEEDS_AT_ONCE: u64 = 20;
-
-/// How many seeds the tests explore.
-const SEEDS_IN_TESTS: u64 = 200;
 
 /// The command's flags.
 pub struct Options {
@@ -77,12 +75,13 @@ fn explore_all(project: &Project, terrarium: &Path, options: &Options) -> Result
 
 /// The part of the tests. It takes the program that the other parts have built: a faster one would take longer to build
 /// than all these seeds take, and this one checks more assertions.
-pub fn part(project: &Project) -> Result<Outcome> {
+pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
+    let seeds = tier.pick(40, 200);
     run(&mut project.build_terrarium())?;
-    if !explore_all(project, &project.terrarium("debug"), &Options::new(SEEDS_IN_TESTS))? {
-        bail!("a seed of {SEEDS_IN_TESTS} failed; its script is above");
+    if !explore_all(project, &project.terrarium("debug"), &Options::new(seeds))? {
+        bail!("a seed of {seeds} failed; its script is above");
     }
-    Ok(Outcome::Passed(format!("{SEEDS_IN_TESTS} seeds")))
+    Ok(Outcome::Passed(format!("{seeds} seeds")))
 }
 
 fn build(project: &Project) -> Result<PathBuf> {

@@ -1,4 +1,7 @@
-//! `cargo xtask test`: every check of the project, and one table of what they came to.
+//! `cargo xtask test`: runs the project's checks and prints one table of results.
+//!
+//! There are two tiers. The default one covers every area with fewer seeds and client combinations, so that CI fits on two
+//! cores. `--full` runs everything.
 
 use crate::browser;
 use crate::clients;
@@ -17,26 +20,48 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::time::Instant;
 
-/// A check by its name. An error is a failure.
-type Part = (&'static str, fn(&Project) -> Result<Outcome>);
+/// How thorough a test run is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tier {
+    /// What CI runs.
+    Default,
+    /// Every part, seed, and client combination.
+    Full,
+}
+
+impl Tier {
+    /// Returns the value for this tier.
+    pub fn pick<T>(self, default: T, full: T) -> T {
+        if self == Self::Full { full } else { default }
+    }
+}
+
+/// Runs a check. An error is a failure.
+type Check = fn(&Project, Tier) -> Result<Outcome>;
+
+/// A check and its name.
+type Part = (&'static str, Check);
 
 /// In the order they begin.
 const PARTS: [Part; 14] = [
-    ("format", format),
-    ("clippy", clippy),
-    ("clippy-wasm", clippy_wasm),
+    ("format", |project, _| format(project)),
+    ("clippy", |project, _| clippy(project)),
+    ("clippy-wasm", |project, _| clippy_wasm(project)),
     ("core", core),
-    ("lab", lab::part),
+    ("lab", |project, _| lab::part(project)),
     ("rust", rust),
     ("swarm", swarm::part),
-    ("docs", docs),
-    ("wasm", wasm),
+    ("docs", |project, _| docs(project)),
+    ("wasm", |project, _| wasm(project)),
     ("determinism", determinism),
     ("clients", clients::part),
     ("browser", browser::part),
-    ("install", install::part),
-    ("deny", deny),
+    ("install", |project, _| install::part(project)),
+    ("deny", |project, _| deny(project)),
 ];
+
+/// The parts that run only in the full tier or with `--only`, because each compiles the library again.
+const FULL_TIER_ONLY: [&str; 2] = ["docs", "install"];
 
 /// The parts that only read the sources. In a whole run they go on in the background, while the others wait for clients
 /// and the browser.
@@ -76,16 +101,18 @@ const NOT_IN_THE_CORE: [&str; 10] =
 /// The command's flags.
 pub struct Options {
     require_all: bool,
+    tier: Tier,
     only: Option<String>,
 }
 
 impl Options {
     /// Reads them from the rest of the command line.
     pub fn read(arguments: &mut lexopt::Parser) -> Result<Self> {
-        let mut options = Self { require_all: false, only: None };
+        let mut options = Self { require_all: false, tier: Tier::Default, only: None };
         while let Some(argument) = arguments.next()? {
             match argument {
                 Long("require-all") => options.require_all = true,
+                Long("full") => options.tier = Tier::Full,
                 Long("only") => options.only = Some(arguments.value()?.string()?),
                 other => return Err(other.unexpected().into()),
             }
@@ -100,12 +127,15 @@ impl Options {
 
 /// Runs every part, whatever the ones before came to, and prints the table; `false` when something is not well.
 pub fn run_all(project: &Project, options: &Options) -> bool {
-    let chosen = |name: &str| options.only.as_deref().is_none_or(|only| only == name);
+    let chosen = |name: &str| match &options.only {
+        Some(only) => only == name,
+        None => options.tier == Tier::Full || !FULL_TIER_ONLY.contains(&name),
+    };
     let parts = PARTS.into_iter().filter(|(name, _)| chosen(name));
     let (background, others): (Vec<Part>, Vec<Part>) =
         parts.partition(|(name, _)| options.only.is_none() && IN_BACKGROUND.contains(name));
     let run_each = |project: &Project, parts: Vec<Part>| -> Vec<Row> {
-        parts.into_iter().map(|(name, part)| run_part(project, name, part)).collect()
+        parts.into_iter().map(|(name, part)| run_part(project, options.tier, name, part)).collect()
     };
     let mut rows = std::thread::scope(|scope| {
         let beside = scope.spawn(|| run_each(&project.in_background(), background));
@@ -118,10 +148,10 @@ pub fn run_all(project: &Project, options: &Options) -> bool {
     report::is_well(&rows, options.require_all)
 }
 
-fn run_part(project: &Project, part: &'static str, check: fn(&Project) -> Result<Outcome>) -> Row {
+fn run_part(project: &Project, tier: Tier, part: &'static str, check: Check) -> Row {
     println!("\n== {part}");
     let start = Instant::now();
-    let outcome = check(project).unwrap_or_else(|error| {
+    let outcome = check(project, tier).unwrap_or_else(|error| {
         let error = format!("{error:#}");
         println!("{error}");
         Outcome::Failed(error)
@@ -202,13 +232,15 @@ fn clippy_wasm(project: &Project) -> Result<Outcome> {
 }
 
 /// The library without features is the simulation alone, and compiles as such.
-fn core(project: &Project) -> Result<Outcome> {
+fn core(project: &Project, tier: Tier) -> Result<Outcome> {
     let tree = |depth| {
         let mut tree = project.cargo(&["tree", "--package=kafka-terrarium", "--no-default-features", "--edges=normal"]);
         output(tree.args(["--prefix=none", "--depth", depth]))
     };
     core_dependencies(&package_names(&tree("1")?), &package_names(&tree("99")?))?;
-    run(&mut project.cargo(&["check", "--lib", "--no-default-features"]))?;
+    if tier == Tier::Full {
+        run(&mut project.cargo(&["check", "--lib", "--no-default-features"]))?;
+    }
     Ok(passed())
 }
 
@@ -228,8 +260,10 @@ fn core_dependencies(direct: &[String], all: &[String]) -> Result<()> {
     Ok(())
 }
 
-fn rust(project: &Project) -> Result<Outcome> {
-    run(&mut project.cargo(&["test", "--workspace", "--no-fail-fast"]))?;
+/// The Rust tests. Those in a module named `full_tier` repeat another test with more seeds.
+fn rust(project: &Project, tier: Tier) -> Result<Outcome> {
+    let filter: &[&str] = tier.pick(&["--", "--skip=full_tier::"], &[]);
+    run(project.cargo(&["test", "--workspace", "--no-fail-fast"]).args(filter))?;
     Ok(passed())
 }
 
@@ -244,7 +278,7 @@ fn wasm(project: &Project) -> Result<Outcome> {
 }
 
 /// Every golden scenario, natively and in WebAssembly under Node.js: the same trace hash.
-fn determinism(project: &Project) -> Result<Outcome> {
+fn determinism(project: &Project, tier: Tier) -> Result<Outcome> {
     if let Some(skipped) = node_is_missing(project) {
         return Ok(skipped);
     }
@@ -252,7 +286,8 @@ fn determinism(project: &Project) -> Result<Outcome> {
     let module = pack::for_node(project, &pack::compile(project, pack::Kind::default(), Cargo::Inherit)?)?;
     run(&mut project.build_terrarium())?;
     let terrarium = project.terrarium("debug");
-    run(project.command("node").arg("tests/node/determinism.mjs").arg(module).arg(terrarium))
+    let seeds: &[&str] = tier.pick(&["1"], &["1", "7"]);
+    run(project.command("node").arg("tests/node/determinism.mjs").arg(module).arg(terrarium).args(seeds))
         .context("native and wasm differ, or cannot be compared: see the part's output")?;
     Ok(passed())
 }

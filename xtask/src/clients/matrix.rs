@@ -153,6 +153,15 @@ pub const CLIENTS: [Client; 6] = [
     },
 ];
 
+/// Whether CI runs this combination: every scenario with one client, and the basics with the others that need no compiler.
+pub fn is_in_default_tier(client: &Client, scenario: &Scenario) -> bool {
+    match client.name {
+        "confluent-kafka" => true,
+        "kcat" | "kafka-python" | "KafkaJS" => matches!(scenario.name, "produce-fetch" | "group" | "create-topics"),
+        _ => false,
+    }
+}
+
 /// The clients' own tests.
 pub const SUITES: [Suite; 3] = [
     Suite {

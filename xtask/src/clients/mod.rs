@@ -13,6 +13,7 @@ mod suites;
 use crate::project::Project;
 use crate::report::Outcome;
 use crate::steps::{run, step};
+use crate::test::Tier;
 use anyhow::{Context, Result, bail};
 use gateway::Gateway;
 use install::{Client, Installed};
@@ -80,24 +81,27 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
         return suites::run_all(project, only.as_deref());
     }
     let chosen = |name: &str, only: &Option<String>| only.as_deref().is_none_or(|only| only == name);
-    let clients = matrix::CLIENTS.iter().filter(|client| chosen(client.name, &options.client));
-    let scenarios: Vec<&Scenario> = matrix::SCENARIOS.iter().filter(|s| chosen(s.name, &options.scenario)).collect();
-    let report = play(project, &clients.collect::<Vec<_>>(), &scenarios)?;
+    let report = play(project, |client, scenario| {
+        chosen(client.name, &options.client) && chosen(scenario.name, &options.scenario)
+    })?;
     report.missing.iter().for_each(|missing| println!("{missing}"));
     println!("{} runs, {} failed, {} clients left out", report.runs, report.failed.len(), report.missing.len());
     report.failed.iter().for_each(|failed| println!("failed: {failed}"));
     Ok(report.failed.is_empty())
 }
 
-/// The part of `cargo xtask test`: the clients that install within moments.
-pub fn part(project: &Project) -> Result<Outcome> {
-    let quick: Vec<&Client> = matrix::CLIENTS.iter().filter(|client| client.is_quick).collect();
-    let report = play(project, &quick, &matrix::SCENARIOS.iter().collect::<Vec<_>>())?;
+/// The part of `cargo xtask test`: the clients that install within moments. The default tier runs only the combinations
+/// that [`matrix::is_in_default_tier`] picks.
+pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
+    let is_chosen = |client: &Client, scenario: &Scenario| {
+        client.is_quick && (tier == Tier::Full || matrix::is_in_default_tier(client, scenario))
+    };
+    let report = play(project, is_chosen)?;
     if !report.failed.is_empty() {
         bail!("{} of {} runs failed: {}", report.failed.len(), report.runs, report.failed.join(", "));
     }
     match report.missing.is_empty() {
-        true => Ok(Outcome::Passed(format!("{} runs of {} clients", report.runs, quick.len()))),
+        true => Ok(Outcome::Passed(format!("{} runs", report.runs))),
         false => Ok(Outcome::Skipped(report.missing.join("; "))),
     }
 }
@@ -128,10 +132,15 @@ struct Report {
     missing: Vec<String>,
 }
 
-fn play(project: &Project, clients: &[&Client], scenarios: &[&Scenario]) -> Result<Report> {
+fn play(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool) -> Result<Report> {
     run(&mut project.build_terrarium())?;
     let mut report = Report::default();
-    for client in clients {
+    for client in &matrix::CLIENTS {
+        let plays = |scenario: &&Scenario| client.plays(scenario.name) && is_chosen(client, scenario);
+        let scenarios: Vec<&Scenario> = matrix::SCENARIOS.iter().filter(plays).collect();
+        if scenarios.is_empty() {
+            continue;
+        }
         let installed = step(&format!("{}: install", client.name), || Ok((client.install)(project)))?;
         let installed = match installed {
             Ok(installed) => installed,
@@ -141,7 +150,7 @@ fn play(project: &Project, clients: &[&Client], scenarios: &[&Scenario]) -> Resu
             }
         };
         println!("   {}: {}", client.name, client.version);
-        for scenario in scenarios.iter().filter(|scenario| client.plays(scenario.name)) {
+        for scenario in scenarios {
             let name = format!("{} {}", client.name, scenario.name);
             report.runs += 1;
             let start = Instant::now();
