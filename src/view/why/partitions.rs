@@ -169,7 +169,7 @@ impl Past<'_> {
         self.command_before(note.id, asked).filter(|command| note.at.since(command.at) < SimDuration::from_secs(10))
     }
 
-    /// Somebody asked for the preferred leaders, or the controller looked after them by itself.
+    /// An operator requested a preferred election, or the controller ran one automatically.
     fn preferred_election(&self, note: &Note, leader: i32) -> Cause {
         if let Some(command) = self.election_command(note) {
             return command;
