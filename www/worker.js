@@ -1,5 +1,5 @@
 // The worker, which owns the world. It runs the page's own wasm module, which arrives as the first message. Its other files
-// are of the version that the page asks for in the address.
+// come from the version that the page requests in the URL.
 const module = new Promise((resolve) => addEventListener("message", ({ data }) => resolve(data), { once: true }));
 const { default: init } = await import(`../web.js${location.search}`);
 

@@ -130,7 +130,7 @@ impl Verdicts {
         index
     }
 
-    /// Records that some records of the loss at `index` are in the leader's log again. The guarantee stays broken.
+    /// Notes that some records from the loss at `index` are in the leader's log again. The guarantee stays broken.
     pub(super) fn came_back(&mut self, index: usize, writers: &Writers) {
         let loss = &mut Arc::make_mut(&mut self.losses)[index];
         loss.records -= u64::from(writers.records());

@@ -14,7 +14,7 @@
 //! | `undo()`, `redo()` | takes the last command back, or does it again; a promise |
 //! | `speed(factor)` | one of 1/16, ¼, ½, 1, 4, 16, 64; anything else throws |
 //! | `autoTempo(on)` | whether the picture runs ahead where nothing happens and slows down before what matters |
-//! | `command(line, anew)` | a line of the script language; a promise of what it printed, or an error with the column. As in the terminal, time passes until a Kafka tool exits, even if playback is paused. Opening another session rejects the promise. In the past it is refused unless `anew` is true: then it starts a branch and goes on there |
+//! | `command(line, anew)` | a line of the script language; a promise of what it printed, or an error with the column. As in the terminal, time passes until a Kafka tool exits, even if playback is paused. Opening another session rejects the promise. At an earlier moment, the command is rejected unless `anew` is true, which starts a branch and continues there |
 //! | `openBranch(name)` | the same moment in another branch, at most its end; a promise. An unknown name throws |
 //! | `save()` | a promise of whether the session is stored in the browser |
 //! | `restart(script, seed)` | begins again: with the first scenario, or with a script of one's own; without a seed, with a fresh one. A script that is wrong is told of in a notice, and the session goes on |
@@ -243,7 +243,7 @@ fn controller(scene: &Scene, id: i32) -> ControllerState {
 
 fn partition(scene: &Scene, tp: &TopicPartition) -> PartitionState {
     let view = &scene.partitions[tp];
-    let replica = scene.leader_replica(tp).map(|(_, r)| r.clone()).unwrap_or_default();
+    let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
     PartitionState {
         name: tp.to_string(),
         leader: view.leader,

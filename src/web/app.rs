@@ -154,7 +154,7 @@ pub(super) struct App {
     pub(super) blank: bool,
     /// Whether the person wants the list below the stage tall.
     pub(super) tall: Option<bool>,
-    /// The script that the dialog for opening one starts with.
+    /// The initial script in the "Open a script" dialog.
     pub(super) script: Source,
     dialogs: dialog::Focus,
     /// The step that the dialog has gone on to.

@@ -22,7 +22,7 @@ use yew::prelude::*;
 pub(super) enum Step {
     /// From the choice of a new cluster: a config that somebody brings.
     Import,
-    /// From the choice of a new cluster: a script to open.
+    /// Opens a script. Reached from the New cluster dialog.
     Script,
     /// From the sessions: the open one as files to take home.
     Export(Format),

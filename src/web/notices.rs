@@ -30,7 +30,7 @@ pub(super) fn sentence(notice: &Notice) -> String {
                 [line] => format!(" Line {line} failed."),
                 [first, ..] => format!(" {} lines failed, starting with line {first}.", failed.len()),
             };
-            format!("The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch it, go back on the timeline.")
+            format!("The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch the run, go back on the timeline.")
         }
         Notice::SavedAgain => "Saving works again: the session is stored in this browser.".into(),
         Notice::NewVersion => "A new version of Kafka Terrarium is ready. Your session is saved first and goes on in it.".into(),

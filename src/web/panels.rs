@@ -95,7 +95,8 @@ fn head(ctx: &Context<App>, name: String, selection: Selection) -> Html {
 
 fn partitions(ctx: &Context<App>, scene: &Scene) -> Html {
     let row = |(tp, view): (&crate::base::TopicPartition, &crate::view::PartitionView)| {
-        let (leader, replica) = scene.leader_replica(tp).map(|(l, r)| (l.to_string(), r.clone())).unwrap_or_default();
+        let leader = scene.leader_replica(tp).map(|(id, _)| id.to_string()).unwrap_or_default();
+        let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
         html! {
             <tr key={tp.to_string()}>{ head(ctx, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td><td class="r">{ view.leader_epoch }</td>
                 <td class="r">{ format!("{:?}", view.replicas) }</td><td class="r">{ format!("{:?}", view.isr) }</td>

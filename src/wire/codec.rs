@@ -70,7 +70,7 @@ pub(super) struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    /// Writes a message at a version, or without a place to write it to counts its bytes.
+    /// Writes a message at a version, or only counts its bytes if there is no buffer.
     pub(super) fn message(
         message: (i16, Direction),
         version: i16,

@@ -75,14 +75,14 @@ const MOVES = [
   ["script", button("Open a script"), { via: "new cluster" }],
   ["close dialog", css(".dialog .acts button", /^(Close|Cancel)$/)],
   // Session switches.
-  ["failover scenario", scenario("The leader dies"), { via: "new cluster" }],
-  ["first scenario", scenario("First light"), { via: "new cluster" }],
-  ["ZooKeeper scenario", scenario("With ZooKeeper: a leader dies"), { via: "new cluster" }],
-  ["Streams scenario", scenario("A word count survives a crash"), { via: "new cluster" }],
+  ["failover scenario", scenario("The leader dies"), { via: "new cluster", act: switchSession }],
+  ["first scenario", scenario("First light"), { via: "new cluster", act: switchSession }],
+  ["ZooKeeper scenario", scenario("With ZooKeeper: a leader dies"), { via: "new cluster", act: switchSession }],
+  ["Streams scenario", scenario("A word count survives a crash"), { via: "new cluster", act: switchSession }],
   ["run script", css(".dialog textarea[aria-label=Script]"), { via: "script", act: runScript }],
   ["keep a copy", button("Keep a copy"), { via: "sessions" }],
-  ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "sessions" }],
-  ["undo", button("Undo the last command")],
+  ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "sessions", act: switchSession }],
+  ["undo", button("Undo the last command"), { act: undo }],
   // Time and the cluster.
   ["play", button("Play"), { act: playAMoment }],
   ["previous event", button("Previous event worth stopping at")],
@@ -94,6 +94,16 @@ const MOVES = [
   ["zoom in", button("Zoom in")],
   ["zoom out", button("Zoom out"), { via: "zoom in" }],
 ].map(([name, find, more]) => ({ name, find, via: "sandbox", ...more }));
+
+async function switchSession(page, target) {
+  await page.evaluate(() => void (window.switched = new Promise((done) => window.terrarium.on("opened", done))));
+  await target.click();
+  await page.evaluate(() => window.switched);
+}
+
+async function undo(page, target) {
+  await ((await target.getAttribute("title")).includes("new cluster") ? switchSession(page, target) : target.click());
+}
 
 async function makeLesson(page, make) {
   await make.click();
@@ -108,7 +118,7 @@ async function addInThePast(page, add) {
 
 async function runScript(page, field) {
   await field.fill(MANY_PARTITIONS);
-  await button("Run the script")(page).click();
+  await switchSession(page, button("Run the script")(page));
   await page.getByText("The script ran with seed 1.").waitFor();
 }
 
@@ -217,7 +227,7 @@ function pick(moves, missing, draw) {
     wanted.add(name);
   }
   const useful = moves.filter(({ move }) => wanted.has(move.name));
-  const candidates = useful.length > 0 && draw(6) > 0 ? useful : moves;
+  const candidates = useful.length > 0 && draw(10) > 0 ? useful : moves;
   return candidates[draw(candidates.length)];
 }
 

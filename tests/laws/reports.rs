@@ -249,6 +249,17 @@ fn a_crashed_broker_keeps_the_last_high_watermark_that_it_knew() {
 }
 
 #[test]
+fn a_partition_without_a_leader_keeps_its_high_watermark() {
+    let (mut shown, mut leader) = (0, None);
+    observe(&shop(KRAFT, "1", "crash broker 1\nrun 15s\n"), |_, scene| {
+        let hw = scene.foremost_replica(&orders()).map_or(0, |replica| replica.hw);
+        assert!(hw >= shown, "from {shown} to {hw}");
+        (shown, leader) = (hw, scene.partitions.get(&orders()).and_then(|view| view.leader));
+    });
+    assert!(shown >= 45 && leader.is_none(), "{shown} {leader:?}");
+}
+
+#[test]
 fn a_paused_broker_that_is_elected_dooms_no_records_before_it_takes_over() {
     // Broker 2 is paused but still in the ISR when it's elected. Broker 3 has more records, and keeps them.
     let faults =

@@ -49,7 +49,7 @@ async function load([name, integrity]) {
 async function loadPage(cache) {
   const page = await fetch("./", { cache });
   const html = await page.text();
-  if (!page.ok || !html.includes(VERSION)) throw new Error(`the server's page is not of version ${VERSION}`);
+  if (!page.ok || !html.includes(VERSION)) throw new Error(`cannot cache the page: expected version ${VERSION}`);
   return new Response(html, { headers: { "Content-Type": "text/html; charset=utf-8" } });
 }
 

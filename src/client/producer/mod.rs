@@ -319,7 +319,7 @@ impl Producer {
             NetEvent::Response(tied, response) => match (tied, &response.body) {
                 (Tied::Produce(sent), ResponseKind::Produce(body)) => self.answered(&sent, body, ctx),
                 (Tied::Transactional(request), body) => self.transaction_answered(request, body, ctx),
-                (_, other) => panic!("a response of another kind than its request: {other:?}"),
+                (_, other) => panic!("expected a response that matches the request, found {other:?}"),
             },
             NetEvent::Failed(Tied::Produce(sent), error) => self.unanswered(&sent, error, ctx),
             NetEvent::Failed(Tied::Transactional(request), _) => self.transaction_unanswered(request),

@@ -102,6 +102,12 @@ impl Scene {
         Some((leader, self.replicas.get(&(tp.clone(), leader))?))
     }
 
+    /// The replica whose offsets describe a partition: the leader, or without one, the replica that has committed the most.
+    pub fn foremost_replica(&self, tp: &TopicPartition) -> Option<&ReplicaView> {
+        let replicas = self.partitions.get(tp)?.replicas.iter().filter_map(|id| self.replicas.get(&(tp.clone(), *id)));
+        self.leader_replica(tp).map(|(_, leader)| leader).or_else(|| replicas.max_by_key(|replica| replica.hw))
+    }
+
     /// How much of a partition a broker has copied that is being added to its replicas, in percent; none of others.
     pub fn copied(&self, tp: &TopicPartition, broker: i32) -> Option<i64> {
         let view = self.partitions.get(tp).filter(|view| view.adding.contains(&broker))?;
