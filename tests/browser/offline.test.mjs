@@ -236,7 +236,8 @@ test("two copies of the page on one host share nothing, and each takes over the 
         const names = (await producers(copy)).filter((name) => ["a", "b", "before"].includes(name));
         assert.deepEqual(names.sort(), ["ab"[n], "before"]);
         assert.equal(await copy.evaluate(() => document.documentElement.dataset.theme), ["light", "dark"][n]);
-        await copy.keyboard.press("s");
+        await copy.getByRole("button", { name: "Open the sandbox" }).click();
+        await copy.locator(".scen").click();
         await copy.getByText("1 session kept").waitFor();
       }
       const caches = await page.evaluate(() => caches.keys());

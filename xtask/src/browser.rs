@@ -5,7 +5,6 @@ use crate::project::Project;
 use crate::report::Outcome;
 use crate::server::{self, Live};
 use crate::steps::run;
-use crate::test::Tier;
 use crate::{offline, one_file, scorm, setup, test};
 use anyhow::{Context, Result, bail};
 use std::env;
@@ -24,7 +23,7 @@ const BROWSERS: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "g
 const NO_BROWSER: &str = "install the Debian package chromium, or name a Chrome in CHROME_PATH";
 
 /// Serves the page on a free port and runs every test against it.
-pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
+pub fn part(project: &Project) -> Result<Outcome> {
     if let Some(skipped) = test::node_is_missing(project) {
         return Ok(skipped);
     }
@@ -46,7 +45,6 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
     let mut node = project.command("node");
     node.arg("--test").args(tests(project)?).env("TERRARIUM_URL", address).env("TERRARIUM_BUILT", built);
     node.env("TERRARIUM_BIN", project.terrarium("debug")).env("CHROME_PATH", browser);
-    node.env("TERRARIUM_TIER", tier.pick("default", "full"));
     run(&mut node).context("a browser test failed: see the part's output")?;
     Ok(test::passed())
 }

@@ -55,7 +55,7 @@ const PARTS: [Part; 14] = [
     ("wasm", |project, _| wasm(project)),
     ("determinism", determinism),
     ("clients", clients::part),
-    ("browser", browser::part),
+    ("browser", |project, _| browser::part(project)),
     ("install", |project, _| install::part(project)),
     ("deny", |project, _| deny(project)),
 ];
