@@ -353,15 +353,21 @@ impl World {
     /// The high watermark to display for a broker's log.
     ///
     /// A dead broker's disk has only an old checkpoint, so this returns the last value that the broker knew. For a leader
-    /// that isn't [acting](Self::acting_leader), it returns the partition's committed offset. After a power loss, that can
+    /// that stopped [acting](Self::acting_leader), it returns the partition's committed offset. After a power loss, that can
     /// be past the end of the leader's log.
     pub fn shown_high_watermark(&self, broker_id: i32, tp: &TopicPartition, log: &Log) -> i64 {
         let laws = self.law_state();
         let is_down = self.host_of_node(broker_id).is_some_and(|host| !self.is_running(host));
         let last_known = if is_down { laws.last_high_watermark(tp, broker_id) } else { None };
         let own = last_known.unwrap_or(0).min(log.log_end_offset()).max(log.high_watermark());
-        let is_leader = self.known_partition(tp).is_some_and(|known| known.leader == broker_id);
-        if is_leader && self.acting_leader(tp).is_none() { own.max(laws.committed_end(tp).unwrap_or(0)) } else { own }
+        let Some(known) = self.known_partition(tp).filter(|known| known.leader == broker_id) else { return own };
+        // A follower that was just elected really does have a lower high watermark (KIP-207).
+        let replica = self.broker(broker_id).and_then(|broker| broker.partition(&self.split_partition(tp).1));
+        let is_taking_over = !is_down && replica.is_some_and(|it| it.metadata.leader_epoch < known.leader_epoch);
+        if is_taking_over || self.acting_leader(tp).is_some() {
+            return own;
+        }
+        own.max(laws.committed_end(tp).unwrap_or(0))
     }
 
     /// What a tool printed and how it ended, once it has.
