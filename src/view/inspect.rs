@@ -105,13 +105,15 @@ fn partition(scene: &Scene, tp: &TopicPartition) -> Sheet {
     if !view.last_known_elr.is_empty() {
         out.row("Last known ELR", format!("{:?}", view.last_known_elr));
     }
-    if let Some((_, leader)) = scene.leader_replica(tp) {
+    if let Some((id, leader)) = scene.leader_replica(tp) {
         let hw = if held { format!("{} held", leader.hw) } else { leader.hw.to_string() };
         out.toned("High watermark", hw, if held { Tone::Warn } else { Tone::Plain });
         if leader.is_held() {
             out.row("Last stable offset", leader.lso);
         }
-        out.row("Log end offset", leader.leo);
+        // After a power loss, the dead leader's disk can end before the high watermark.
+        let whose = if leader.leo < leader.hw { format!(" on broker {id}’s disk") } else { String::new() };
+        out.row("Log end offset", format!("{}{whose}", leader.leo));
         out.row("Log start offset", leader.start);
     }
     out.row("min.insync.replicas", scene.topics.get(&tp.topic).map_or(1, |t| t.min_isr));

@@ -113,7 +113,7 @@ fn yours(ctx: &Context<App>) -> Html {
             </li>
         }
     };
-    let open = ctx.link().batch_callback(|event: Event| Some(Msg::Own(Own::Read(files::chosen(&event)?.into()))));
+    let open = files::chooser(ctx, |file| Msg::Own(Own::Read(file)));
     let make = ctx.link().callback(|_| Msg::Wish(ToWorker::Record));
     let all = own::all();
     html! {
@@ -123,7 +123,7 @@ fn yours(ctx: &Context<App>) -> Html {
             if !all.is_empty() { <ol class="module">{ for all.iter().map(one) }</ol> }
             <div class="ways">
                 <button class="btn line" onclick={make}>{ "Make a lesson of the sandbox" }</button>
-                <label class="btn line file">{ "Open a lesson file" }<input type="file" accept=".lesson" onchange={open} /></label>
+                <label class="btn line file">{ "Open a lesson file" }<input type="file" accept=".lesson,.terra" onchange={open} /></label>
             </div>
         </section>
     }

@@ -32,6 +32,16 @@ pub(super) fn chosen(event: &Event) -> Option<File> {
     file
 }
 
+/// Handles a file input that also accepts scripts. Any other file becomes the message `otherwise`.
+pub(super) fn chooser(ctx: &Context<App>, otherwise: fn(gloo::file::File) -> Msg) -> Callback<Event> {
+    let link = ctx.link().clone();
+    Callback::from(move |event: Event| match chosen(&event) {
+        Some(file) if script::is_named(&file.name()) => script::read(file.into(), link.clone()),
+        Some(file) => link.send_message(otherwise(file.into())),
+        None => {}
+    })
+}
+
 fn transferred(event: &Event, name: &str) -> Option<JsValue> {
     let data = js_sys::Reflect::get(event, &"dataTransfer".into()).ok()?;
     js_sys::Reflect::get(&data, &name.into()).ok()

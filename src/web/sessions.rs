@@ -1,9 +1,8 @@
 //! Saved sessions: keep, open, rename, remove, and files.
 
 use super::app::{App, Msg};
-use super::dialog::{self, script};
-use super::files;
 use super::host::durable;
+use super::{dialog, files};
 use crate::link::{Kept, Notice, SaveStatus, ToWorker};
 use crate::save::{ORIGINAL, REPLACED};
 use crate::view::Dialog;
@@ -20,14 +19,7 @@ pub(super) fn sessions(app: &App, ctx: &Context<App>) -> Html {
     let rename = ask(ctx, "The session’s title", &app.desk.title(), |title| ToWorker::Rename { key: None, title });
     let share = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Share));
     let take_home = ctx.link().callback(|_: MouseEvent| Msg::Step(dialog::Step::Export(Default::default())));
-    let import = {
-        let link = ctx.link().clone();
-        Callback::from(move |event: Event| match files::chosen(&event) {
-            Some(file) if script::is_named(&file.name()) => script::read(file.into(), link.clone()),
-            Some(file) => link.send_message(Msg::Read(file.into())),
-            None => {}
-        })
-    };
+    let import = files::chooser(ctx, Msg::Read);
     let size: u64 = kept.iter().map(|k| k.size).sum();
     let body = html! {
         <div class="sessions">
