@@ -8,7 +8,7 @@ import { becomes, withPage } from "./harness.mjs";
 import { opened, paused, shown } from "./terrarium.mjs";
 
 const SEED = Number(process.env.WALK_SEED ?? 1);
-const MOST_CLICKS = 400;
+const MOST_CLICKS = 250;
 // With reduced motion, nothing plays until it's asked to, so every picture is a function of the state.
 const options = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
 
@@ -28,7 +28,7 @@ const query = (page) => new URL(page.url()).searchParams;
 /**
  * Everything the walk can click: a name, a locator, and these options.
  *
- * - `via`: the move that leads to it. The default is the sandbox.
+ * - `via`: the move that leads to it, or several that do together. The default is the sandbox.
  * - `any`: click any of the matches instead of the first.
  * - `act`: what to do instead of a plain click.
  * - `unsaved`: a reload drops its effect by design, so the fresh page repeats the click.
@@ -65,7 +65,7 @@ const MOVES = [
   ["history check", css(".dialog button", "Judge the history"), { via: "guarantees" }],
   ["explorer", css(".dialog button", "Find what breaks it"), { via: "guarantees" }],
   ["breakpoints", button("Breakpoints")],
-  ["rebalance comparison", css("button", "Compare how groups rebalance"), { via: "Groups" }],
+  ["rebalance comparison", css("button", "Compare how groups rebalance"), { via: ["Groups", "first scenario"] }],
   ["what-if", button("What if …?")],
   ["branches", button("Branches"), { via: "branch" }],
   ["new", css(".tools button", "New…")],
@@ -81,10 +81,10 @@ const MOVES = [
   ["Streams scenario", scenario("A word count survives a crash"), { via: "new cluster", act: switchSession }],
   ["run script", css(".dialog textarea[aria-label=Script]"), { via: "script", act: runScript }],
   ["keep a copy", button("Keep a copy"), { via: "sessions" }],
-  ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "sessions", act: switchSession }],
-  ["undo", button("Undo the last command"), { act: undo }],
+  ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "keep a copy", act: switchSession }],
+  ["undo", button("Undo the last command"), { via: "crash", act: undo }],
   // Time and the cluster.
-  ["play", button("Play"), { act: playAMoment }],
+  ["play", css(".frame .transport [aria-label=Play]"), { act: playAMoment }],
   ["previous event", button("Previous event worth stopping at")],
   ["next event", button("Next event worth stopping at")],
   ["branch", css(".tools button", "Add Broker"), { act: addInThePast }],
@@ -223,10 +223,14 @@ async function available(page) {
 function pick(moves, missing, draw) {
   const wanted = new Set();
   for (let name of missing) {
-    while (name && !moves.some(({ move }) => move.name === name)) name = MOVES.find((move) => move.name === name).via;
+    while (name && !moves.some(({ move }) => move.name === name)) {
+      const via = [MOVES.find((move) => move.name === name).via].flat();
+      name = via[draw(via.length)];
+    }
     wanted.add(name);
   }
-  const useful = moves.filter(({ move }) => wanted.has(move.name));
+  const untried = moves.filter(({ move }) => missing.has(move.name));
+  const useful = untried.length > 0 ? untried : moves.filter(({ move }) => wanted.has(move.name));
   const candidates = useful.length > 0 && draw(10) > 0 ? useful : moves;
   return candidates[draw(candidates.length)];
 }

@@ -41,7 +41,7 @@ async function load([name, integrity]) {
 }
 
 /**
- * Returns this version's HTML. It has no hash, because hosts add lines of their own to it.
+ * Returns this version's HTML. It has no hash, because some hosts add lines to it.
  *
  * @param {RequestCache} cache
  * @returns {Promise<Response>}
