@@ -10,7 +10,8 @@ import { opened, paused, shown } from "./terrarium.mjs";
 const SEED = Number(process.env.WALK_SEED ?? 1);
 const MOST_CLICKS = 250;
 // With reduced motion, nothing plays until it's asked to, so every picture is a function of the state.
-const options = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
+// In a window of this height, the guarantees have a dialog.
+const options = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce" };
 
 const MANY_PARTITIONS = `cluster --brokers 3
 kafka-topics.sh --create --topic orders --partitions 48 --replication-factor 3
@@ -173,7 +174,7 @@ async function drawn(page) {
     if (now && isDeepStrictEqual(now, before)) return now;
     before = now;
   }
-  return assert.fail("the stage is blank");
+  return assert.fail(`the stage is blank or keeps changing at ${page.url()}: ${(await page.locator("body").innerText()).slice(0, 400)}`);
 }
 
 /** Notices and hints take room from the stage, and a reload doesn't bring them back. */
