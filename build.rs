@@ -1,5 +1,4 @@
-//! Puts the built page into the native program, so that `terrarium serve` needs no other file; and the lessons of the course
-//! into every program.
+//! Puts the built page into the native program, so that `terrarium serve` needs no other file.
 //!
 //! | where the sources are | the page |
 //! |---|---|
@@ -43,8 +42,6 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo names the folder"));
     let root = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo names the package's folder"));
-    println!("cargo::rerun-if-changed=www/lessons");
-    fs::write(out.join("lessons.rs"), lessons(&root.join("www/lessons"))).expect("the build's folder takes files");
     if env::var_os("CARGO_FEATURE_CLI").is_none() {
         return;
     }
@@ -66,18 +63,6 @@ fn main() {
     }
     fs::write(out.join("page.rs"), table(&page.map(|folder| files_in(&folder))))
         .expect("the build's folder takes files");
-}
-
-/// The texts of all lessons as Rust, by their numbers: `2.1` comes before `11.1`.
-fn lessons(folder: &Path) -> String {
-    let number = |(name, path): (String, PathBuf)| {
-        let (module, lesson) = name.strip_suffix(".lesson")?.split_once('.')?;
-        Some(((module.parse::<u32>().ok()?, lesson.parse::<u32>().ok()?), path))
-    };
-    let mut all: Vec<_> = files_in(folder).into_iter().filter_map(number).collect();
-    all.sort();
-    let line = |(_, path): &(_, PathBuf)| format!("    include_str!({:?}),\n", path.display().to_string());
-    format!("const TEXTS: &[&str] = &[\n{}];\n", all.iter().map(line).collect::<String>())
 }
 
 /// Builds the page as `cargo xtask build` does.

@@ -38,37 +38,21 @@
 //! | `web` | the page and the worker in the browser |
 //! | `cli` | the native command line |
 
-pub mod base;
-pub mod broker;
-pub mod check;
 #[cfg(feature = "cli")]
 pub mod cli;
-pub mod client;
-pub mod cluster;
-pub mod connect;
-pub mod controller;
-pub mod explore;
 pub mod export;
 #[cfg(feature = "cli")]
 pub mod gateway;
-pub mod import;
 pub mod lesson;
 pub mod link;
-pub mod machine;
-pub mod mirror;
-pub mod network;
-pub mod quorum;
 pub mod save;
-pub mod script;
-pub mod server;
-pub mod session;
-pub mod sim;
-pub mod storage;
-pub mod streams;
-pub mod tools;
 pub mod view;
 #[cfg(feature = "web")]
 pub mod web;
-pub mod wire;
-pub mod zk_mode;
-pub mod zookeeper;
+
+pub use terrarium_base as base;
+pub use terrarium_clients::{client, connect, mirror, streams};
+pub use terrarium_protocol::{machine, network, wire};
+pub use terrarium_server::{broker, cluster, controller, quorum, server, storage, zk_mode, zookeeper};
+pub use terrarium_sim::{check, explore, import, script, session, sim};
+pub use terrarium_tools::tools;

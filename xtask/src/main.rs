@@ -60,7 +60,7 @@ Usage: cargo xtask COMMAND
   clients --stories                       play recorded stories of a real cluster with Kafka's own clients
   clients --bench                         time one of them beside a real broker
   bench                                   run the benchmarks, native and in WebAssembly, and print sizes
-  records                                 write the records in src/wire from Kafka's schemas
+  records                                 write the records in crates/protocol/src/wire from Kafka's schemas
   help                                    this page
 ";
 

@@ -79,7 +79,7 @@ impl<T: fmt::Debug> fmt::Debug for Slots<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Rng;
+    use crate::Rng;
     use std::collections::BTreeMap;
 
     /// The same as a map of the standard library, whatever is done to it, and its copies stay what they were.

@@ -43,6 +43,15 @@ impl Files {
     pub fn paths(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(|path| &**path)
     }
+
+    /// The files that words name, as `FILE`, `--option=FILE` or curl's `@FILE`, each under the name that the word has for it.
+    pub fn named_by(&self, words: &[String]) -> Vec<(String, String)> {
+        let names = words.iter().flat_map(|word| {
+            let behind = |sign: char| word.split_once(sign).map(|(_, value)| value);
+            [Some(word.as_str()), behind('='), behind('@')]
+        });
+        names.flatten().filter_map(|name| Some((name.to_owned(), self.read(name)?.to_owned()))).collect()
+    }
 }
 
 /// A path without what changes nothing.

@@ -28,7 +28,6 @@ mod date;
 mod error;
 mod evaluate;
 mod expression;
-mod files;
 mod functions;
 mod grammar;
 mod jq;

@@ -305,7 +305,7 @@ impl<T: Clone> IntoIterator for Vector<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Rng;
+    use crate::Rng;
     use std::collections::VecDeque;
 
     /// The same as a deque of the standard library, whatever is done to it, and its copies stay what they were.

@@ -53,12 +53,12 @@ impl Expression {
     }
 
     /// Why it does not hold, as a sentence.
-    pub(crate) fn why_not(&self, world: &World) -> String {
+    pub fn why_not(&self, world: &World) -> String {
         format!("waited for {} until {}, but {}", self.text, world.now(), self.findings(world))
     }
 
     /// The values of all functions in it, as a sentence for one who expected otherwise.
-    pub(crate) fn findings(&self, world: &World) -> String {
+    pub fn findings(&self, world: &World) -> String {
         let mut found = Vec::new();
         self.collect_findings(world, &mut found);
         found.dedup();
@@ -93,7 +93,7 @@ impl Expression {
 
     /// The moments at which a predicate may come true with nothing happening in the world: those that it compares
     /// `time()` with.
-    pub(crate) fn moments(&self) -> Vec<SimTime> {
+    pub fn moments(&self) -> Vec<SimTime> {
         match &self.kind {
             ExpressionKind::Compare { left, right, .. } => {
                 let sides = [left, right];

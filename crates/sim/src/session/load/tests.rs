@@ -366,7 +366,7 @@ fn what_came_from_outside_keeps_its_connection() {
 }
 
 /// Two crashes of a leader, and a producer and a consumer that are real programs; `tests/released` tells more.
-const RECORDED: &[u8] = include_bytes!("../../../tests/released/clients-outside.save");
+const RECORDED: &[u8] = include_bytes!("../../../../../tests/released/clients-outside.save");
 
 #[test]
 fn a_recorded_run_of_real_clients_plays_elsewhere() {

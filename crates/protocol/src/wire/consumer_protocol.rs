@@ -158,7 +158,7 @@ fn put_user_data(out: &mut BytesMut, data: Option<&Bytes>) {
 }
 
 /// Writes partitions topic by topic, each topic where its first partition stands, as `[topic [partition]]`.
-pub(crate) fn put_partitions<'a>(out: &mut BytesMut, partitions: impl IntoIterator<Item = &'a TopicPartition>) {
+pub fn put_partitions<'a>(out: &mut BytesMut, partitions: impl IntoIterator<Item = &'a TopicPartition>) {
     let mut groups: Vec<(&str, Vec<i32>)> = Vec::new();
     let mut places: SortedMap<&str, usize> = SortedMap::new();
     for tp in partitions {
@@ -180,11 +180,11 @@ pub(crate) fn put_partitions<'a>(out: &mut BytesMut, partitions: impl IntoIterat
 }
 
 /// Reads fields one after the other. A length that the bytes cannot hold is refused before anything is reserved for it.
-pub(crate) struct Reader {
+pub struct Reader {
     /// What was not read yet.
-    pub(crate) rest: Bytes,
+    pub rest: Bytes,
     /// Which message it is, for errors.
-    pub(crate) what: &'static str,
+    pub what: &'static str,
 }
 
 impl Reader {
@@ -200,7 +200,8 @@ impl Reader {
         }
     }
 
-    pub(crate) fn int(&mut self) -> Result<i32, ConsumerProtocolError> {
+    /// Reads a big-endian 32-bit integer.
+    pub fn int(&mut self) -> Result<i32, ConsumerProtocolError> {
         self.rest.try_get_i32().map_err(|_| self.underflow())
     }
 
@@ -221,7 +222,7 @@ impl Reader {
     }
 
     /// `[topic [partition]]` as partitions.
-    pub(crate) fn partitions(&mut self, field: &str) -> Result<Vec<TopicPartition>, ConsumerProtocolError> {
+    pub fn partitions(&mut self, field: &str) -> Result<Vec<TopicPartition>, ConsumerProtocolError> {
         let mut found = Vec::new();
         for _ in 0..self.array(field)? {
             let topic = self.text("topic")?;

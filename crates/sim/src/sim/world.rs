@@ -301,7 +301,7 @@ impl World {
         Arc::make_mut(&mut self.hosts[id.0 as usize])
     }
 
-    pub(crate) fn law_state(&self) -> &Laws {
+    pub fn law_state(&self) -> &Laws {
         &self.laws
     }
 

@@ -100,7 +100,7 @@ mod tests {
     };
     use super::*;
 
-    const DOCUMENT: &str = include_str!("../../../docs/CONFIGS.md");
+    const DOCUMENT: &str = include_str!("../../../../../docs/CONFIGS.md");
 
     /// Configs that change nothing, and belong to no family.
     fn others() -> Vec<&'static str> {

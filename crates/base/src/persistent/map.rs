@@ -407,7 +407,7 @@ impl<K: Clone, V: Clone> IntoIterator for OrdMap<K, V> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Rng;
+    use crate::Rng;
     use std::collections::BTreeMap;
 
     /// The same as a map of the standard library, whatever is done to it, and its copies stay what they were.
@@ -469,7 +469,7 @@ mod tests {
 
     #[test]
     fn equal_chunks_are_shared_until_one_map_changes() {
-        let mut kept = crate::base::KeptOnce::new(10);
+        let mut kept = crate::KeptOnce::new(10);
         let [mut a, mut b] = [(); 2].map(|()| {
             let mut map = OrdMap::new();
             for n in 0..MOST + 1 {

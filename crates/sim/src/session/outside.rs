@@ -121,7 +121,7 @@ impl Session {
     }
 
     /// Has the script go on where it cannot, or before `run` is over; whether it did.
-    pub(crate) fn script_goes_on(&mut self) -> bool {
+    pub fn script_goes_on(&mut self) -> bool {
         self.runner.settle();
         let done = self.runner.lines_done() as u32;
         let goes_on = self.runner.go_on();
