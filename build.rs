@@ -1,10 +1,11 @@
 //! Puts the built page into the native program, so that `terrarium serve` needs no other file.
 //!
-//! | where the sources are | the page |
+//! | Build | Where the page comes from |
 //! |---|---|
-//! | a packaged crate | is in it, in `dist/`; without it the crate is not to be published and does not build |
-//! | a checkout that `cargo install --git` made | is built here; a program that only depends on this crate has none |
-//! | a working copy | is taken from `dist/` by release builds alone: there `cargo xtask serve` shows the page as it is now |
+//! | `cargo xtask dist` | the folder that `TERRARIUM_PAGE` names |
+//! | `cargo install --git` | this script builds it, unless the crate is only a dependency |
+//! | a release build of a working copy | `dist/` |
+//! | any other build | there is no page; use `cargo xtask serve` |
 //!
 //! Without a page the program is built all the same, and `terrarium serve` says what is missing and how to get it.
 
@@ -18,6 +19,9 @@ use std::process::Command;
 
 /// Whether this program is what somebody builds, and not another one that depends on it.
 const IS_ASKED_FOR: bool = option_env!("CARGO_PRIMARY_PACKAGE").is_some();
+
+/// The environment variable that names a folder with the built page.
+const BUILT_PAGE: &str = "TERRARIUM_PAGE";
 
 /// Names a target folder in which a page for development is built from what is there: the tests install in a minute then.
 const TARGET_OF_TESTS: &str = "TERRARIUM_PAGE_TARGET";
@@ -45,24 +49,24 @@ fn main() {
     if env::var_os("CARGO_FEATURE_CLI").is_none() {
         return;
     }
-    let is_package = !root.join("xtask").is_dir();
+    println!("cargo::rerun-if-env-changed={BUILT_PAGE}");
     let is_release = env::var("PROFILE").is_ok_and(|profile| profile == "release");
     // Cargo leaves this file in the checkouts that it makes itself.
     let is_cargos_checkout = root.join(".cargo-ok").is_file();
-    let page = match (is_package, is_cargos_checkout) {
-        (false, true) if IS_ASKED_FOR => build_page(&root, &out.join("page")),
-        (false, _) if !is_release || is_cargos_checkout => Err(NOT_BUILT.to_owned()),
-        _ => {
-            println!("cargo::rerun-if-changed=dist");
-            let dist = root.join("dist");
-            if dist.join("index.html").is_file() { Ok(dist) } else { Err(NOT_BUILT.to_owned()) }
-        }
+    let page = match env::var_os(BUILT_PAGE) {
+        Some(folder) => built_page(root.join(folder)),
+        None if is_cargos_checkout && IS_ASKED_FOR => build_page(&root, &out.join("page")),
+        None if is_release && !is_cargos_checkout => built_page(root.join("dist")),
+        None => Err(NOT_BUILT.to_owned()),
     };
-    if is_package && page.is_err() {
-        println!("cargo::error=this package has no page: run `cargo xtask build --release` before `cargo package`");
-    }
     fs::write(out.join("page.rs"), table(&page.map(|folder| files_in(&folder))))
         .expect("the build's folder takes files");
+}
+
+/// Returns `folder` if it contains a page, and tells cargo to watch it.
+fn built_page(folder: PathBuf) -> Result<PathBuf, String> {
+    println!("cargo::rerun-if-changed={}", folder.display());
+    if folder.join("index.html").is_file() { Ok(folder) } else { Err(NOT_BUILT.to_owned()) }
 }
 
 /// Builds the page as `cargo xtask build` does.

@@ -7,12 +7,18 @@
 //! depends on hash order is a different answer in another process.
 
 mod backoff;
+#[doc(hidden)]
+pub mod compat;
 mod files;
 mod hash;
 mod id;
 mod json;
 mod kept_once;
+pub mod link;
 pub mod member_name;
+pub mod names;
+pub mod reports;
+pub mod syntax;
 mod murmur2;
 mod nearest;
 mod persistent;

@@ -5,6 +5,7 @@
 //! Machines know nothing of this. Their facts get the prefix on the way to the trace, so the laws and the page can treat
 //! the two clusters as one set of names.
 
+pub use crate::base::names::{split_topic};
 use super::Fact;
 use crate::base::TopicPartition;
 use std::sync::Arc;
@@ -20,11 +21,6 @@ pub fn qualified_partition(cluster: Option<&str>, tp: &TopicPartition) -> TopicP
         Some(_) => TopicPartition::new(qualified(cluster, &tp.topic), tp.partition),
         None => tp.clone(),
     }
-}
-
-/// The cluster in front of a topic's name, and the name that its brokers know.
-pub fn split_topic(topic: &str) -> (Option<&str>, &str) {
-    topic.split_once('/').map_or((None, topic), |(cluster, name)| (Some(cluster), name))
 }
 
 impl Fact {

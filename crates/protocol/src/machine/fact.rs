@@ -1,5 +1,6 @@
 //! What machines tell the trace.
 
+pub use crate::base::reports::{SegmentDeletion};
 use crate::base::{ConnId, SimDuration, TopicPartition};
 use crate::wire::ErrorCode;
 use serde::{Deserialize, Serialize};
@@ -13,17 +14,6 @@ pub struct Assigned {
     pub member: Arc<str>,
     /// Its partitions; none can be read of a group that is not of consumers.
     pub partitions: Vec<TopicPartition>,
-}
-
-/// Why a broker deletes segments of a log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum SegmentDeletion {
-    /// All their records are older than `retention.ms`, which is this.
-    RetentionMs(i64),
-    /// The log is at least as long as `retention.bytes`, which is this, without them.
-    RetentionBytes(i64),
-    /// They lie before the log's start.
-    LogStart,
 }
 
 /// Why a log begins later than before although its broker deleted no segment.

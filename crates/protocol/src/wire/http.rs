@@ -3,14 +3,12 @@
 //! Like Kafka's messages they travel as values, and have bytes when somebody looks. A server answers the requests of one
 //! connection in order. Nothing here reaches a real socket.
 
+pub use crate::base::names::{HTTP_API};
 use super::Message;
 use crate::base::{Endpoint, Json};
 use bytes::Bytes;
 use std::fmt::Write;
 use std::sync::Arc;
-
-/// What stands in the trace where a Kafka message has its API key and version.
-pub const HTTP_API: i16 = -2;
 
 /// Names and values, in order.
 pub type Headers = Vec<(String, String)>;

@@ -1,11 +1,9 @@
 //! What a topic may be called.
 
+use crate::base::names::topic_name_error;
 use super::replication::ReplicationControl;
 use super::result::ApiError;
 use crate::wire::ErrorCode;
-
-/// Kafka's limit on the length of a topic's name, set by file names of 255 characters.
-const MAX_NAME_LENGTH: usize = 249;
 
 /// Checks the name of a new topic: legal, neither taken nor too like one of those that exist.
 pub(super) fn check_new_topic_name(name: &str, topics: &ReplicationControl) -> Result<(), ApiError> {
@@ -28,19 +26,7 @@ pub(super) fn check_new_topic_name(name: &str, topics: &ReplicationControl) -> R
 /// # Errors
 /// INVALID_TOPIC_EXCEPTION with Kafka's message.
 pub fn check_topic_name(name: &str) -> Result<(), ApiError> {
-    let legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
-    let what = match name {
-        "" => "the empty string is not allowed".to_string(),
-        "." | ".." => format!("'{name}' is not allowed"),
-        _ if name.len() > MAX_NAME_LENGTH => {
-            format!("the length of '{name}' is longer than the max allowed length {MAX_NAME_LENGTH}")
-        }
-        _ if !name.chars().all(legal) => {
-            format!("'{name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'")
-        }
-        _ => return Ok(()),
-    };
-    Err(invalid(format!("Topic name is invalid: {what}")))
+    topic_name_error(name).map_or(Ok(()), |message| Err(invalid(message)))
 }
 
 fn invalid(message: String) -> ApiError {

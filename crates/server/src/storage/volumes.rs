@@ -3,11 +3,11 @@
 //! Kafka does not watch its disks. It learns of a bad one when a write fails, and a full disk is no different from a broken
 //! one then. The directory stays *offline* until the process starts again, even if the volume is well by then.
 
+pub use crate::base::reports::{DirInfo};
 use super::disk::Disk;
 use super::log::Log;
 use crate::base::TopicPartition;
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
 
 /// What can be done to the volume under a log directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,32 +32,6 @@ pub(super) struct Volume {
     generation: u32,
     /// The process does not use it any more.
     offline: bool,
-}
-
-/// How a log directory is.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DirInfo {
-    /// Its path.
-    pub path: Arc<str>,
-    /// Its volume has failed.
-    pub failed: bool,
-    /// How many bytes more fit on it, if there is a limit.
-    pub free: Option<u64>,
-    /// The broker does not use it any more.
-    pub offline: bool,
-}
-
-impl DirInfo {
-    /// What is wrong with it, in a word.
-    pub fn trouble(&self) -> Option<&'static str> {
-        match self.free {
-            _ if self.failed => Some("failed"),
-            Some(0) => Some("full"),
-            _ if self.offline => Some("offline"),
-            Some(_) => Some("filling"),
-            None => None,
-        }
-    }
 }
 
 impl Disk {

@@ -142,7 +142,7 @@ impl Laws {
     /// How many lost records a follower removed from its log when it truncated at `event`.
     pub fn lost_in_truncation(&self, tp: &TopicPartition, event: EventId) -> u64 {
         let Some(truncation) = self.partitions.get(tp).and_then(|law| law.truncation(event)) else { return 0 };
-        self.losses().iter().filter(|loss| loss.partition == *tp).map(|loss| loss.removed_by(truncation)).sum()
+        self.losses().iter().filter(|loss| loss.partition == *tp).map(|loss| loss::removed_by(loss, truncation)).sum()
     }
 
     /// Why the election that started a partition's leader epoch was unclean, if it was.

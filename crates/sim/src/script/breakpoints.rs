@@ -5,7 +5,7 @@
 use super::error::Error;
 use super::evaluate::partitions;
 use super::expression::{Expression, Value};
-use crate::base::{EventId, OrdMap, SimTime, TopicPartition};
+use crate::base::{EventId, OrdMap, TopicPartition};
 use crate::machine::Fact;
 use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::records;
@@ -51,21 +51,6 @@ pub enum BreakCommand {
     Remove(usize),
     /// `break remove all`.
     RemoveAll,
-}
-
-/// What a breakpoint waited for has happened.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Hit {
-    /// When.
-    pub at: SimTime,
-    /// After how many steps of the world.
-    pub steps: u64,
-    /// The event; none for an expression.
-    pub event: Option<EventId>,
-    /// Which breakpoint.
-    pub breakpoint: Breakpoint,
-    /// What has happened.
-    pub sentence: String,
 }
 
 /// A set of breakpoints, with what they must remember to notice a change.
@@ -320,15 +305,5 @@ impl TryFrom<String> for Breakpoint {
     }
 }
 
-impl Hit {
-    /// What to say when no `run` was there to stop, as while a tool waits for its answer.
-    pub fn in_passing(&self) -> String {
-        format!("Breakpoint at {}: {}", self.at, self.sentence)
-    }
-}
-
-impl fmt::Display for Hit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Stopped at {}: {}", self.at, self.sentence)
-    }
-}
+/// A breakpoint that was hit.
+pub type Hit = crate::base::reports::Hit<Breakpoint>;

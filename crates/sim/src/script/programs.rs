@@ -1,16 +1,12 @@
 //! The small programs of a shell that tutorials use around Kafka's tools: `grep orders` behind a `|`, `echo … > FILE`.
 
+use crate::base::syntax::commands::SHELL_PROGRAMS;
 use super::ast::Pattern;
 use super::cursor::Word;
 use super::error::Error;
 use super::jq::Jq;
 use crate::base::{Files, Sort};
 use crate::tools::ToolOutput;
-
-/// Their names.
-pub(super) const NAMES: [&str; 15] = [
-    "cat", "echo", "egrep", "fgrep", "grep", "head", "jq", "less", "ls", "more", "printf", "seq", "sort", "tail", "wc",
-];
 
 /// A small program with its arguments.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,7 +54,7 @@ impl Program {
 
     /// Reads a program's arguments; nothing when the word names none.
     pub(super) fn read(verb: &Word, words: &[Word]) -> Result<Option<Self>, Error> {
-        let Some(name) = NAMES.into_iter().find(|name| *name == verb.text) else { return Ok(None) };
+        let Some(name) = SHELL_PROGRAMS.into_iter().find(|name| *name == verb.text) else { return Ok(None) };
         if name == "jq" {
             let (jq, files) = Jq::read(words)?;
             return Ok(Some(Self {

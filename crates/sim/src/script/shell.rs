@@ -3,10 +3,11 @@
 //! `|` hands on what a program prints, `;` and `&&` begin the next, `<` and `>` name files. Whatever else a shell has is
 //! refused by name.
 
+use crate::base::syntax::commands::{SHELL_PROGRAMS, tool_named};
 use super::ast::Statement;
 use super::cursor::{Cursor, Word};
 use super::error::{Error, Position};
-use super::programs::{self, Program};
+use super::programs::Program;
 use super::{pasted, tools};
 use crate::tools::Invocation;
 use std::sync::Arc;
@@ -50,12 +51,6 @@ pub(super) struct Target {
     pub(super) path: String,
     /// `>>`.
     pub(super) appends: bool,
-}
-
-/// Whether a line is one for a shell, and not one of our own commands.
-pub(super) fn begins(line: &str) -> bool {
-    let first = pasted::without_prompt(line.trim_start()).split_whitespace().next().unwrap_or_default();
-    pasted::calls_tool(line) || programs::NAMES.contains(&first) || pasted::sets_up(line)
 }
 
 /// Reads a line for a shell.
@@ -139,7 +134,7 @@ impl Pipeline {
         let missing = || Error::new(at, "a program such as `grep` is missing here");
         let verb = cursor.shell_word()?.ok_or_else(missing)?;
         let words = self.words(cursor)?;
-        if let Some(name) = tools::name_of(&verb.text) {
+        if let Some(name) = tool_named(&verb.text) {
             let invocation = tools::read(name, &verb, &words)?;
             return Ok(Part::Tool(invocation, cursor.text_since(start).into()));
         }
@@ -194,7 +189,7 @@ impl Pipeline {
 
 fn unknown(verb: &Word, behind_pipe: bool) -> Error {
     let place = if behind_pipe { "behind `|`" } else { "behind `;` or `&&`" };
-    let names = programs::NAMES.join(", ");
+    let names = SHELL_PROGRAMS.join(", ");
     verb.error(format!("`{}` {place}; Kafka's tools can stand there, and {names}", verb.text))
 }
 

@@ -1,32 +1,16 @@
 //! A session as a link: what a teacher sends to a class, or an engineer to another one.
 //!
-//! ```text
-//! 1 character   version of this format, "1"
-//! the rest      a save, deflated, in URL-safe base64
-//! ```
-//!
-//! It stands behind the `#` of an address, which browsers do not send to a server. A save in a link is an ordinary one with
-//! fewer checkpoints, so that whatever opens an old save opens an old link, and tells the same about it.
+//! The link contains an ordinary save with fewer checkpoints, so any version that opens an old save also opens an old link.
+//! [`crate::base::link`] describes the envelope.
 
 use super::load::LoadError;
 use super::save::Save;
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use flate2::Compression;
-use flate2::read::DeflateDecoder;
-use flate2::write::DeflateEncoder;
+pub use crate::base::link::{LONGEST_LINK, link_in, packed, part_of};
+use crate::base::link::{self, UnpackError};
 use std::fmt;
-use std::io::{Read, Write};
 
-/// The longest link that mail programs, chats and learning platforms pass on whole.
-pub const LONGEST_LINK: usize = 8_000;
-
-const VERSION: char = '1';
 /// How many checkpoints a link has: each costs twenty characters.
 const CHECKPOINTS: usize = 8;
-/// No link of this size unpacks to more, unless somebody made it to fill the memory.
-const LARGEST_SAVE: u64 = 16 << 20;
-
 /// Why a link cannot be opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LinkError {
@@ -41,10 +25,8 @@ pub enum LinkError {
 impl fmt::Display for LinkError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Newer => f.write_str("a newer version of Kafka Terrarium made this link"),
-            Self::Damaged => f.write_str(
-                "this link is damaged: characters are missing or have changed. Copy it again, to its very end",
-            ),
+            Self::Newer => UnpackError::Newer.fmt(f),
+            Self::Damaged => UnpackError::Damaged.fmt(f),
             Self::Session(error) => write!(f, "{error}"),
         }
     }
@@ -73,26 +55,6 @@ fn thinned(save: &[u8]) -> Result<Save, LoadError> {
     Ok(save)
 }
 
-/// Bytes as a link has them.
-pub fn packed(bytes: &[u8]) -> String {
-    let mut packed = DeflateEncoder::new(Vec::new(), Compression::best());
-    packed.write_all(bytes).expect("bytes can be packed in memory");
-    let packed = packed.finish().expect("bytes can be packed in memory");
-    format!("{VERSION}{}", URL_SAFE_NO_PAD.encode(packed))
-}
-
-/// The part of an address that holds a session, if it has one: `https://…/#session=1…`.
-pub fn link_in(address: &str) -> Option<&str> {
-    part_of(address, "#session")
-}
-
-/// What stands behind a name in an address: `#lesson=…`.
-pub fn part_of<'a>(address: &'a str, name: &str) -> Option<&'a str> {
-    let part = address.split_once(name)?.1;
-    // One that is cut off here is a damaged link, and no address without one.
-    if part.is_empty() { Some(part) } else { part.strip_prefix('=') }
-}
-
 /// The save that a link holds.
 ///
 /// # Errors
@@ -106,23 +68,15 @@ pub fn save_of_link(link: &str) -> Result<Vec<u8>, LinkError> {
     }
 }
 
-/// The bytes of a link. Whether they are whole, they have to say themselves.
+/// Returns the bytes that [`packed`] put into a link.
 ///
 /// # Errors
-/// Why it cannot be opened, as one sentence for whoever followed it.
+/// If the link is damaged, or comes from a newer version.
 pub fn unpacked(link: &str) -> Result<Vec<u8>, LinkError> {
-    // Mail programs break lines, and put signs behind a link that do not belong to it.
-    let text: String = link.chars().filter(|c| !c.is_whitespace()).collect();
-    let text = text.trim_end_matches(|c: char| !c.is_ascii_alphanumeric() && c != '-' && c != '_');
-    match text.chars().next() {
-        Some(VERSION) => {}
-        Some(c) if c.is_ascii_digit() && c > VERSION => return Err(LinkError::Newer),
-        _ => return Err(LinkError::Damaged),
-    }
-    let packed = URL_SAFE_NO_PAD.decode(&text[1..]).map_err(|_| LinkError::Damaged)?;
-    let mut bytes = Vec::new();
-    let read = DeflateDecoder::new(&packed[..]).take(LARGEST_SAVE).read_to_end(&mut bytes);
-    read.map_or(Err(LinkError::Damaged), |_| Ok(bytes))
+    link::unpacked(link).map_err(|error| match error {
+        UnpackError::Newer => LinkError::Newer,
+        UnpackError::Damaged => LinkError::Damaged,
+    })
 }
 
 #[cfg(test)]

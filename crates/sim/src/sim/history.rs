@@ -310,7 +310,7 @@ impl History {
         };
         self.leave_out_aborted();
         let name = |process: i64| self.names.get(process as usize).map_or_else(String::new, ToString::to_string);
-        let judgement = Judgement::of(&self.ops, &out_of_reach, world.allows_losses(), name);
+        let judgement = crate::check::jepsen::judge(&self.ops, &out_of_reach, world.allows_losses(), name);
         match until_us {
             None => judgement,
             Some(_) => Judgement { until_us, out_of_reach: Vec::new(), ..judgement },

@@ -233,7 +233,7 @@ impl Invocation {
 
     /// Whether it is a tool that reads its standard input by itself.
     pub fn reads_input(&self) -> bool {
-        self.tool.ends_with("console-producer") || (self.tool == "zookeeper-shell" && self.args.len() == 1)
+        crate::base::syntax::commands::reads_input(&self.tool, self.args.len())
     }
 
     /// The configs that it sets and that change nothing here: they are kept, and whoever sets them is to know.

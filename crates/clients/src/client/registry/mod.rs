@@ -11,6 +11,7 @@ mod level;
 mod rest;
 mod store;
 
+pub use crate::base::names::{SCHEMAS_TOPIC};
 pub use config::RegistryConfig;
 pub use level::Level;
 pub use store::{Store, Version};
@@ -25,9 +26,6 @@ use rest::Answer;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use store::Change;
-
-/// The topic in which a registry keeps its schemas.
-pub const SCHEMAS_TOPIC: &str = "_schemas";
 
 /// `kafkastore.init.timeout.ms`: how long it tries to read its topic before it gives up.
 const INIT_TIMEOUT: SimDuration = SimDuration::from_secs(60);

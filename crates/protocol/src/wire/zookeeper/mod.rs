@@ -7,14 +7,12 @@ mod jute;
 mod message;
 mod peer;
 
+pub use crate::base::names::{ZOOKEEPER_API};
 pub use message::{Call, Watches, ZkMessage, kind_name};
 pub use peer::{Change, Peer, Snapshot, Stance, Transaction, Vote, Znode};
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
-
-/// The `version` of a packet that carries a [`ZkMessage`]. Its `api` is [`ZkMessage::kind`].
-pub const ZOOKEEPER_API: i16 = -3;
 
 /// The version in a write that fits every znode.
 pub const ANY_VERSION: i32 = -1;

@@ -21,7 +21,8 @@ mod unseen;
 
 pub use cycles::Cycle;
 pub use lag::{Lag, realtime_lags, worst_realtime_lag};
-pub use telling::{Judgement, Kind as KindOfAnomaly, Told};
+pub use crate::base::reports::{Judgement, KindOfAnomaly, Told};
+pub use telling::judge;
 pub use unseen::{Unseen, unseen_series};
 
 use crate::base::{SortedMap, SortedSet};

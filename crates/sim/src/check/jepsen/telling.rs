@@ -1,145 +1,14 @@
 //! Anomalies in words, and what a whole history comes to.
 
+use crate::base::reports::{Judgement, KindOfAnomaly, Told};
 use super::{Anomaly, Lag, Op, Outcome, Step, anomalies, realtime_lags};
-use crate::base::{SimTime, Sort, SortedSet};
-use serde::{Deserialize, Serialize};
-use std::fmt;
+use crate::base::{Sort, SortedSet};
 
 /// How many anomalies of a kind are told one by one.
 const EXAMPLES: usize = 5;
 
 /// How much of a long circle is told.
 const EDGES: usize = 6;
-
-/// What a history comes to.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Judgement {
-    /// How many values were sent and acknowledged.
-    pub sent: usize,
-    /// How many values polls of clients brought.
-    pub read: usize,
-    /// The anomalies by their kinds, those that Kafka promises against first.
-    pub kinds: Vec<Kind>,
-    /// The worst lag: who, of which key, and for how many microseconds it had been known that there was more.
-    pub worst_lag: Option<Told>,
-    /// Where the history was cut off because it is long, in microseconds.
-    pub until_us: Option<u64>,
-    /// Keys that cannot be read at the end: what is lost or unseen in them cannot be said.
-    pub out_of_reach: Vec<String>,
-}
-
-/// All anomalies of a kind.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Kind {
-    /// Jepsen's name.
-    pub name: String,
-    /// What it is.
-    pub meaning: String,
-    /// Whether Kafka allows it, or who wrote the scenario.
-    pub is_allowed: bool,
-    /// It comes of losses that the scenario allows.
-    pub is_meant: bool,
-    /// How many there are.
-    pub count: usize,
-    /// The first of them.
-    pub examples: Vec<Told>,
-}
-
-/// One of them, and where it is to be seen.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Told {
-    /// A sentence.
-    pub text: String,
-    /// When the operations ended that it is about, in microseconds.
-    pub times_us: Vec<u64>,
-}
-
-impl fmt::Display for Judgement {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{} values sent, {} read", self.sent, self.read)?;
-        for kind in &self.kinds {
-            writeln!(f, "{}: {}{}. {}", kind.name, kind.count, kind.allowed(), kind.meaning)?;
-            for told in &kind.examples {
-                let at: Vec<String> = told.times_us.iter().map(|us| SimTime(*us).to_string()).collect();
-                writeln!(f, "  {} ({})", told.text, at.join(", "))?;
-            }
-        }
-        if let Some(lag) = &self.worst_lag {
-            writeln!(f, "worst-realtime-lag: {}", lag.text)?;
-        }
-        if let Some(us) = self.until_us {
-            writeln!(f, "the history is long: it was judged up to {}", SimTime(us))?;
-        }
-        for key in &self.out_of_reach {
-            writeln!(f, "{key} cannot be read now: what is lost in it cannot be said")?;
-        }
-        let good = if self.is_good() { "no anomaly" } else { "anomalies" };
-        writeln!(f, "{good} that Kafka promises against")
-    }
-}
-
-impl Kind {
-    /// Who allows it, in a sentence's end.
-    pub fn allowed(&self) -> &'static str {
-        match (self.is_allowed, self.is_meant) {
-            (_, true) => ", which the scenario allows",
-            (true, _) => ", which Kafka allows",
-            _ => "",
-        }
-    }
-}
-
-impl Judgement {
-    /// Judges a history. `name` names processes; a negative one is nobody's, and its reads are not counted; nothing is
-    /// called lost or unseen in keys that are `out_of_reach`. Where `losses` are meant, so is what they leave behind.
-    pub fn of(history: &[Op], out_of_reach: &SortedSet<String>, losses: bool, name: impl Fn(i64) -> String) -> Self {
-        let ok = || history.iter().filter(|op| op.outcome == Outcome::Ok);
-        let mut out = Self {
-            sent: ok().map(|op| op.sends().count()).sum(),
-            read: ok().filter(|op| op.process >= 0).map(|op| op.reads().count()).sum(),
-            out_of_reach: out_of_reach.iter().cloned().collect(),
-            ..Self::default()
-        };
-        let found = anomalies(history);
-        let lossy: SortedSet<&str> = found.iter().filter(|_| losses).filter_map(Anomaly::lossy_key).collect();
-        for anomaly in &found {
-            match anomaly {
-                Anomaly::LostWrite { key, .. } | Anomaly::Unseen { key, .. } if out_of_reach.contains(key) => continue,
-                _ => {}
-            }
-            let told = Told { text: anomaly.text(), times_us: times(&anomaly.ops(history), history) };
-            let (title, meaning) = anomaly.kind();
-            let is_meant = !anomaly.is_allowed() && anomaly.concerns(&lossy);
-            let is_allowed = anomaly.is_allowed() || is_meant;
-            let is_like =
-                |kind: &&mut Kind| (&*kind.name, kind.is_allowed, kind.is_meant) == (title, is_allowed, is_meant);
-            match out.kinds.iter_mut().find(is_like) {
-                Some(kind) => {
-                    kind.count += 1;
-                    kind.examples.extend(Some(told).filter(|_| kind.count <= EXAMPLES));
-                }
-                None => out.kinds.push(Kind {
-                    name: title.into(),
-                    meaning: meaning.into(),
-                    is_allowed,
-                    is_meant,
-                    count: 1,
-                    examples: vec![told],
-                }),
-            }
-        }
-        out.kinds.order_by_key(|kind| kind.is_allowed);
-        let lags = realtime_lags(history).into_iter().filter(|lag| lag.process >= 0 && lag.lag_us > 0);
-        let worst = lags.reduce(|worst, lag| if lag.lag_us > worst.lag_us { lag } else { worst });
-        out.worst_lag = worst.map(|lag| told_of(&lag, history, name));
-        out
-    }
-
-    /// Whether nothing is in it that Kafka promises against.
-    pub fn is_good(&self) -> bool {
-        self.kinds.iter().all(|kind| kind.is_allowed)
-    }
-}
 
 fn told_of(lag: &Lag, history: &[Op], name: impl Fn(i64) -> String) -> Told {
     let Lag { process, key, time_us, lag_us } = lag;
@@ -261,4 +130,49 @@ impl Anomaly {
             Self::Cycle(cycle) => cycle.ops[1..].to_vec(),
         }
     }
+}
+
+/// Judges a history. `name` names processes; a negative one is nobody's, and its reads are not counted; nothing is
+/// called lost or unseen in keys that are `out_of_reach`. Where `losses` are meant, so is what they leave behind.
+pub fn judge(history: &[Op], out_of_reach: &SortedSet<String>, losses: bool, name: impl Fn(i64) -> String) -> Judgement {
+    let ok = || history.iter().filter(|op| op.outcome == Outcome::Ok);
+    let mut out = Judgement {
+        sent: ok().map(|op| op.sends().count()).sum(),
+        read: ok().filter(|op| op.process >= 0).map(|op| op.reads().count()).sum(),
+        out_of_reach: out_of_reach.iter().cloned().collect(),
+        ..Judgement::default()
+    };
+    let found = anomalies(history);
+    let lossy: SortedSet<&str> = found.iter().filter(|_| losses).filter_map(Anomaly::lossy_key).collect();
+    for anomaly in &found {
+        match anomaly {
+            Anomaly::LostWrite { key, .. } | Anomaly::Unseen { key, .. } if out_of_reach.contains(key) => continue,
+            _ => {}
+        }
+        let told = Told { text: anomaly.text(), times_us: times(&anomaly.ops(history), history) };
+        let (title, meaning) = anomaly.kind();
+        let is_meant = !anomaly.is_allowed() && anomaly.concerns(&lossy);
+        let is_allowed = anomaly.is_allowed() || is_meant;
+        let is_like =
+            |kind: &&mut KindOfAnomaly| (&*kind.name, kind.is_allowed, kind.is_meant) == (title, is_allowed, is_meant);
+        match out.kinds.iter_mut().find(is_like) {
+            Some(kind) => {
+                kind.count += 1;
+                kind.examples.extend(Some(told).filter(|_| kind.count <= EXAMPLES));
+            }
+            None => out.kinds.push(KindOfAnomaly {
+                name: title.into(),
+                meaning: meaning.into(),
+                is_allowed,
+                is_meant,
+                count: 1,
+                examples: vec![told],
+            }),
+        }
+    }
+    out.kinds.order_by_key(|kind| kind.is_allowed);
+    let lags = realtime_lags(history).into_iter().filter(|lag| lag.process >= 0 && lag.lag_us > 0);
+    let worst = lags.reduce(|worst, lag| if lag.lag_us > worst.lag_us { lag } else { worst });
+    out.worst_lag = worst.map(|lag| told_of(&lag, history, name));
+    out
 }

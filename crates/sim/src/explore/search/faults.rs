@@ -1,62 +1,12 @@
 //! The faults that a cluster can have, and schedules made of them.
 
+pub use crate::base::reports::{FaultKind};
 use super::goal::is_loss;
 use super::plan::{SECOND, Timed};
 use crate::base::{Rng, SimDuration, SimTime, Sort};
 use crate::explore::{chance, client_hosts};
 use crate::script::{Expression, Query, partitions};
 use crate::sim::World;
-use serde::{Deserialize, Serialize};
-
-/// A kind of fault. The milder ones come first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum FaultKind {
-    /// A node shuts down in good order, and starts again.
-    Stop,
-    /// A link is slow.
-    Slow,
-    /// A node's process dies, and starts again.
-    Crash,
-    /// A client dies or stands still.
-    Client,
-    /// A node's process stands still.
-    Pause,
-    /// Links are cut.
-    Cut,
-    /// A node loses its power.
-    PowerLoss,
-    /// A broker's disk breaks, and is replaced by an empty one.
-    Disk,
-}
-
-impl FaultKind {
-    /// All of them, the mildest first.
-    pub const ALL: [Self; 8] =
-        [Self::Stop, Self::Slow, Self::Crash, Self::Client, Self::Pause, Self::Cut, Self::PowerLoss, Self::Disk];
-
-    /// Its name on the command line.
-    pub fn name(self) -> &'static str {
-        self.words().0
-    }
-
-    /// What it is.
-    pub fn about(self) -> &'static str {
-        self.words().1
-    }
-
-    fn words(self) -> (&'static str, &'static str) {
-        match self {
-            Self::Stop => ("stop", "a node shuts down in good order"),
-            Self::Slow => ("slow", "a link is slow"),
-            Self::Crash => ("crash", "a node's process dies"),
-            Self::Client => ("client", "a client dies or stands still"),
-            Self::Pause => ("pause", "a node stands still, as in a long garbage collection"),
-            Self::Cut => ("cut", "a link is cut, or a broker is cut off from other nodes"),
-            Self::PowerLoss => ("power-loss", "a node loses what was not on its disk"),
-            Self::Disk => ("disk", "a broker's disk breaks, and is replaced by an empty one"),
-        }
-    }
-}
 
 /// One fault: the lines that begin it, and those that end it.
 #[derive(Clone, Debug)]

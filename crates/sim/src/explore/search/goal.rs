@@ -1,23 +1,14 @@
 //! What must never be: reading it, whether a set-up can say anything about it, and why it came true.
 
+pub use crate::base::reports::{Promise};
 use super::plan::breaks;
 use crate::base::{SimDuration, SimTime, SortedSet};
 use crate::check::LAWS;
 use crate::script::{Expression, ExpressionKind, Query, Runner, Value, partitions};
 use crate::sim::World;
-use serde::{Deserialize, Serialize};
 
 /// How many seconds a run goes on after its last command. A group misses a member only after 45.
 const PATIENCE: u64 = 60;
-
-/// Something that people want of a cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Promise {
-    /// In words: `orders loses nothing`.
-    pub title: String,
-    /// The expression that breaks it.
-    pub never: String,
-}
 
 /// What people usually want of the topics, groups and producers of this world.
 pub fn promises(world: &World) -> Vec<Promise> {

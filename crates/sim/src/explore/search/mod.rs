@@ -11,6 +11,7 @@ mod plan;
 mod shrink;
 mod tries;
 
+pub use crate::base::reports::{Options, Progress, Outcome, Found};
 pub use faults::FaultKind;
 pub use goal::{Promise, promises};
 
@@ -18,69 +19,8 @@ use super::counted;
 use crate::base::SimTime;
 use crate::script::Expression;
 use given::Given;
-use serde::{Deserialize, Serialize};
 use shrink::Shrinker;
 use tries::Tries;
-
-/// What a search may do.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Options {
-    /// The kinds of faults that it adds.
-    pub faults: Vec<FaultKind>,
-    /// After how many tries it gives up. Shrinking comes on top.
-    pub tries: u32,
-    /// The most faults of one try, 1 to 8.
-    pub max_faults: u32,
-}
-
-impl Default for Options {
-    fn default() -> Self {
-        Self { faults: FaultKind::ALL.into(), tries: 1_000, max_faults: 3 }
-    }
-}
-
-/// How far a search is.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
-    /// How many tries it has made.
-    pub tries: u32,
-    /// How many it makes at most.
-    pub of: u32,
-    /// What it does.
-    pub sentence: String,
-    /// What came of it, once it is over.
-    pub outcome: Option<Outcome>,
-}
-
-/// What came of a search.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Outcome {
-    /// It breaks.
-    Found(Found),
-    /// Nothing broke it; the text says what was tried.
-    Nothing(String),
-    /// The set-up cannot answer the question; the text says why.
-    Unfit(String),
-}
-
-/// A run that makes the expression true.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Found {
-    /// Its script, which ends at that moment.
-    pub script: String,
-    /// Its seed.
-    pub seed: u64,
-    /// How many commands the script has.
-    pub lines: u32,
-    /// When its first fault comes.
-    pub first_fault: Option<SimTime>,
-    /// When the expression comes true.
-    pub at: SimTime,
-    /// Whether the search had to add faults; else it broke as it was given.
-    pub needs_faults: bool,
-    /// What has happened then, and why.
-    pub sentence: String,
-}
 
 /// A search for the faults that make an expression true.
 #[derive(Clone, Debug)]
@@ -97,12 +37,6 @@ enum Phase {
     Trying(Box<Tries>),
     Shrinking(Box<Shrinker>),
     Over(Outcome),
-}
-
-impl From<Outcome> for Progress {
-    fn from(outcome: Outcome) -> Self {
-        Self { tries: 0, of: 0, sentence: String::new(), outcome: Some(outcome) }
-    }
 }
 
 impl Search {

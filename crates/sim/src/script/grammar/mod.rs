@@ -160,7 +160,7 @@ fn command(source: &Source, setup: Option<&mut setup::SetUp>) -> Result<Line, Er
 /// Reads what a command says. `nested` is a command behind `at 12s`.
 fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::SetUp>, nested: bool) -> Result<Line, Error> {
     let rest = cursor.rest();
-    if shell::begins(&rest) {
+    if pasted::is_for_shell(&rest) {
         if let Some(setup) = setup {
             setup.over |= !pasted::sets_up(&rest);
         }

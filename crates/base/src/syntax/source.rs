@@ -2,7 +2,7 @@
 //! character keeps its place, so that whatever is wrong with it later can be pointed at.
 
 use super::error::{Error, Position};
-use super::{pasted, shell};
+use super::pasted;
 use std::borrow::Cow;
 
 /// The longest script, in bytes: far beyond any that a person writes, and little enough to read at once.
@@ -10,29 +10,36 @@ pub const MAX_SCRIPT_BYTES: usize = 1 << 20;
 
 /// One character and its place.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Char {
-    pub(super) c: char,
-    pub(super) at: Position,
+pub struct Char {
+    /// The character.
+    pub c: char,
+    /// Its position in the script.
+    pub at: Position,
 }
 
 /// What a script consists of.
 #[derive(Clone, Debug)]
-pub(super) enum Item {
+pub enum Item {
     /// A line of notes for the reader, without its `>`.
-    Note { at: Position, text: String },
+    Note {
+        /// Where it starts.
+        at: Position,
+        /// The text after `>`.
+        text: String,
+    },
     /// A command.
     Command(Source),
 }
 
 /// One command's text.
 #[derive(Clone, Debug)]
-pub(super) struct Source {
+pub struct Source {
     /// Its characters, from the first that is not blank to the last; a comment is left out.
-    pub(super) chars: Vec<Char>,
+    pub chars: Vec<Char>,
     /// Just behind the last one.
-    pub(super) end: Position,
+    pub end: Position,
     /// What `<<END` brings it, and where the `<<` stands.
-    pub(super) stdin: Option<(Position, String)>,
+    pub stdin: Option<(Position, String)>,
 }
 
 /// A word as a script or a shell must have it to read this, on one line.
@@ -58,7 +65,7 @@ pub fn text_of_file(bytes: Vec<u8>) -> Option<String> {
 }
 
 /// Takes a script apart.
-pub(super) fn read(text: &str) -> Result<Vec<Item>, Error> {
+pub fn read(text: &str) -> Result<Vec<Item>, Error> {
     let start = Position { line: 1, column: 1 };
     if text.len() > MAX_SCRIPT_BYTES {
         let message = format!("a script of {} bytes; at most {MAX_SCRIPT_BYTES} are read", text.len());
@@ -149,7 +156,7 @@ impl Reader<'_> {
         // Behind `at 12s`, too, a shell's `<<END` may stand in the middle of its line.
         let put_off = first.trim_start().strip_prefix("at ").and_then(|rest| rest.trim_start().split_once(' '));
         let is_shells =
-            shell::begins(first) || put_off.is_some_and(|(_, rest)| rest.contains("<<") && shell::begins(rest));
+            pasted::is_for_shell(first) || put_off.is_some_and(|(_, rest)| rest.contains("<<") && pasted::is_for_shell(rest));
         let mut scan = Scan { is_shells, ..Scan::default() };
         loop {
             let line = self.next as u32 + 1;

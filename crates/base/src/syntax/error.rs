@@ -1,6 +1,6 @@
 //! What is wrong with a script, and where.
 
-pub(super) use crate::base::nearest;
+pub use crate::nearest;
 use std::fmt;
 
 /// A place in a script: line and column, both from 1, columns counted in characters.

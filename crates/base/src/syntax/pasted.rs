@@ -4,7 +4,7 @@
 //! Only lines that begin with a Kafka tool are read so. The language's own commands read every character as they always
 //! did.
 
-use super::tools::{name_of, without_ending};
+use super::commands::{SHELL_PROGRAMS, tool_named, without_ending};
 
 /// What is said to a line that installs or starts Kafka.
 const RUNS_ALREADY: &str =
@@ -38,24 +38,24 @@ const WITH_VALUE: [&str; 13] = [
 ];
 
 /// How many characters stand before what a line calls: a prompt, and before a Kafka tool also the way to it.
-pub(super) fn before_command(line: &str) -> usize {
+pub fn before_command(line: &str) -> usize {
     let command = without_prompt(line);
     let way = way_to_tool(command).filter(|_| !sets_up(command)).unwrap_or(0);
     line[..line.len() - command.len() + way].chars().count()
 }
 
 /// Whether a line calls a Kafka tool, however it gets there.
-pub(super) fn calls_tool(line: &str) -> bool {
+pub fn calls_tool(line: &str) -> bool {
     way_to_tool(without_prompt(line.trim_start())).is_some()
 }
 
 /// A line without the `$ ` of a prompt.
-pub(super) fn without_prompt(line: &str) -> &str {
+pub fn without_prompt(line: &str) -> &str {
     line.strip_prefix("$ ").unwrap_or(line)
 }
 
 /// Whether a line installs or starts Kafka, which nobody needs to do here.
-pub(super) fn sets_up(line: &str) -> bool {
+pub fn sets_up(line: &str) -> bool {
     let line = without_prompt(line);
     let words: Vec<&str> = line.split_whitespace().collect();
     let Some(first) = words.first() else { return false };
@@ -74,13 +74,13 @@ pub(super) fn sets_up(line: &str) -> bool {
 }
 
 /// The answer to a line that [`sets_up`].
-pub(super) fn nothing_to_do(line: &str) -> &'static str {
+pub fn nothing_to_do(line: &str) -> &'static str {
     let first = without_prompt(line).split_whitespace().next().unwrap_or_default();
     if first.contains("zookeeper-server-start") { STARTS_ZOOKEEPER } else { RUNS_ALREADY }
 }
 
 /// Why a program of Kafka's is not here, if it is one that a cluster does not need.
-pub(super) fn not_here(word: &str) -> Option<&'static str> {
+pub fn not_here(word: &str) -> Option<&'static str> {
     Some(match without_ending(file_name(word)) {
         "connect-standalone" | "connect-distributed" | "connect-plugin-path" => {
             "Kafka Connect is not started so here: `worker w1` starts a worker, and curl reaches it at localhost:8083"
@@ -112,7 +112,7 @@ fn way_to_tool(line: &str) -> Option<usize> {
     }
     let (at, word) = words.next()?;
     let name = file_name(word);
-    name_of(name).map(|_| at + word.len() - name.len())
+    tool_named(name).map(|_| at + word.len() - name.len())
 }
 
 /// The words between blanks, each with where it begins.
@@ -126,7 +126,7 @@ fn file_name(word: &str) -> &str {
 }
 
 /// A character as it was before a web page made it prettier.
-pub(super) fn plain(c: char) -> char {
+pub fn plain(c: char) -> char {
     match c {
         '“' | '”' | '„' => '"',
         '‘' | '’' => '\'',
@@ -136,8 +136,14 @@ pub(super) fn plain(c: char) -> char {
 }
 
 /// Whether a dash was two before a web page made one of them: `–topic`.
-pub(super) fn is_long_dash(c: char) -> bool {
+pub fn is_long_dash(c: char) -> bool {
     matches!(c, '–' | '—')
+}
+
+/// Whether a line is one for a shell, and not one of our own commands.
+pub fn is_for_shell(line: &str) -> bool {
+    let first = without_prompt(line.trim_start()).split_whitespace().next().unwrap_or_default();
+    calls_tool(line) || SHELL_PROGRAMS.contains(&first) || sets_up(line)
 }
 
 #[cfg(test)]

@@ -1,0 +1,143 @@
+//! Acknowledged records that were lost, and what allowed the loss.
+
+use crate::{EventId, Sort, TopicPartition};
+use std::fmt;
+use std::ops::Range;
+use serde::{Deserialize, Serialize};
+
+/// What Kafka was told that lets it lose a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Allowance {
+    /// The producer asked for acks=1, and the record was acknowledged before it was committed.
+    AcksOne,
+    /// `unclean.leader.election.enable`: a replica outside ISR and ELR was elected.
+    UncleanElection,
+    /// Nobody of ISR and ELR was left, and the controller elected the last leader that it knew (KIP-966).
+    LastKnownLeader,
+    /// A machine lost its power before the record was on its disk (`flush.messages` and `flush.ms` leave flushing to
+    /// the operating system).
+    PowerLoss,
+    /// A disk that held the record was replaced by an empty one.
+    DiskReplaced,
+    /// A reassignment took a broker's replica away and left it in the ELR, as Kafka 4.1 does. A second one gave it a new,
+    /// empty replica, and it was elected.
+    ReassignedBack,
+    /// An operator requested an unclean election, for example with `kafka-leader-election.sh --election-type unclean`.
+    ForcedElection,
+}
+
+impl fmt::Display for Allowance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::AcksOne => "acks=1",
+            Self::UncleanElection => "an unclean election (unclean.leader.election.enable=true)",
+            Self::ForcedElection => "an unclean election forced by an operator",
+            Self::LastKnownLeader => "the election of the last known leader (KIP-966)",
+            Self::DiskReplaced => "a replaced disk (no other in-sync replica had the records)",
+            Self::ReassignedBack => "the election of a broker that stayed in the ELR when its replica moved away",
+            Self::PowerLoss => "a power loss before a flush (flush.messages and flush.ms are not set)",
+        })
+    }
+}
+
+/// The acknowledged records that one partition lost in one leader epoch.
+///
+/// The count can grow after the loss is detected, because acknowledgments from the old leader may still be in flight. It
+/// shrinks if a later election brings records back.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Loss {
+    /// The event at which the loss was detected.
+    pub event: EventId,
+    /// The partition that lost the records.
+    pub partition: TopicPartition,
+    /// The offsets that the lost records span. Unacknowledged records may lie between them.
+    pub offsets: Range<i64>,
+    /// How many records are currently lost.
+    pub records: u64,
+    /// What allowed the loss. Empty if nothing did, which means the engine has a bug.
+    pub causes: Vec<Allowance>,
+    /// Whether the leader was the only in-sync replica when some of the records were acknowledged.
+    pub single_replica: bool,
+    /// From the oldest leader epoch that wrote the records to the epoch in which they were lost.
+    pub epochs: Range<i32>,
+}
+
+impl Loss {
+    /// Describes several losses in one sentence, without a final period. Returns `None` if there are none.
+    pub fn summary(losses: &[Self]) -> Option<String> {
+        let first = losses.first()?;
+        let current: Vec<&Self> = losses.iter().filter(|loss| loss.records > 0).collect();
+        let Some(shown) = current.first() else {
+            return Some(format!("{}, but a later election restored them", first.without_count()));
+        };
+        let mut all = (*shown).clone();
+        current[1..].iter().for_each(|loss| all.add_causes(loss));
+        let others = match Self::partitions(losses).len() - 1 {
+            0 => String::new(),
+            1 => " and from 1 other partition".into(),
+            n => format!(" and from {n} other partitions"),
+        };
+        let alone =
+            if all.single_replica { "; only one replica was in sync (min.insync.replicas=1 or acks=1)" } else { "" };
+        Some(format!("{} {}{others}, {}{alone}", Self::counted(Self::total(losses)), shown.place(), all.cause()))
+    }
+
+    /// How many records are currently lost in all of `losses`.
+    pub fn total(losses: &[Self]) -> u64 {
+        losses.iter().map(|loss| loss.records).sum()
+    }
+
+    /// The partitions that currently have lost records, sorted.
+    pub fn partitions(losses: &[Self]) -> Vec<TopicPartition> {
+        let mut all: Vec<_> =
+            losses.iter().filter(|loss| loss.records > 0).map(|loss| loss.partition.clone()).collect();
+        all.order();
+        all.dedup();
+        all
+    }
+
+    /// Returns text such as `3 acknowledged records were lost`.
+    pub fn counted(records: u64) -> String {
+        match records {
+            1 => "1 acknowledged record was lost".into(),
+            n => format!("{n} acknowledged records were lost"),
+        }
+    }
+
+    /// Describes the loss without its count, for text that is written once and can't follow the count as it changes.
+    pub fn without_count(&self) -> String {
+        format!("acknowledged records were lost {}, {}", self.place(), self.cause())
+    }
+
+    /// Returns the cause as the end of a sentence, such as `due to acks=1`.
+    pub fn cause(&self) -> String {
+        due_to(&self.causes)
+    }
+
+    fn place(&self) -> String {
+        format!("from {} starting at offset {}", self.partition, self.offsets.start)
+    }
+
+    /// Adds more records that the same partition lost in the same epoch.
+    pub fn add(&mut self, more: &Self) {
+        self.offsets = self.offsets.start.min(more.offsets.start)..self.offsets.end.max(more.offsets.end);
+        self.epochs.start = self.epochs.start.min(more.epochs.start);
+        self.records += more.records;
+        self.add_causes(more);
+    }
+
+    fn add_causes(&mut self, other: &Self) {
+        self.causes.extend(&other.causes);
+        self.causes.order();
+        self.causes.dedup();
+        self.single_replica |= other.single_replica;
+    }
+}
+
+/// Returns `causes` as the end of a sentence.
+pub fn due_to(causes: &[Allowance]) -> String {
+    if causes.is_empty() {
+        return "and no setting allows that".into();
+    }
+    format!("due to {}", causes.iter().map(Allowance::to_string).collect::<Vec<_>>().join(" and "))
+}

@@ -1,0 +1,24 @@
+//! Plain data that the engine produces and the page shows.
+//!
+//! The page can't import the engine, and the engine must not be rebuilt when the page's logic changes, so the types that both
+//! use are defined here. The engine modules that fill them in re-export them.
+
+mod applications;
+mod branches;
+mod breakpoints;
+mod disks;
+mod history;
+mod losses;
+mod members;
+mod search;
+mod trials;
+
+pub use applications::*;
+pub use branches::*;
+pub use breakpoints::*;
+pub use disks::*;
+pub use history::*;
+pub use losses::*;
+pub use members::*;
+pub use search::*;
+pub use trials::*;

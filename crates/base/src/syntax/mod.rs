@@ -1,0 +1,13 @@
+//! The lexical layer of the script language: where a command ends, and whether it calls a tool.
+//!
+//! The page uses this while the user types. The grammar is in the `sim` crate, because validating a command takes the engine.
+
+pub mod commands;
+mod config_files;
+pub mod error;
+pub mod pasted;
+pub mod source;
+
+pub use config_files::FileKind;
+pub use error::{Error, Position};
+pub use source::{goes_on, text_of_file};
