@@ -10,6 +10,8 @@ mod matrix;
 mod stories;
 mod suites;
 
+pub use install::{once, python, python_of};
+
 use crate::project::Project;
 use crate::report::Outcome;
 use crate::steps::{run, step};
@@ -22,10 +24,14 @@ use matrix::Scenario;
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// How long a run may take: far longer than any that does not hang.
 const PATIENCE: Duration = Duration::from_secs(150);
+
+/// How many runs execute concurrently. Each has its own gateway and spends most of its time waiting.
+const CONCURRENT_RUNS: usize = 3;
 
 /// The command's flags.
 pub struct Options {
@@ -135,6 +141,7 @@ struct Report {
 fn play(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool) -> Result<Report> {
     run(&mut project.build_terrarium())?;
     let mut report = Report::default();
+    let mut clients = Vec::new();
     for client in &matrix::CLIENTS {
         let plays = |scenario: &&Scenario| client.plays(scenario.name) && is_chosen(client, scenario);
         let scenarios: Vec<&Scenario> = matrix::SCENARIOS.iter().filter(plays).collect();
@@ -150,22 +157,42 @@ fn play(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool) -> Re
             }
         };
         println!("   {}: {}", client.name, client.version);
-        for scenario in scenarios {
+        clients.push((client, installed, scenarios));
+    }
+    let mut runs = Vec::new();
+    for (client, installed, scenarios) in &clients {
+        runs.extend(scenarios.iter().map(|scenario| (*client, installed, *scenario)));
+    }
+    report.runs = runs.len();
+    report.failed = play_concurrently(project, &runs);
+    Ok(report)
+}
+
+/// Returns the names of the runs that failed. Each run prints its result in a single call, so output never interleaves.
+fn play_concurrently(project: &Project, runs: &[(&Client, &Installed, &Scenario)]) -> Vec<String> {
+    let queue = Mutex::new(runs.iter());
+    let next = || queue.lock().expect("no run panics").next();
+    let work = || {
+        let mut failed = Vec::new();
+        while let Some((client, installed, scenario)) = next() {
             let name = format!("{} {}", client.name, scenario.name);
-            report.runs += 1;
             let start = Instant::now();
-            let outcome = play_one(project, client, &installed, scenario);
+            let outcome = play_one(project, client, installed, scenario);
             let seconds = start.elapsed().as_secs_f64();
             match outcome {
                 Ok(()) => println!("   {name}: ok, {seconds:.1} s ({})", scenario.what),
                 Err(error) => {
                     println!("   {name}: FAILED, {seconds:.1} s\n{error:#}");
-                    report.failed.push(name);
+                    failed.push(name);
                 }
             }
         }
-    }
-    Ok(report)
+        failed
+    };
+    std::thread::scope(|scope| {
+        let workers: Vec<_> = (0..CONCURRENT_RUNS).map(|_| scope.spawn(work)).collect();
+        workers.into_iter().flat_map(|worker| worker.join().expect("no run panics")).collect()
+    })
 }
 
 fn play_one(project: &Project, client: &Client, installed: &Installed, scenario: &Scenario) -> Result<()> {
