@@ -1,39 +1,74 @@
-//! The program as people install it: from git, where its build makes the page, and from the package, which holds it.
+//! Checks each way of installing the project: `cargo install --git` and the two release archives.
 
-use crate::http;
+use crate::dist::{self, Archives};
 use crate::pack::{self, Cargo, Site};
 use crate::project::Project;
 use crate::report::Outcome;
+use crate::server::{self, Live};
 use crate::steps::{output, run, step};
-use crate::{offline, test};
-use anyhow::{Context, Result, bail};
-use std::fs;
+use crate::{http, lab, offline, test};
+use anyhow::{Context, Result, bail, ensure};
+use serde_json::Value;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{self, Child, Command, Stdio};
+use std::{env, fs};
 
-/// The programs serve a few files each: the fastest build is the best one. Cargo also tells what is built so from what is
-/// built of the working copy, which lies in the same target folder.
-const FAST: &str = "[profile.dev.package.kafka-terrarium]\nopt-level = 0\n";
+/// Profile overrides for our own packages. The installed program only serves a few files, so it needs no optimization.
+/// The unusual number of codegen units keeps cargo from confusing this build with the working copy's, which shares the
+/// target folder.
+const FAST: &str = "{ opt-level = 0, codegen-units = 255 }";
 
-/// Installs the program both ways and loads its page.
+/// Installs the project each way and loads the page.
 pub fn part(project: &Project) -> Result<Outcome> {
-    let folder = project.target.join("install");
-    if folder.exists() {
-        fs::remove_dir_all(&folder)?;
+    if let Some(skipped) = test::node_is_missing(project) {
+        return Ok(skipped);
     }
-    fs::create_dir_all(folder.join(".cargo"))?;
-    fs::write(folder.join(".cargo/config.toml"), FAST)?;
-    let mut site = pack::pack(project, pack::Kind::default(), Cargo::Inherit)?;
-    offline::add(&mut site);
-
-    let checkout = folder.join("checkout");
-    copy(project, &checkout)?;
-    step("installing from git", || from_git(project, &checkout, &site))?;
-    step("installing from the package", || from_package(project, &checkout, &site))?;
-    fs::remove_dir_all(folder).context("removing what was installed")?;
+    let page = dist::page(project)?;
+    let archives = dist::archives(project, &page)?;
+    step("checking the archives", || check_archives(&archives, &page))?;
+    step("installing from git", || from_git(project))?;
     Ok(test::passed())
+}
+
+/// Unpacks both archives outside the checkout, and checks that each one serves `page`.
+fn check_archives(archives: &Archives, page: &Site) -> Result<()> {
+    ensure!(page.keys().any(|name| name.starts_with(lab::FOLDER)), "missing code lab in the release page");
+    let folder = env::temp_dir().join(format!("terrarium-archives-{}", process::id()));
+    fs::create_dir(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
+    let check = || {
+        let mut site = Site::new();
+        pack::add_folder(&mut site, &unpack(&archives.site, &folder)?, "")?;
+        let url = server::start(server::listen(0)?, Live::new(site, false))?;
+        fetch_all(&url, page, |_| true).context("the site archive")?;
+        let program = unpack(&archives.binary, &folder)?.join(format!("terrarium{}", env::consts::EXE_SUFFIX));
+        shows_its_page(&program, page, |_| true).context("the binary archive")
+    };
+    let checked = check();
+    fs::remove_dir_all(&folder)?;
+    checked
+}
+
+/// Unpacks an archive into `parent` and returns its top-level folder.
+fn unpack(archive: &Path, parent: &Path) -> Result<PathBuf> {
+    run(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(parent))?;
+    let name = archive.file_name().unwrap_or_default().to_string_lossy();
+    let folder = parent.join(name.trim_end_matches(dist::EXTENSION));
+    for document in dist::DOCUMENTS {
+        ensure!(folder.join(document).is_file(), "missing {document} in {name}");
+    }
+    Ok(folder)
+}
+
+/// Returns a cargo config file that applies [`FAST`] to every package in the workspace.
+fn fast_profile(project: &Project) -> Result<String> {
+    let metadata = output(&mut project.cargo(&["metadata", "--no-deps", "--format-version=1"]))?;
+    let metadata: Value = serde_json::from_str(&metadata)?;
+    let packages = metadata["packages"].as_array().context("missing package list in `cargo metadata`")?;
+    let names = packages.iter().filter_map(|package| package["name"].as_str());
+    let lines: Vec<String> = names.map(|name| format!("{name} = {FAST}\n")).collect();
+    Ok(format!("[profile.dev.package]\n{}", lines.concat()))
 }
 
 /// Copies the files that git knows or would add, as they are now. The settings in `.cargo` hold in the target folder already,
@@ -50,10 +85,20 @@ fn copy(project: &Project, checkout: &Path) -> Result<()> {
     Ok(())
 }
 
-fn from_git(project: &Project, checkout: &Path, site: &Site) -> Result<()> {
+/// Installs from a checkout like the one that `cargo install --git` makes, in the dev profile to save time.
+fn from_git(project: &Project) -> Result<()> {
+    let folder = project.target.join("install");
+    if folder.exists() {
+        fs::remove_dir_all(&folder)?;
+    }
+    fs::create_dir_all(folder.join(".cargo"))?;
+    fs::write(folder.join(".cargo/config.toml"), fast_profile(project)?)?;
+    let mut site = pack::pack(project, pack::Kind::default(), Cargo::Inherit)?;
+    offline::add(&mut site);
+    let checkout = &folder.join("checkout");
+    copy(project, checkout)?;
     // By this file the build knows a checkout that `cargo install --git` made.
-    let mark = checkout.join(".cargo-ok");
-    fs::write(&mark, "")?;
+    fs::write(checkout.join(".cargo-ok"), "")?;
     // The page's build runs within the program's, which holds the lock of the target folder.
     let target = checkout.with_file_name("target");
     for built in ["debug", "wasm32-unknown-unknown/debug"] {
@@ -61,35 +106,13 @@ fn from_git(project: &Project, checkout: &Path, site: &Site) -> Result<()> {
             copy_built(&project.target.join(built).join(part), &target.join(built).join(part))?;
         }
     }
-    let program = install(project, checkout, &[("TERRARIUM_PAGE_TARGET", &target)])?;
-    fs::remove_file(mark)?;
+    let program = install(project, checkout, &target)?;
     // The program in the page is compiled once more; its other files are the same, but for its version in them.
     let is_same = |name: &str| name.starts_with("www/");
     // That build uses no Node.js, so it has no code lab.
-    let mut site = site.clone();
-    site.retain(|name, _| !name.starts_with(crate::lab::FOLDER));
-    shows_its_page(&program, &site, is_same)
-}
-
-fn from_package(project: &Project, checkout: &Path, site: &Site) -> Result<()> {
-    pack::write(site, &checkout.join("dist"))?;
-    let packages = checkout.with_file_name("packages");
-    let mut package = project.cargo(&["package", "--package=kafka-terrarium", "--allow-dirty", "--no-verify"]);
-    run(package.current_dir(checkout).env("CARGO_TARGET_DIR", &packages))?;
-    let files = fs::read_dir(packages.join("package"))?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
-    let package = files.iter().find(|path| path.extension().is_some_and(|extension| extension == "crate"));
-    let package = package.context("cargo package made no package")?;
-    // As new files: cargo gives all in a package one time long past, and what was built since would pass for theirs.
-    run(project.command("tar").arg("-xmzf").arg(package).arg("-C").arg(&packages))?;
-    let sources = packages.join(package.file_stem().context("a package has a name")?);
-    if sources.join("tests").exists() {
-        bail!("the package holds the tests: see `include` in Cargo.toml");
-    }
-    // It lies in the project's folder and is none of its members.
-    let manifest = fs::read_to_string(sources.join("Cargo.toml"))? + "\n[workspace]\n";
-    fs::write(sources.join("Cargo.toml"), manifest)?;
-    let program = install(project, &sources, &[])?;
-    shows_its_page(&program, site, |_| true)
+    site.retain(|name, _| !name.starts_with(lab::FOLDER));
+    shows_its_page(&program, &site, is_same)?;
+    fs::remove_dir_all(folder).context("cannot remove the test installation")
 }
 
 /// Copies what is built of other people's packages, with its times, by which cargo knows that it is up to date.
@@ -113,19 +136,21 @@ fn copy_built(from: &Path, to: &Path) -> Result<()> {
 }
 
 /// Installs the program from its sources; returns it.
-fn install(project: &Project, sources: &Path, variables: &[(&str, &PathBuf)]) -> Result<PathBuf> {
+fn install(project: &Project, sources: &Path, page_target: &Path) -> Result<PathBuf> {
     let root = sources.with_file_name("root");
     let mut install = project.cargo(&["install", "--debug", "--locked", "--force", "--no-track", "--path"]);
     install.arg(sources).arg("--root").arg(&root).current_dir(sources);
     // What the program depends on is built already, by the other parts.
-    install.env("CARGO_TARGET_DIR", &project.target).envs(variables.iter().copied());
+    install.env("CARGO_TARGET_DIR", &project.target).env("TERRARIUM_PAGE_TARGET", page_target);
     run(&mut install)?;
-    Ok(root.join("bin").join(format!("terrarium{}", std::env::consts::EXE_SUFFIX)))
+    Ok(root.join("bin").join(format!("terrarium{}", env::consts::EXE_SUFFIX)))
 }
 
 /// Starts `terrarium serve` and loads every file of the page from it; `is_same`: whether a file is as in `site`.
 fn shows_its_page(program: &Path, site: &Site, is_same: impl Fn(&str) -> bool) -> Result<()> {
-    let mut server = Command::new(program).args(["serve", "--port", "0"]).stdout(Stdio::piped()).spawn()?;
+    let mut serve = Command::new(program);
+    serve.args(["serve", "--port", "0"]).current_dir(program.parent().context("missing program folder")?);
+    let mut server = serve.stdout(Stdio::piped()).spawn()?;
     let compared = compare(&mut server, site, is_same);
     server.kill().context("ending the server")?;
     server.wait()?;
@@ -135,8 +160,13 @@ fn shows_its_page(program: &Path, site: &Site, is_same: impl Fn(&str) -> bool) -
 fn compare(server: &mut Child, site: &Site, is_same: impl Fn(&str) -> bool) -> Result<()> {
     let mut line = String::new();
     BufReader::new(server.stdout.take().context("it prints")?).read_line(&mut line)?;
-    let address = line.split("http://").nth(1).and_then(|rest| rest.split('/').next());
-    let address = address.with_context(|| format!("terrarium serve said {line:?}"))?;
+    fetch_all(&line, site, is_same)
+}
+
+/// Fetches every file of `site` from the server whose URL appears in `text`.
+fn fetch_all(text: &str, site: &Site, is_same: impl Fn(&str) -> bool) -> Result<()> {
+    let address = text.split("http://").nth(1).and_then(|rest| rest.split('/').next());
+    let address = address.with_context(|| format!("expected the server's URL, found {text:?}"))?;
     for (name, expected) in site {
         let mut stream = TcpStream::connect(address)?;
         write!(stream, "GET /{name} HTTP/1.1\r\nHost: {address}\r\n\r\n")?;
@@ -146,8 +176,42 @@ fn compare(server: &mut Child, site: &Site, is_same: impl Fn(&str) -> bool) -> R
         let kind = format!("Content-Type: {}\r\n", http::media_type(name));
         let is_there = head.starts_with("HTTP/1.1 200") && head.contains(&kind);
         if !is_there || is_same(name) && !answer.ends_with(expected) {
-            bail!("terrarium serve does not answer {name} as it was built");
+            bail!("{name} is missing from the served page or differs from the build");
         }
     }
     Ok(())
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+    use std::os::unix::fs::PermissionsExt as _;
+
+    #[test]
+    fn archives_are_unpacked_and_compared_with_the_page() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let folder = env::temp_dir().join(format!("terrarium-dist-test-{}", process::id()));
+        fs::create_dir_all(&folder).unwrap();
+        let files = ["index.html", "page.wasm", "lab/panel.js"];
+        let page: Site = files.map(|name| (name.to_owned(), name.into())).into();
+        // The stand-in for `terrarium serve` prints the URL of a server in this process.
+        let url = server::start(server::listen(0).unwrap(), Live::new(page.clone(), false)).unwrap();
+        let program = folder.join("terrarium");
+        fs::write(&program, format!("#!/bin/sh\necho Kafka Terrarium is on {url}\n")).unwrap();
+        fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+        let check = |page: &Site, archived: &Site| {
+            let archives = dist::write(root, archived, &program, &folder.join("dist")).unwrap();
+            assert_eq!(fs::read_dir(folder.join("dist")).unwrap().count(), 2, "only the archives are left");
+            check_archives(&archives, page).map_err(|error| format!("{error:#}"))
+        };
+
+        assert_eq!(check(&page, &page), Ok(()));
+        let mut changed = page.clone();
+        changed.insert("page.wasm".to_owned(), b"newer".to_vec());
+        assert!(check(&changed, &page).unwrap_err().starts_with("the site archive: page.wasm"));
+        assert!(check(&changed, &changed).unwrap_err().starts_with("the binary archive: page.wasm"));
+        changed.remove("lab/panel.js");
+        assert!(check(&changed, &changed).unwrap_err().starts_with("missing code lab"));
+        fs::remove_dir_all(folder).unwrap();
+    }
 }

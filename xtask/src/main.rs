@@ -15,11 +15,14 @@ mod bindgen;
 mod browser;
 mod clients;
 mod css;
+mod dist;
+mod firefox;
 mod html;
 #[path = "../../src/cli/http.rs"]
 mod http;
 mod install;
 mod lab;
+mod lint;
 mod offline;
 mod one_file;
 mod pack;
@@ -52,6 +55,7 @@ Usage: cargo xtask COMMAND
                                           build: --without-node leaves out what needs Node.js: the code lab, wasm-opt, the sizes;
                                           --one-file adds the whole page as one file that needs no server;
                                           --scorm adds the course for a learning platform
+  dist                                    write the release archives to target/dist/: the static site and the binary
   test [--full] [--only PART]             run the checks and print one table; --full adds the slow parts, all seeds,
                                           and all client combinations; with --require-all, a skipped part fails
   swarm [--seeds N] [--from S] [--jobs J] explore random clusters, loads and faults under all laws
@@ -86,6 +90,10 @@ fn command() -> Result<bool> {
     match name.as_str() {
         "serve" => serve::run(&Project::find()?, serve::Options::read(&mut arguments)?).map(|()| true),
         "build" => build(&Project::find()?, &mut arguments).map(|()| true),
+        "dist" => {
+            no_more(&mut arguments)?;
+            dist::run_all(&Project::find()?).map(|()| true)
+        }
         "test" => Ok(test::run_all(&Project::find()?, &test::Options::read(&mut arguments)?)),
         "swarm" => swarm::run_all(&Project::find()?, &swarm::Options::read(&mut arguments)?),
         "clients" => clients::run_all(&Project::find()?, &clients::Options::read(&mut arguments)?),

@@ -24,7 +24,7 @@ pub fn wasm_target(project: &Project) -> Result<()> {
     })
 }
 
-/// The npm packages of package-lock.json: wasm-opt and the driver of the browser's tests.
+/// The npm packages in package-lock.json: wasm-opt, the browser drivers, and the JavaScript checkers.
 pub fn npm_packages(project: &Project) -> Result<()> {
     npm_packages_in(project, ".")
 }

@@ -5,8 +5,11 @@
 
 use crate::browser;
 use crate::clients;
+use crate::dist;
+use crate::firefox;
 use crate::install;
 use crate::lab;
+use crate::lint;
 use crate::pack::{self, Cargo};
 use crate::project::{Project, WEB_FEATURES};
 use crate::report::{self, Outcome, Row};
@@ -43,12 +46,13 @@ type Check = fn(&Project, Tier) -> Result<Outcome>;
 type Part = (&'static str, Check);
 
 /// In the order they begin.
-const PARTS: [Part; 14] = [
+const PARTS: [Part; 17] = [
     ("format", |project, _| format(project)),
     ("clippy", |project, _| clippy(project)),
     ("clippy-wasm", |project, _| clippy_wasm(project)),
     ("core", core),
     ("lab", |project, _| lab::part(project)),
+    ("lint", |project, _| lint::part(project)),
     ("rust", rust),
     ("swarm", swarm::part),
     ("docs", |project, _| docs(project)),
@@ -56,12 +60,14 @@ const PARTS: [Part; 14] = [
     ("determinism", determinism),
     ("clients", clients::part),
     ("browser", |project, _| browser::part(project)),
+    ("firefox", |project, _| firefox::part(project)),
+    ("release", |project, _| release(project)),
     ("install", |project, _| install::part(project)),
     ("deny", |project, _| deny(project)),
 ];
 
-/// The parts that run only in the full tier or with `--only`, because each compiles the library again.
-const FULL_TIER_ONLY: [&str; 2] = ["docs", "install"];
+/// The parts that run only in the full tier or with `--only`, because each needs another build or another browser.
+const FULL_TIER_ONLY: [&str; 4] = ["docs", "firefox", "release", "install"];
 
 /// The parts that only read the sources. In a whole run they go on in the background, while the others wait for clients
 /// and the browser.
@@ -274,6 +280,15 @@ fn docs(project: &Project) -> Result<Outcome> {
 
 fn wasm(project: &Project) -> Result<Outcome> {
     sizes::hold(&pack::pack(project, pack::Kind::default(), Cargo::Inherit)?)?;
+    Ok(passed())
+}
+
+/// Checks the release page against its size budget. The `install` part reuses the compiled and optimized wasm files.
+fn release(project: &Project) -> Result<Outcome> {
+    if let Some(skipped) = node_is_missing(project) {
+        return Ok(skipped);
+    }
+    sizes::print(&dist::page(project)?, true)?;
     Ok(passed())
 }
 

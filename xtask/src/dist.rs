@@ -1,0 +1,89 @@
+//! `cargo xtask dist`: builds the release archives, one with the static site and one with the `terrarium` binary.
+
+use crate::offline;
+use crate::pack::{self, Cargo, Site};
+use crate::project::Project;
+use crate::steps::{run, step};
+use anyhow::{Context, Result};
+use std::env::consts::{ARCH, OS};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// The files that both archives include.
+pub const DOCUMENTS: [&str; 3] = ["LICENSE", "NOTICE", "README.md"];
+
+/// Each archive contains one folder, whose name is the archive's without this extension.
+pub const EXTENSION: &str = ".tar.gz";
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The paths of the release archives.
+pub struct Archives {
+    /// The page, for any static web host.
+    pub site: PathBuf,
+    /// The `terrarium` binary for this platform, with the page inside.
+    pub binary: PathBuf,
+}
+
+/// Builds both archives and prints their paths and sizes.
+pub fn run_all(project: &Project) -> Result<()> {
+    let Archives { site, binary } = archives(project, &page(project)?)?;
+    for path in [site, binary] {
+        println!("{} ({:.1} MB)", path.display(), fs::metadata(&path)?.len() as f64 / 1e6);
+    }
+    Ok(())
+}
+
+/// Builds the release page, including the code lab and the service worker.
+pub fn page(project: &Project) -> Result<Site> {
+    let mut site = pack::pack(project, pack::Kind { release: true, ..pack::Kind::default() }, Cargo::Inherit)?;
+    offline::add(&mut site);
+    Ok(site)
+}
+
+/// Builds the release binary with `page` inside, and writes both archives to `target/dist`.
+pub fn archives(project: &Project, page: &Site) -> Result<Archives> {
+    let folder = project.target.join("dist-page");
+    // Rewriting an unchanged page would make cargo rebuild the binary, which takes minutes.
+    let mut previous = Site::new();
+    if pack::add_folder(&mut previous, &folder, "").is_err() || previous != *page {
+        pack::write(page, &folder)?;
+    }
+    step("building the release binary", || {
+        // build.rs embeds the folder that this variable names.
+        run(project.cargo(&["build", "--release", "--locked", "--bin=terrarium"]).env("TERRARIUM_PAGE", &folder))
+    })?;
+    write(&project.root, page, &project.terrarium("release"), &project.target.join("dist"))
+}
+
+/// Replaces the contents of `out` with the two archives. The [`DOCUMENTS`] come from `root`.
+pub fn write(root: &Path, page: &Site, program: &Path, out: &Path) -> Result<Archives> {
+    if out.exists() {
+        fs::remove_dir_all(out)?;
+    }
+    let site = format!("kafka-terrarium-{VERSION}-site");
+    pack::write(page, &out.join(&site))?;
+    let binary = format!("kafka-terrarium-{VERSION}-{ARCH}-{OS}");
+    fs::create_dir_all(out.join(&binary))?;
+    copy_into(program, &out.join(&binary))?;
+    Ok(Archives { site: archive(root, out, &site)?, binary: archive(root, out, &binary)? })
+}
+
+/// Adds the documents to the folder `name` in `out`, and replaces that folder with its archive.
+fn archive(root: &Path, out: &Path, name: &str) -> Result<PathBuf> {
+    for document in DOCUMENTS {
+        copy_into(&root.join(document), &out.join(name))?;
+    }
+    let file = format!("{name}{EXTENSION}");
+    // COPYFILE_DISABLE stops tar on macOS from adding `._` metadata files.
+    run(Command::new("tar").args(["-czf", &file, name]).current_dir(out).env("COPYFILE_DISABLE", "1"))?;
+    fs::remove_dir_all(out.join(name))?;
+    Ok(out.join(file))
+}
+
+fn copy_into(file: &Path, folder: &Path) -> Result<()> {
+    let name = file.file_name().context("missing file name")?;
+    fs::copy(file, folder.join(name)).with_context(|| format!("cannot copy {}", file.display()))?;
+    Ok(())
+}

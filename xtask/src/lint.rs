@@ -1,0 +1,61 @@
+//! The `lint` test part: lints JavaScript and Python files, and type-checks those that aren't tests.
+//!
+//! Each tool finds its own files, so new files are covered automatically. The config files at the top level list the
+//! exceptions: `oxlint.json`, `tsconfig.json`, `ruff.toml`, and `ty.toml`.
+
+use crate::clients::{once, python, python_of};
+use crate::project::Project;
+use crate::report::Outcome;
+use crate::steps::run;
+use crate::{setup, test};
+use anyhow::{Context, Result, ensure};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// The Python linter and type checker. The JavaScript tools are pinned in package.json.
+const PYTHON_TOOLS: [&str; 2] = ["ruff==0.17.8", "ty==1.5.0"];
+
+/// Runs all four tools even if one fails, so that a single run shows every finding.
+pub fn part(project: &Project) -> Result<Outcome> {
+    if let Some(skipped) = test::node_is_missing(project) {
+        return Ok(skipped);
+    }
+    let Ok(python) = python() else {
+        return Ok(Outcome::Skipped("install Python 3.9 or later (Debian: python3 and python3-venv)".into()));
+    };
+    setup::npm_packages(project)?;
+    let venv_python = install_python_tools(project, &python)?;
+    let python_tool = |arguments: &[&str]| {
+        let mut command = Command::new(&venv_python);
+        command.arg("-m").args(arguments).current_dir(&project.root);
+        command
+    };
+    let checks = [
+        ("oxlint", project.npm(&["run", "--silent", "lint"])),
+        ("tsc", project.npm(&["run", "--silent", "typecheck"])),
+        ("ruff", python_tool(&["ruff", "check", "--no-cache", "--quiet"])),
+        ("ty", python_tool(&["ty", "check"])),
+    ];
+    let mut failed = Vec::new();
+    for (name, mut check) in checks {
+        if let Err(error) = run(&mut check) {
+            println!("{error:#}");
+            failed.push(name);
+        }
+    }
+    ensure!(failed.is_empty(), "{} failed: see the part's output", failed.join(", "));
+    Ok(test::passed())
+}
+
+/// Installs the Python tools in a virtual environment, and returns its interpreter.
+fn install_python_tools(project: &Project, python: &Path) -> Result<PathBuf> {
+    let venv = project.target.join("tools/lint");
+    once(&venv, &PYTHON_TOOLS.join(" "), || {
+        run(Command::new(python).args(["-m", "venv", "--clear"]).arg(&venv))
+            .context("cannot create a Python virtual environment (Debian: python3-venv)")?;
+        let mut pip = Command::new(python_of(&venv));
+        pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--only-binary=:all:"]);
+        run(pip.args(PYTHON_TOOLS))
+    })?;
+    Ok(python_of(&venv))
+}
