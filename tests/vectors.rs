@@ -10,7 +10,7 @@
 mod assignors;
 #[path = "vectors/cli/mod.rs"]
 mod cli;
-#[path = "client_lab/mod.rs"]
+#[path = "../crates/clients/tests/it/client_lab/mod.rs"]
 mod client_lab;
 #[path = "vectors/consumer_traces.rs"]
 mod consumer_traces;
@@ -21,7 +21,7 @@ mod group;
 #[path = "vectors/jepsen.rs"]
 mod jepsen;
 #[expect(dead_code, reason = "the consumer's tests use all of it")]
-#[path = "consumer/lab.rs"]
+#[path = "../crates/clients/tests/it/consumer/lab.rs"]
 mod lab;
 #[path = "vectors/producer.rs"]
 mod producer;

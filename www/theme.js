@@ -13,5 +13,7 @@
   }
   theme = new URLSearchParams(location.search).get("theme") ?? theme;
   const dark = theme ? theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches;
+  // The prerendered course list is hidden when the URL opens something else.
+  document.documentElement.toggleAttribute("data-deep-link", !["", "?course"].includes(location.search + location.hash));
   document.documentElement.dataset.theme = dark ? "dark" : "light";
 }

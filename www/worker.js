@@ -1,9 +1,9 @@
-// The worker, which owns the world. It runs the page's own wasm module, which arrives as the first message. Its other files
-// come from the version that the page requests in the URL.
-const module = new Promise((resolve) => addEventListener("message", ({ data }) => resolve(data), { once: true }));
-const { default: init } = await import(`../web.js${location.search}`);
+// The worker, which runs the engine. The page downloads and compiles the engine's wasm once, and sends it as the first message.
+// Under Trunk that message is empty, and `init` downloads the file. The query string is the version of the page's files.
+const module = new Promise((resolve) => addEventListener("message", ({ data }) => resolve(data ?? undefined), { once: true }));
+const { default: init } = await import(`../engine.js${location.search}`);
 
-// The runtime of the code lab's programs, for src/web/worker/programs.rs.
+// The runtime of the code lab's programs, for src/worker/programs.rs.
 globalThis.loadLab = async () => (await import(`../lab/host.js${location.search}`)).open();
 
 await init({ module_or_path: await module });

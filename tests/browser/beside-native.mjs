@@ -73,7 +73,7 @@ async function compare(page, scenario) {
 for (const scenario of SCENARIOS) {
   await withPage(
     async (page) => {
-      await start(page, WORKER(new URL("/web.js", page.url()).href));
+      await start(page, WORKER(new URL("/engine.js", page.url()).href));
       await compare(page, scenario);
     },
     { path: "www/page.css", allow: [/favicon/] },

@@ -70,6 +70,8 @@ export async function withPage(check, { path = "", front = false, allow = [], ..
     const address = new URL(path, url);
     if (!address.search && !front) address.search = "?sandbox";
     await page.goto(address.href);
+    // Until the app has replaced the static HTML, nothing listens for clicks, keys, or drops.
+    await page.locator(".arriving").waitFor({ state: "detached" });
     await check(page);
     assert.deepEqual(complaints, [], "the page complained");
   } finally {

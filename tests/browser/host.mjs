@@ -22,7 +22,7 @@ function next(files, remark) {
   const out = new Map(files);
   const text = (name) => out.get(name).toString();
   let worker = text("sw.js");
-  for (const name of ["web.js", "www/page.css"]) {
+  for (const name of ["page.js", "www/page.css"]) {
     const integrity = (bytes) => `sha256-${createHash("sha256").update(bytes).digest("base64")}`;
     const bytes = Buffer.from(`${text(name)}\n/* ${remark} */\n`);
     worker = worker.replace(integrity(out.get(name)), integrity(bytes));

@@ -1,29 +1,76 @@
-// The page can be read before its program has arrived, and that costs little.
+// What can be read and done while the two wasm files are still downloading.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened } from "./terrarium.mjs";
+import { drop, opened } from "./terrarium.mjs";
 
-/** What may arrive before the first text, as it is: a host packs it to a third. */
+/** The most that may arrive before the first text, uncompressed. */
 const MOST = 100_000;
 
-test("the first text is there without the program, in less than 100 kB", () =>
-  withPage(async (page) => {
-    let arrive;
-    const arrived = new Promise((resolve) => (arrive = resolve));
-    await page.route(/web(_bg)?\.(js|wasm)/, async (route) => {
-      await arrived;
-      await route.continue();
-    });
-    const sizes = [];
-    page.on("response", (response) => sizes.push(response.body().then((body) => body.length, () => 0)));
-    await page.reload({ waitUntil: "commit" });
-    await page.getByRole("heading", { name: "A Kafka cluster that you can watch" }).waitFor();
-    await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
-    const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
-    assert.ok(bytes > 10_000 && bytes < MOST, `${bytes} bytes`);
-    arrive();
-    await opened(page);
-    assert.equal(await page.locator(".arriving").count(), 0, "the program takes the page over");
-  }));
+/** Holds back the files that match until the returned function is called. */
+async function holdBack(page, files) {
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  await page.route(files, async (route) => {
+    await released;
+    await route.continue();
+  });
+  return release;
+}
+
+test("the course list is readable without any wasm, in less than 100 kB", () =>
+  withPage(
+    async (page) => {
+      const lessons = await page.locator(".modules li").count();
+      const release = await holdBack(page, /page(_bg)?\.(js|wasm)/);
+      const sizes = [];
+      page.on("response", (response) => sizes.push(response.body().then((body) => body.length, () => 0)));
+      await page.reload({ waitUntil: "commit" });
+      await page.getByRole("heading", { name: "A Kafka cluster that you can watch" }).waitFor();
+      await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
+      assert.equal(await page.getByRole("navigation", { name: "Lessons" }).getByRole("link").count(), lessons);
+      const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
+      assert.ok(bytes > 10_000 && bytes < MOST, `${bytes} bytes`);
+      release();
+      await opened(page);
+      assert.equal(await page.locator(".arriving").count(), 0, "the app replaces the static HTML");
+    },
+    { front: true },
+  ));
+
+test("a lesson's text is readable before the page's wasm, and stays until the engine runs it", () =>
+  withPage(
+    async (page) => {
+      await page.locator(".lesson-picture").waitFor();
+      const title = await page.locator(".lesson-body h1").innerText();
+      const text = await page.locator(".lesson-body .text").first().innerText();
+      const [releasePage, releaseEngine] = [await holdBack(page, /page_bg/), await holdBack(page, /engine_bg/)];
+      await page.goto(new URL("lesson-1.1.html", page.url()).href, { waitUntil: "commit" });
+      await page.locator(".arriving").getByText(text).waitFor();
+      assert.equal(await page.title(), `${title} · Kafka Terrarium`);
+      releasePage();
+      await page.locator(".lesson-body").getByText(text).waitFor();
+      assert.equal(await page.locator(".lesson-picture").count(), 0);
+      assert.equal(new URL(page.url()).search, "?lesson=1.1");
+      releaseEngine();
+      await page.locator(".lesson-picture").waitFor();
+    },
+    { path: "?lesson=1.1" },
+  ));
+
+test("a file that is dropped before the engine has arrived opens when it does", () =>
+  withPage(
+    async (page) => {
+      const release = await holdBack(page, /engine_bg/);
+      await page.reload();
+      await page.getByRole("button", { name: "Open the sandbox" }).waitFor();
+      await drop(page, "compose.yml", readFileSync(new URL("../config/files/mistakes.yml", import.meta.url), "utf8"));
+      await page.getByRole("dialog").waitFor();
+      release();
+      await page.getByRole("heading", { name: "6 warnings" }).waitFor();
+      await page.locator(".scen", { hasText: "compose.yml" }).waitFor();
+    },
+    { front: true },
+  ));

@@ -24,7 +24,7 @@ const ready = (page) => page.evaluate(() => navigator.serviceWorker.ready.then((
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
 const producers = async (page) => (await state(page)).scene.producers.map((p) => p.name);
 /** What the page's program ends with, as the page gets it. */
-const remark = (page) => page.evaluate(async () => (await (await fetch("web.js")).text()).slice(-40));
+const remark = (page) => page.evaluate(async () => (await (await fetch("page.js")).text()).slice(-40));
 
 /** Waits for what a new version's service worker comes to. */
 const update = (page) =>
@@ -116,9 +116,9 @@ test("a handed-over wasm file that doesn't match the build is not cached", optio
     server.release("second");
     const next = await page.evaluate(async () => /const VERSION = "(\w+)"/.exec(await (await fetch("sw.js", { cache: "reload" })).text())[1]);
     const name = `terrarium / ${next}`;
-    await page.evaluate(async (it) => (await caches.open(`${it} downloaded`)).put("./web_bg.wasm", new Response("damaged")), name);
+    await page.evaluate(async (it) => (await caches.open(`${it} downloaded`)).put("./engine_bg.wasm", new Response("damaged")), name);
     assert.equal(await update(page), "installed");
-    const isValid = async (cacheName) => WebAssembly.validate(await (await caches.match("./web_bg.wasm", { cacheName })).arrayBuffer());
+    const isValid = async (cacheName) => WebAssembly.validate(await (await caches.match("./engine_bg.wasm", { cacheName })).arrayBuffer());
     assert.equal(await page.evaluate(isValid, name), true);
   }));
 
@@ -126,15 +126,24 @@ test("the page shows how much is downloaded, and says so if the download fails",
   withHost(
     async (page, server) => {
       await opened(page);
-      const resume = server.stall("web_bg.wasm");
+      let resume = server.stall("page_bg.wasm");
       await page.reload({ waitUntil: "commit" });
-      await page.getByText("Downloading the simulator…").waitFor();
       await page.locator(".download", { hasText: /^(49|50)%$/ }).waitFor();
       resume();
       await opened(page);
-      server.breaks("web_bg.wasm");
+
+      resume = server.stall("engine_bg.wasm");
+      await page.reload();
+      await page.getByText("Downloading the simulator…").waitFor();
+      resume();
+      await opened(page);
+
+      server.breaks("engine_bg.wasm");
       await page.reload();
       await page.getByText("Cannot load the simulator (HTTP 503).").waitFor();
+      server.breaks("page_bg.wasm");
+      await page.reload();
+      await page.getByText("Cannot load the page (HTTP 503).").waitFor();
     },
     { caching: "no-store", serviceWorkers: "block", allow: [/503/] },
   ));
@@ -147,7 +156,7 @@ test("a version whose files are not all there yet is not taken, and the old one 
       const old = await version(page);
       const kept = () => page.evaluate(async () => (await (await caches.open((await caches.keys())[0])).keys()).length);
       const files = await kept();
-      server.release("second", ["web.js"]);
+      server.release("second", ["page.js"]);
       assert.equal(await update(page), "redundant", "a file is still the old one");
       server.release("third");
       server.breaks("www/page.css");
@@ -264,3 +273,19 @@ test("its manifest says what is installed, and names an icon that is there", () 
     assert.deepEqual(icons, [200]);
     assert.equal(new URL(scope).pathname, new URL(page.url()).pathname);
   }));
+
+test("a shared lesson has a static page, which also opens offline", options, () =>
+  withHost(
+    async (page, server) => {
+      await page.getByRole("button", { name: /^Start lesson 1/ }).click();
+      await page.locator(".lesson-picture").waitFor();
+      await page.getByRole("button", { name: "Share" }).click();
+      const link = await page.getByRole("dialog").getByRole("textbox").inputValue();
+      assert.equal(link, `${server.url}/lesson-1.1.html`);
+      await ready(page);
+      await page.context().setOffline(true);
+      await page.goto(link);
+      await page.locator(".lesson-picture").waitFor();
+    },
+    { front: true, allow: [/ERR_INTERNET_DISCONNECTED \(\S*(webmanifest|icon\S*|sw\.js)/] },
+  ));

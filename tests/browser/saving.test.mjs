@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, paused, pausedAfter, state } from "./terrarium.mjs";
+import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 test("a page that is loaded again finds the same session", () =>
   withPage(async (page) => {
@@ -40,12 +40,7 @@ test("a session that plays is saved by itself", () =>
 
 test("a browser that refuses storage: the session lives, and the page says how long", () =>
   withPage(async (page) => {
-    await page.route("**/www/worker.js", (route) =>
-      route.fulfill({
-        contentType: "text/javascript",
-        body: "import init from '../web.js'; Object.defineProperty(self, 'indexedDB', { value: undefined }); await init();",
-      }),
-    );
+    await workerWith(page, "Object.defineProperty(self, 'indexedDB', { value: undefined })");
     await page.reload();
     await opened(page);
     await page.getByText("This browser refuses storage: the session lives until the tab closes.").waitFor();
@@ -184,14 +179,7 @@ test("a worker that dies without a word is noticed, and another goes on from wha
 test("a browser without room for the session says so, in the bar and in the list of sessions", () =>
   withPage(
     async (page) => {
-      await page.route("**/www/worker.js", (route) =>
-        route.fulfill({
-          contentType: "text/javascript",
-          body: `import init from '../web.js';
-            IDBObjectStore.prototype.put = () => { throw new DOMException("full", "QuotaExceededError"); };
-            await init();`,
-        }),
-      );
+      await workerWith(page, 'IDBObjectStore.prototype.put = () => { throw new DOMException("full", "QuotaExceededError"); }');
       await page.reload();
       await pausedAfter(page, 1);
       assert.equal(await page.evaluate(() => window.terrarium.save()), false);

@@ -14,10 +14,10 @@ test("the page loads and draws", () =>
 test("the worker's files are where the page looks for them", () =>
   withPage(async (page) => {
     const loader = await page.evaluate(async () => (await fetch("www/worker.js")).text());
-    assert.match(loader, /web\.js/);
+    assert.match(loader, /engine\.js/);
     const types = await page.evaluate(async () =>
       Promise.all(
-        ["web.js", "web_bg.wasm"].map(async (name) => (await fetch(name)).headers.get("content-type").split(";")[0]),
+        ["engine.js", "engine_bg.wasm"].map(async (name) => (await fetch(name)).headers.get("content-type").split(";")[0]),
       ),
     );
     assert.deepEqual(types, ["text/javascript", "application/wasm"]);

@@ -4,13 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { opened, paused, pausedAfter, state } from "./terrarium.mjs";
-
-/** The program of the page's worker, with a few lines before it. */
-const workerWith = (page, lines) =>
-  page.route("**/www/worker.js", (route) =>
-    route.fulfill({ contentType: "text/javascript", body: `import init from '../web.js'; ${lines}; await init();` }),
-  );
+import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
 const save = (page) => page.evaluate(() => window.terrarium.save());

@@ -92,3 +92,10 @@ export const paste = (page, text) =>
     clipboardData.setData("text/plain", content);
     document.activeElement.dispatchEvent(new ClipboardEvent("paste", { clipboardData, bubbles: true, cancelable: true }));
   }, text);
+
+/** Runs `lines` of JavaScript in every worker that starts from now on, before the engine does. */
+export const workerWith = (page, lines) =>
+  page.route("**/www/worker.js", async (route) => {
+    const body = `${lines};\n${await (await route.fetch()).text()}`;
+    await route.fulfill({ contentType: "text/javascript", body });
+  });

@@ -2,6 +2,7 @@
 //! same elements, as far as the project uses them, so that `trunk serve` and `cargo xtask serve` cannot disagree.
 
 use crate::pack::Site;
+use crate::project::{ENGINE_BIN, PAGE_BIN};
 use anyhow::{Context, Result, bail};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -9,7 +10,7 @@ use std::ops::Range;
 /// What one `<link data-trunk>` asks for.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Directive {
-    /// The wasm binary of this package, and wasm-opt's arguments for a release.
+    /// A wasm binary, and wasm-opt's arguments for a release.
     Rust { bin: String, wasm_opt: Vec<String> },
     /// A folder, copied under its own name.
     CopyDir(String),
@@ -58,16 +59,15 @@ pub fn directives(html: &str) -> Result<Vec<(Range<usize>, Directive)>> {
     tags(html)?.into_iter().filter(is_directive).map(read).collect()
 }
 
-/// The page as the browser gets it: the binary's element becomes the script that starts it, the others go.
-/// `site` must already have the binary's files.
+/// The page as the browser gets it: the script that starts the binaries replaces the directives. `site` must already have the
+/// binaries' files.
 pub fn transform(html: &str, site: &Site) -> Result<String> {
     let mut page = String::with_capacity(html.len());
     let mut at = 0;
     for (place, directive) in directives(html)? {
         page.push_str(&html[at..place.start]);
-        if let Directive::Rust { bin, .. } = directive {
-            let wasm = site.get(&format!("{bin}_bg.wasm")).with_context(|| format!("missing {bin}_bg.wasm"))?;
-            page.push_str(&start_script(&bin, wasm.len()));
+        if matches!(directive, Directive::Rust { bin, .. } if bin == PAGE_BIN) {
+            page.push_str(&start_script(site)?);
         }
         at = place.end;
     }
@@ -75,10 +75,18 @@ pub fn transform(html: &str, site: &Site) -> Result<String> {
     Ok(page)
 }
 
-/// The script that downloads and starts the page's binary, whose wasm file has `bytes` bytes.
-fn start_script(bin: &str, bytes: usize) -> String {
-    let script = include_str!("start.js").replace("BIN", bin).replace("WASM_BYTES", &bytes.to_string());
-    format!("<link rel=\"modulepreload\" href=\"./{bin}.js\">\n    <script type=\"module\">\n{script}</script>")
+/// The script that downloads both wasm files and starts the page.
+fn start_script(site: &Site) -> Result<String> {
+    let wasm = |bin: &str| -> Result<String> {
+        let bytes = site.get(&format!("{bin}_bg.wasm")).with_context(|| format!("missing {bin}_bg.wasm"))?.len();
+        Ok(format!("url: \"./{bin}_bg.wasm\", bytes: {bytes}"))
+    };
+    let script = include_str!("start.js")
+        .replacen(r#"script: "", url: "", bytes: 0"#, &format!("script: \"./{PAGE_BIN}.js\", {}", wasm(PAGE_BIN)?), 1)
+        .replacen(r#"url: "", bytes: 0"#, &wasm(ENGINE_BIN)?, 1);
+    Ok(format!(
+        "<link rel=\"modulepreload\" href=\"./{PAGE_BIN}.js\">\n    <script type=\"module\">\n{script}</script>"
+    ))
 }
 
 /// Puts a script at the end of the page's body.
@@ -138,20 +146,27 @@ mod tests {
     const PAGE: &str = r#"<head>
 <!-- <link data-trunk rel="nonsense"> -->
 <link rel="icon" href="www/icon.svg">
-<link data-trunk rel="rust" data-bin="web" data-wasm-opt="3" data-wasm-opt-params="-a  --b=1"/>
+<link data-trunk rel="rust" data-bin="page" data-wasm-opt="3" data-wasm-opt-params="-a  --b=1"/>
 <link data-trunk rel="copy-dir" href="www"></head><body></body>"#;
 
     #[test]
     fn directives_are_found_outside_comments() {
         let found: Vec<_> = directives(PAGE).unwrap().into_iter().map(|(_, directive)| directive).collect();
-        let rust = Directive::Rust { bin: "web".into(), wasm_opt: ["-O3", "-a", "--b=1"].map(str::to_owned).into() };
+        let rust = Directive::Rust { bin: "page".into(), wasm_opt: ["-O3", "-a", "--b=1"].map(str::to_owned).into() };
         assert_eq!(found, [rust, Directive::CopyDir("www".into())]);
     }
 
     #[test]
     fn the_page_starts_its_binary_and_keeps_the_rest() {
-        let page = transform(PAGE, &Site::from([("web_bg.wasm".to_owned(), vec![0; 123])])).unwrap();
-        assert!(page.contains(r#"import("./web.js")"#) && page.contains("max: 123,"), "{page}");
+        let page = transform(
+            PAGE,
+            &[("page_bg.wasm", 123), ("engine_bg.wasm", 456)]
+                .map(|(name, size)| (name.to_owned(), vec![0; size]))
+                .into(),
+        )
+        .unwrap();
+        assert!(page.contains(r#"PAGE = { script: "./page.js", url: "./page_bg.wasm", bytes: 123 }"#), "{page}");
+        assert!(page.contains(r#"ENGINE = { url: "./engine_bg.wasm", bytes: 456 }"#), "{page}");
         assert!(page.contains(r#"<link rel="icon" href="www/icon.svg">"#));
         assert!(!page.contains(r#"<link data-trunk rel="rust""#));
         assert!(page.ends_with("</head><body></body>"));

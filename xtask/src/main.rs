@@ -25,7 +25,10 @@ mod lab;
 mod lint;
 mod offline;
 mod one_file;
+#[path = "../../crates/course/src/outline.rs"]
+mod outline;
 mod pack;
+mod prerender;
 mod project;
 mod records;
 mod report;
@@ -61,7 +64,7 @@ Usage: cargo xtask COMMAND
   swarm [--seeds N] [--from S] [--jobs J] explore random clusters, loads and faults under all laws
   clients [--client C] [--scenario S]     run real Kafka clients against the gateway
   clients --suites[=NAME]                 run the clients' own tests against it
-  clients --stories                       play recorded stories of a real cluster with Kafka's own clients
+  clients --recordings                    play recorded stories of a real cluster with Kafka's own clients
   clients --bench                         time one of them beside a real broker
   bench                                   run the benchmarks, native and in WebAssembly, and print sizes
   records                                 write the records in crates/protocol/src/wire from Kafka's schemas

@@ -12,7 +12,7 @@ const PAGE = [FOLDER, `${FOLDER}index.html`];
 const PATHS = new Set(FILES.map(([name]) => new URL(name, location).pathname));
 /** The code lab's files are fetched, and kept, only when somebody opens it. */
 const isOfLab = (name) => name.startsWith("./lab/");
-/** The cache in which the page leaves the wasm file that it downloaded. See register.js. */
+/** The cache in which the page leaves the wasm files that it downloaded. See register.js. */
 const DOWNLOADED = `${NAME} downloaded`;
 
 /**
@@ -100,6 +100,12 @@ self.addEventListener("message", (event) => event.data === "take over" && self.s
 self.addEventListener("fetch", (event) => {
   const { origin, pathname } = new URL(event.request.url);
   const isPage = PAGE.includes(pathname);
+  // The static pages of lessons aren't cached. With everything else in the cache, the main page opens the lesson right away.
+  const lesson = pathname.slice(FOLDER.length).match(/^lesson-([\d.]+)\.html$/)?.[1];
+  if (lesson && origin === location.origin && pathname.startsWith(FOLDER)) {
+    const rest = new URL(event.request.url).search.replace("?", "&");
+    return event.respondWith(Response.redirect(`./?lesson=${lesson}${rest}`));
+  }
   // Nothing else is answered here: a folder below this one may hold another version of the page.
   const isOurs = event.request.method === "GET" && origin === location.origin && (isPage || PATHS.has(pathname));
   if (isOurs) event.respondWith(answer(event.request, isPage));

@@ -3,6 +3,7 @@
 //! stale.
 
 use crate::pack::Site;
+use crate::prerender;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use sha2::{Digest as _, Sha256};
@@ -10,15 +11,17 @@ use sha2::{Digest as _, Sha256};
 const WORKER: &str = include_str!("offline.js");
 const REGISTER: &str = include_str!("register.js");
 
-/// Adds the service worker to a page whose files are all there, and to its index.html the script that registers it.
+/// Adds the service worker to a page whose files are all there, and to its HTML files the script that registers it.
 pub fn add(site: &mut Site) {
     let version = format!("{:016x}", version(site));
-    let html = site.get("index.html").map(|html| String::from_utf8_lossy(html).into_owned()).unwrap_or_default();
-    let html = versioned(&html, site, &version);
     let head = format!(
         "  <meta name=\"version\" content=\"{version}\">\n    <script src=\"./offline.js\" defer></script>\n  </head>"
     );
-    site.insert("index.html".to_owned(), html.replacen("</head>", &head, 1).into_bytes());
+    let pages: Vec<String> = site.keys().filter(|name| prerender::is_page(name)).cloned().collect();
+    for name in pages {
+        let html = versioned(&String::from_utf8_lossy(&site[&name]), site, &version);
+        site.insert(name, html.replacen("</head>", &head, 1).into_bytes());
+    }
     site.insert("offline.js".to_owned(), REGISTER.into());
     site.insert("sw.js".to_owned(), worker(site, &version).into_bytes());
 }
@@ -26,7 +29,7 @@ pub fn add(site: &mut Site) {
 /// The page with its version in the address of every file that it names. A browser that has no service worker, as for a page
 /// without https, never mixes two versions then.
 fn versioned(html: &str, site: &Site, version: &str) -> String {
-    site.keys().fold(html.to_owned(), |html, name| {
+    site.keys().filter(|name| !prerender::is_page(name)).fold(html.to_owned(), |html, name| {
         let html = html.replace(&format!("\"./{name}\""), &format!("\"./{name}?v={version}\""));
         html.replace(&format!("\"{name}\""), &format!("\"{name}?v={version}\""))
     })
@@ -35,7 +38,7 @@ fn versioned(html: &str, site: &Site, version: &str) -> String {
 /// The service worker for these files.
 fn worker(site: &Site, version: &str) -> String {
     // The page itself is compared by its version: hosts add lines of their own to it.
-    let files = site.iter().filter(|(name, _)| *name != "index.html");
+    let files = site.iter().filter(|(name, _)| !prerender::is_page(name));
     let files: Vec<String> = files
         .map(|(name, bytes)| format!("  [\"./{name}\", \"sha256-{}\"],\n", STANDARD.encode(Sha256::digest(bytes))))
         .collect();
@@ -57,24 +60,24 @@ mod tests {
 
     #[test]
     fn the_worker_knows_every_file_and_is_another_for_other_files() {
-        let page = r#"<head><script src="./web.js"></script><link href="www/a.css"></head>"#;
-        let files = [("web.js", "1"), ("www/a.css", ""), ("index.html", page)];
+        let page = r#"<head><script src="./page.js"></script><link href="www/a.css"></head>"#;
+        let files = [("page.js", "1"), ("www/a.css", ""), ("index.html", page)];
         let mut site: Site = files.map(|(name, text)| (name.to_owned(), text.into())).into();
         let before = version(&site);
         add(&mut site);
         let text = |site: &Site, name: &str| String::from_utf8(site[name].clone()).expect("text");
         let worker = text(&site, "sw.js");
         assert!(
-            worker.contains("[\"./web.js\", \"sha256-a4ayc/80/OGda4BO/1o/V0etpOqiLx1JwB5S3beHW0s=\"],"),
+            worker.contains("[\"./page.js\", \"sha256-a4ayc/80/OGda4BO/1o/V0etpOqiLx1JwB5S3beHW0s=\"],"),
             "{worker}"
         );
         assert!(worker.contains("[\"./offline.js\","), "{worker}");
         let version_is_there = |name: &str| text(&site, name).contains(&format!("\"{before:016x}\""));
         assert!(version_is_there("sw.js") && version_is_there("index.html"));
-        for address in ["./web.js", "www/a.css"] {
+        for address in ["./page.js", "www/a.css"] {
             assert!(text(&site, "index.html").contains(&format!("\"{address}?v={before:016x}\"")));
         }
-        site.insert("web.js".to_owned(), b"2".to_vec());
+        site.insert("page.js".to_owned(), b"2".to_vec());
         assert_ne!(version(&site), before);
     }
 }

@@ -1,5 +1,5 @@
 // Starts the page where all of it is one file. A browser lets such a page load nothing, and start a worker only from what it
-// has itself: the worker gets the same script, and the compiled program as its first message.
+// has itself: the worker gets the engine's script, and the compiled engine as its first message.
 (async () => {
   const take = (id) => {
     const element = document.getElementById(id);
@@ -8,13 +8,17 @@
   };
   // The program takes the body over.
   document.head.append(take("icons"));
-  const glue = take("glue").textContent;
+  const glue = take("engine-script").textContent;
   const start = "onmessage = ({ data }) => { onmessage = null; wasm_bindgen({ module_or_path: data }); };";
   const source = URL.createObjectURL(new Blob([glue, "\n", start], { type: "text/javascript" }));
-  try {
-    const packed = Uint8Array.from(atob(take("program").textContent), (letter) => letter.charCodeAt(0));
+  const compile = async (id) => {
+    const packed = Uint8Array.from(atob(take(id).textContent), (letter) => letter.charCodeAt(0));
     const unpacked = new Blob([packed]).stream().pipeThrough(new DecompressionStream("gzip"));
-    const module = await WebAssembly.compile(await new Response(unpacked).arrayBuffer());
+    return WebAssembly.compile(await new Response(unpacked).arrayBuffer());
+  };
+  try {
+    const [module, engine] = await Promise.all([compile("page-wasm"), compile("engine-wasm")]);
+    window["terrarium-engine"] = engine;
     const { Worker } = window;
     window.Worker = function (_, { name }) {
       return new Worker(source, { name });

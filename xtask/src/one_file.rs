@@ -4,7 +4,7 @@
 use crate::bindgen::{For, Job};
 use crate::html::{self, Tag};
 use crate::pack::{Kind, Site, compiled};
-use crate::project::Project;
+use crate::project::{ENGINE_BIN, PAGE_BIN, Project};
 use crate::steps::step;
 use anyhow::{Context, Result};
 use base64::Engine as _;
@@ -23,14 +23,15 @@ const START: &str = include_str!("one-file.js");
 /// Makes the file from a page whose files are all there.
 pub fn make(project: &Project, site: &Site, kind: Kind) -> Result<Vec<u8>> {
     step("putting the page into one file", || {
-        let wasm = compiled(project, kind.release).join("web.wasm");
-        let optimise = kind.release.then_some(&[][..]);
-        // Only its script is taken: the program is the same, and is optimised there.
-        let job = Job { bin: "web", wasm, target: For::OneFile, optimise, names: kind.names };
-        let script = job.run(project)?.join("web.js");
-        let script = fs::read_to_string(&script).with_context(|| format!("reading {}", script.display()))?;
+        // Only the scripts come from here. The wasm files are the same as in the site, where they are already optimized.
+        let script = |bin: &str| -> Result<String> {
+            let wasm = compiled(project, kind.release).join(format!("{bin}.wasm"));
+            let job = Job { bin, wasm, target: For::OneFile, optimise: kind.release.then_some(&[]), names: kind.names };
+            let script = job.run(project)?.join(format!("{bin}.js"));
+            fs::read_to_string(&script).with_context(|| format!("reading {}", script.display()))
+        };
         let html = fs::read_to_string(project.root.join("index.html")).context("reading index.html")?;
-        Ok(assemble(&html, site, &script)?.into_bytes())
+        Ok(assemble(&html, site, [&script(PAGE_BIN)?, &script(ENGINE_BIN)?])?.into_bytes())
     })
 }
 
@@ -41,7 +42,7 @@ pub fn offer(site: &mut Site) {
     site.insert("index.html".to_owned(), html.replacen("</head>", &link, 1).into_bytes());
 }
 
-fn assemble(html: &str, site: &Site, script: &str) -> Result<String> {
+fn assemble(html: &str, site: &Site, [page_script, engine_script]: [&str; 2]) -> Result<String> {
     let text = |name: &str| -> Result<String> {
         let bytes = site.get(name).with_context(|| format!("the page has no {name}"))?;
         Ok(String::from_utf8_lossy(bytes).into_owned())
@@ -55,13 +56,18 @@ fn assemble(html: &str, site: &Site, script: &str) -> Result<String> {
         at = tag.place.end;
     }
     page.push_str(&html[at..]);
-    let program = site.get("web_bg.wasm").context("the page has no program")?;
+    let wasm = |bin: &str| -> Result<String> {
+        let wasm = site.get(&format!("{bin}_bg.wasm")).with_context(|| format!("missing {bin}_bg.wasm"))?;
+        Ok(format!("<script type=\"text/plain\" id=\"{bin}-wasm\">{}</script>", STANDARD.encode(packed(wasm)?)))
+    };
     let parts = format!(
-        "<div id=\"icons\" hidden>{}</div>\n<script type=\"text/plain\" id=\"program\">{}</script>\n\
-         <script id=\"glue\">{}</script>\n<script>\n{START}</script>\n</body>",
+        "<div id=\"icons\" hidden>{}</div>\n{}\n{}\n<script type=\"text/plain\" id=\"engine-script\">{}</script>\n\
+         <script>{}</script>\n<script>\n{START}</script>\n</body>",
         text("www/icons.svg")?,
-        STANDARD.encode(packed(program)?),
-        closed(script)
+        wasm(PAGE_BIN)?,
+        wasm(ENGINE_BIN)?,
+        closed(engine_script),
+        closed(page_script)
     );
     let end = page.rfind("</body>").context("index.html: no end of the body")?;
     page.replace_range(end..end + "</body>".len(), &parts);
@@ -110,16 +116,17 @@ mod tests {
             ("www/a.css", "a{}"),
             ("www/a.js", "a('</script>')"),
             ("www/icons.svg", "<svg id=\"all\"/>"),
-            ("web_bg.wasm", "wasm"),
+            ("page_bg.wasm", "wasm"),
+            ("engine_bg.wasm", "wasm"),
         ];
         let site: Site = files.map(|(name, text)| (name.to_owned(), text.into())).into();
-        let one = assemble(page, &site, "let wasm_bindgen;").unwrap();
+        let one = assemble(page, &site, ["let wasm_bindgen;"; 2]).unwrap();
         assert!(!one.contains("www/"), "{one}");
         for part in
             ["<style>\na{}</style>", "<script>\na('<\\/script>')</script>", "<use href=\"#i-logo\"/>", "id=\"all\""]
         {
             assert!(one.contains(part), "{part} in {one}");
         }
-        assert!(assemble(page, &Site::new(), "").is_err(), "a file that is missing is an error");
+        assert!(assemble(page, &Site::new(), [""; 2]).is_err(), "a file that is missing is an error");
     }
 }

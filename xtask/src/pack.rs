@@ -4,7 +4,8 @@ use crate::bindgen::{For, Job};
 use crate::css;
 use crate::html::{self, Directive};
 use crate::lab;
-use crate::project::{Project, WASM_TARGET, WEB_FEATURES};
+use crate::prerender;
+use crate::project::{ENGINE_BIN, Project, WASM_PACKAGES, WASM_TARGET};
 use crate::setup;
 use crate::steps::{run, run_keeping_errors, step};
 use anyhow::{Context, Result};
@@ -56,12 +57,12 @@ pub fn pack(project: &Project, kind: Kind, cargo: Cargo) -> Result<Site> {
     Ok(site)
 }
 
-/// Compiles the program; returns the folder it is in.
+/// Compiles the page and the engine, and returns the folder that they are in.
 pub fn compile(project: &Project, Kind { release, gallery, .. }: Kind, cargo: Cargo) -> Result<PathBuf> {
     let profile: &[&str] = if release { &["--profile=web"] } else { &["--config=profile.dev.debug=false"] };
     step("compiling the page to WebAssembly", || {
-        let mut build = project.cargo(&["build", "--bin=web"]);
-        build.args(WEB_FEATURES).args(gallery.then_some("--features=gallery")).args(profile);
+        let mut build = project.cargo(&["build"]);
+        build.args(WASM_PACKAGES).args(gallery.then_some("--features=terrarium-page/gallery")).args(profile);
         match cargo {
             Cargo::Inherit => run(&mut build),
             Cargo::Keep => run_keeping_errors(&mut build),
@@ -93,7 +94,7 @@ fn assemble(project: &Project, html: &str, built: &Path, kind: Kind) -> Result<S
         }
     }
     let page = html::transform(html, &site)?;
-    site.insert("index.html".to_owned(), page.into_bytes());
+    site.extend(prerender::pages(&page, &prerender::lessons(project)?)?);
     site.retain(|name, _| !COMPILED_IN.iter().any(|folder| name.starts_with(folder)));
     for (name, bytes) in site.iter_mut().filter(|(name, _)| name.ends_with(".css")) {
         let sheet = std::str::from_utf8(bytes).with_context(|| format!("{name} is no text"))?;
@@ -133,10 +134,16 @@ pub fn write(site: &Site, folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The program for Node.js, made of the same compiled file as the browser's; returns its module.
+/// The engine for Node.js, made of the same compiled file as the browser's; returns its module.
 pub fn for_node(project: &Project, built: &Path) -> Result<PathBuf> {
     step("making the module for Node.js", || {
-        let job = Job { bin: "web", wasm: built.join("web.wasm"), target: For::Node, optimise: None, names: false };
-        Ok(job.run(project)?.join("web.js"))
+        let job = Job {
+            bin: ENGINE_BIN,
+            wasm: built.join(format!("{ENGINE_BIN}.wasm")),
+            target: For::Node,
+            optimise: None,
+            names: false,
+        };
+        Ok(job.run(project)?.join(format!("{ENGINE_BIN}.js")))
     })
 }

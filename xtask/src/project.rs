@@ -8,8 +8,15 @@ use std::process::Command;
 /// The target that the page is compiled for.
 pub const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// What the two wasm binaries are compiled with, and nothing else is.
-pub const WEB_FEATURES: [&str; 4] = ["--target", WASM_TARGET, "--no-default-features", "--features=web"];
+/// The binary that runs in the window.
+pub const PAGE_BIN: &str = "page";
+
+/// The binary that runs in the worker.
+pub const ENGINE_BIN: &str = "engine";
+
+/// Cargo's arguments for the two wasm binaries.
+pub const WASM_PACKAGES: [&str; 4] =
+    ["--target", WASM_TARGET, "--package=terrarium-page", "--package=terrarium-worker"];
 
 /// The project as it lies on this machine.
 pub struct Project {
@@ -66,7 +73,7 @@ impl Project {
     /// Builds the command line as the Rust tests do. `cargo build` gives its dependencies other features, and so would compile
     /// the library once more, which takes minutes.
     pub fn build_terrarium(&self) -> Command {
-        self.cargo(&["test", "--workspace", "--test=cli", "--no-run"])
+        self.cargo(&["test", "--test=it", "--no-run"])
     }
 
     /// npm, with its cache among the build's files.

@@ -12,15 +12,17 @@
       waiting.postMessage("take over");
     });
   };
-  /** Waits for the page's download of the wasm file, and leaves it where the service worker's install looks first. */
+  /** Waits for the page's downloads of the wasm files, and leaves them where the service worker's install looks first. */
   const handOver = async () => {
-    const wasm = await window["terrarium-download"];
+    const files = await window["terrarium-downloads"];
     const version = document.querySelector("meta[name=version]").content;
     const name = `terrarium ${new URL("./", location).pathname} ${version}`;
-    if (!(await caches.has(name))) await (await caches.open(`${name} downloaded`)).put("./web_bg.wasm", new Response(wasm));
+    if (await caches.has(name)) return;
+    const cache = await caches.open(`${name} downloaded`);
+    for (const [url, wasm] of files) await cache.put(url.split("?")[0], new Response(wasm));
   };
   const start = async () => {
-    // If that fails, the service worker downloads the file itself.
+    // If that fails, the service worker downloads the files itself.
     await handOver().catch(() => {});
     const registration = await navigator.serviceWorker.register("./sw.js");
     const follow = () => registration.installing?.addEventListener("statechange", () => look(registration));

@@ -3,12 +3,12 @@
 
 use crate::one_file;
 use crate::pack::Site;
+use crate::prerender::{self, escaped};
 use crate::project::Project;
 use anyhow::{Context, Result, bail};
 use flate2::write::DeflateEncoder;
 use flate2::{Compression, Crc};
 use std::fmt::Write as _;
-use std::fs;
 use std::io::Write as _;
 
 /// The package's name.
@@ -19,27 +19,12 @@ const LESSON: &str = "lesson.html";
 
 /// The files of the package; `page` is the page that is one file.
 pub fn files(project: &Project, page: &[u8]) -> Result<Site> {
-    let lessons = lessons(project)?;
+    let lessons: Vec<_> = prerender::lessons(project)?.into_iter().map(|it| (it.id, it.title)).collect();
     Ok(Site::from([
         ("imsmanifest.xml".to_owned(), manifest(&lessons).into_bytes()),
         (LESSON.to_owned(), include_bytes!("scorm.html").to_vec()),
         (one_file::NAME.to_owned(), page.to_vec()),
     ]))
-}
-
-/// The number and the title of each lesson, in order.
-fn lessons(project: &Project) -> Result<Vec<(String, String)>> {
-    let mut all = Vec::new();
-    for entry in fs::read_dir(project.root.join("www/lessons")).context("reading www/lessons")? {
-        let path = entry?.path();
-        let text = fs::read_to_string(&path).with_context(|| format!("reading {}", path.display()))?;
-        let heading = text.lines().find_map(|line| line.strip_prefix("lesson "));
-        let parts = heading.and_then(|heading| Some((heading.split(' ').next()?, heading.split('"').nth(1)?)));
-        let Some((id, title)) = parts else { bail!("{} has no heading", path.display()) };
-        all.push((id.to_owned(), title.to_owned()));
-    }
-    all.sort_by_key(|(id, _)| id.split('.').map(|part| part.parse::<u32>().unwrap_or(u32::MAX)).collect::<Vec<_>>());
-    Ok(all)
 }
 
 /// What tells a platform what is in the package.
@@ -74,10 +59,6 @@ fn manifest(lessons: &[(String, String)]) -> String {
 "#,
         page = one_file::NAME
     )
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 /// Files as a ZIP. Each has the same date, so that the same files make the same bytes.

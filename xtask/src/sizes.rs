@@ -2,6 +2,7 @@
 
 use crate::lab;
 use crate::pack::Site;
+use crate::prerender;
 use anyhow::{Context, Result, bail};
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -18,9 +19,12 @@ const RELEASE: usize = 3_200_000;
 /// What the code lab may be at most, as brotli, without the file that only programs with Avro load.
 const LAB: (usize, &str) = (450_000, "lab/avro.js");
 
-/// The program, and what it may be at most in a build for development, as it is. A release takes minutes to build, so it is
-/// here that the tests see when it has come to hold what it did not before.
-const DEVELOPMENT: (&str, usize) = ("web_bg.wasm", 23_000_000);
+/// The budget for the page's wasm in a release, as brotli.
+const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 800_000);
+
+/// The budget for both wasm files together in a development build, uncompressed. The default test tier doesn't build a release,
+/// so this is where it notices growth.
+const DEVELOPMENT: usize = 23_000_000;
 
 /// Prints the size of each wasm and JavaScript file as it is, with gzip and with brotli, and of the page and the code lab.
 ///
@@ -29,9 +33,14 @@ const DEVELOPMENT: (&str, usize) = ("web_bg.wasm", 23_000_000);
 pub fn print(site: &Site, release: bool) -> Result<()> {
     println!("{:<24} {:>10} {:>10} {:>10}", "bytes", "raw", "gzip", "brotli");
     let (mut page, mut lab) = ([0, 0, 0], [0, 0, 0]);
-    for (name, bytes) in site {
+    let mut page_wasm = 0;
+    // A visitor loads only one of the HTML pages.
+    for (name, bytes) in site.iter().filter(|(name, _)| *name == "index.html" || !prerender::is_page(name)) {
         let (gzip, brotli) = compressed(bytes)?;
         let sizes = [bytes.len(), gzip, brotli];
+        if name == PAGE_WASM.0 {
+            page_wasm = brotli;
+        }
         if name != LAB.1 {
             let all = if name.starts_with(lab::FOLDER) { &mut lab } else { &mut page };
             all.iter_mut().zip(sizes).for_each(|(sum, size)| *sum += size);
@@ -42,7 +51,9 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
     }
     line("the page", page);
     line("the lab, without Avro", lab);
-    for (what, size, most) in [("page", page[2], RELEASE), ("code lab", lab[2], LAB.0)] {
+    for (what, size, most) in
+        [("page's wasm", page_wasm, PAGE_WASM.1), ("page", page[2], RELEASE), ("code lab", lab[2], LAB.0)]
+    {
         if release && size > most {
             bail!("as brotli the {what} is {size} bytes, and may be {most} (xtask/src/sizes.rs)");
         }
@@ -55,11 +66,10 @@ pub fn print(site: &Site, release: bool) -> Result<()> {
 /// # Errors
 /// What is too large, and by how much.
 pub fn hold(site: &Site) -> Result<()> {
-    let (name, most) = DEVELOPMENT;
-    let size = site.get(name).with_context(|| format!("the page has no {name}"))?.len();
-    println!("{name}: {size} bytes of {most}");
-    if size > most {
-        bail!("{name} of a build for development is {size} bytes, and may be {most} (xtask/src/sizes.rs)");
+    let size: usize = site.iter().filter(|(name, _)| name.ends_with("_bg.wasm")).map(|(_, bytes)| bytes.len()).sum();
+    println!("wasm files: {size} bytes of {DEVELOPMENT}");
+    if !(1..=DEVELOPMENT).contains(&size) {
+        bail!("the development wasm files have {size} bytes, and may have {DEVELOPMENT} (xtask/src/sizes.rs)");
     }
     Ok(())
 }
@@ -91,11 +101,11 @@ mod tests {
 
     #[test]
     fn what_has_grown_too_large_is_named() {
-        let (name, most) = DEVELOPMENT;
-        let of = |size| Site::from([(name.to_owned(), vec![0; size])]);
-        assert!(hold(&of(most)).is_ok());
-        let error = hold(&of(most + 1)).unwrap_err().to_string();
-        assert!(error.starts_with(name), "{error}");
+        let of =
+            |size| Site::from([("page_bg.wasm".to_owned(), vec![0; 10]), ("engine_bg.wasm".to_owned(), vec![0; size])]);
+        assert!(hold(&of(DEVELOPMENT - 10)).is_ok());
+        let error = hold(&of(DEVELOPMENT - 9)).unwrap_err().to_string();
+        assert!(error.contains(&format!("{} bytes", DEVELOPMENT + 1)), "{error}");
         assert!(hold(&Site::new()).is_err());
     }
 }

@@ -1,42 +1,70 @@
-// Downloads the wasm module once, shows the progress, and starts the page. The page hands the compiled module to its
-// workers, and register.js hands the bytes to the service worker.
-{
-  const status = document.querySelector(".arriving [role=status]");
-  const bar = document.querySelector(".arriving progress");
+// Downloads the page's wasm and starts it. The engine's wasm follows as soon as the page's has arrived, so the two don't compete
+// for bandwidth. src/page/desk/host/engine.rs hands the compiled engine to the workers, and register.js hands both files to the
+// service worker. xtask/src/html.rs fills in the constants.
+const PAGE = { script: "", url: "", bytes: 0 };
+const ENGINE = { url: "", bytes: 0 };
 
-  /**
-   * @param {Response} response
-   * @returns {Promise<Blob>}
-   */
-  const read = async (response) => {
-    const reader = response.body.getReader();
-    const chunks = [];
+/**
+ * @param {{ url: string, bytes: number }} file
+ * @param {(fraction: number) => void} report Gets the progress, from 0 to 1.
+ * @returns {{ blob: Promise<Blob>, module: Promise<WebAssembly.Module> }}
+ */
+function download({ url, bytes }, report) {
+  const response = fetch(url).then((it) => (it.ok ? it : Promise.reject(new Error(`HTTP ${it.status}`))));
+  const blob = response.then(async (it) => {
+    let received = 0;
     // The stream is already decompressed, so Content-Length can't be the total.
-    Object.assign(bar, { max: WASM_BYTES, value: 0, hidden: false });
-    status.textContent = "Downloading the simulator…";
-    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-      chunks.push(chunk.value);
-      bar.value += chunk.value.length;
-      bar.nextElementSibling.textContent = `${Math.floor(bar.position * 100)}%`;
-    }
-    status.textContent = "Starting the simulator…";
-    return new Blob(chunks, { type: "application/wasm" });
-  };
-
-  const response = fetch("./BIN_bg.wasm").then((it) => (it.ok ? it : Promise.reject(new Error(`HTTP ${it.status}`))));
-  const bytes = response.then((it) => read(it.clone()));
-  window["terrarium-download"] = bytes;
+    const counter = new TransformStream({
+      transform(chunk, controller) {
+        received += chunk.length;
+        report(Math.min(received / bytes, 1));
+        controller.enqueue(chunk);
+      },
+    });
+    const counted = new Response(it.clone().body?.pipeThrough(counter), { headers: { "Content-Type": "application/wasm" } });
+    return counted.blob().finally(() => report(1));
+  });
   // Browsers compile during the download only if the server sends the right type.
-  const module = response.then(async (it) =>
+  const compiled = response.then(async (it) =>
     it.headers.get("Content-Type") === "application/wasm"
       ? WebAssembly.compileStreaming(it)
-      : WebAssembly.compile(await (await bytes).arrayBuffer()),
+      : WebAssembly.compile(await (await blob).arrayBuffer()),
   );
-  Promise.all([import("./BIN.js"), module, bytes])
-    .then(([{ default: init }, compiled]) => init({ module_or_path: compiled }))
-    .catch((error) => {
-      bar.parentElement.hidden = true;
-      status.textContent = `Cannot load the simulator (${error.message}). Check your connection and reload the page.`;
-      throw error;
-    });
+  return { blob, module: Promise.all([compiled, blob]).then(([module]) => module) };
+}
+
+const status = /** @type {HTMLElement} */ (document.querySelector(".arriving [role=status]"));
+const bar = /** @type {HTMLProgressElement} */ (document.querySelector(".arriving progress"));
+const page = download(PAGE, (fraction) => {
+  Object.assign(bar, { value: fraction, hidden: false });
+  /** @type {Element} */ (bar.nextElementSibling).textContent = `${Math.floor(fraction * 100)}%`;
+});
+
+let reportedAt = 0;
+const engine = page.blob.then(() => {
+  return download(ENGINE, (fraction) => {
+    // Each report redraws the page.
+    if (fraction < 1 && performance.now() - reportedAt < 200) return;
+    reportedAt = performance.now();
+    Object.assign(window, { "terrarium-engine-progress": fraction });
+    dispatchEvent(new Event("terrarium-engine-progress"));
+  });
+});
+const engineModule = engine.then((it) => it.module);
+const downloads = Promise.all([page.blob, engine.then((it) => it.blob)]).then(([first, second]) => [
+  [PAGE.url, first],
+  [ENGINE.url, second],
+]);
+// The code that uses these promises reports their failure.
+for (const promise of [engineModule, downloads]) promise.catch(() => {});
+Object.assign(window, { "terrarium-engine": engineModule, "terrarium-downloads": downloads });
+
+try {
+  const [{ default: init }, module] = await Promise.all([import(PAGE.script), page.module]);
+  await init({ module_or_path: module });
+} catch (error) {
+  /** @type {HTMLElement} */ (bar.parentElement).hidden = true;
+  const reason = error instanceof Error ? error.message : String(error);
+  status.textContent = `Cannot load the page (${reason}). Check your connection and reload it.`;
+  throw error;
 }

@@ -11,7 +11,7 @@ use crate::install;
 use crate::lab;
 use crate::lint;
 use crate::pack::{self, Cargo};
-use crate::project::{Project, WEB_FEATURES};
+use crate::project::{Project, WASM_PACKAGES, WASM_TARGET};
 use crate::report::{self, Outcome, Row};
 use crate::setup;
 use crate::sizes;
@@ -104,6 +104,9 @@ const CORE_DEPENDENCIES: [&str; 20] = [
 const NOT_IN_THE_CORE: [&str; 10] =
     ["chrono", "getrandom", "gloo", "js-sys", "mio", "time", "tokio", "wasm-bindgen", "web-sys", "yew"];
 
+/// The only crates of ours that the page may depend on.
+const PAGE_CRATES: [&str; 3] = ["terrarium-base", "terrarium-course", "terrarium-model"];
+
 /// The command's flags.
 pub struct Options {
     require_all: bool,
@@ -194,7 +197,7 @@ fn clippy(project: &Project) -> Result<Outcome> {
     if let Some(skipped) = component_is_missing(project, "clippy") {
         return Ok(skipped);
     }
-    run(&mut project.cargo(&["clippy", "--workspace", "--all-targets", "--", "-Dwarnings"]))?;
+    run(&mut project.cargo(&["clippy", "--all-targets", "--", "-Dwarnings"]))?;
     the_outside_is_forbidden(project)?;
     Ok(passed())
 }
@@ -232,20 +235,34 @@ fn clippy_wasm(project: &Project) -> Result<Outcome> {
         return Ok(skipped);
     }
     setup::wasm_target(project)?;
-    let mut clippy = project.cargo(&["clippy", "--lib", "--bin=web"]);
-    run(clippy.args(WEB_FEATURES).args(["--", "-Dwarnings"]))?;
+    let mut clippy = project.cargo(&["clippy"]);
+    run(clippy.args(WASM_PACKAGES).args(["--", "-Dwarnings"]))?;
     Ok(passed())
 }
 
-/// The library without features is the simulation alone, and compiles as such.
+/// Checks the dependencies: the library without features is only the simulation, and the page contains no engine.
 fn core(project: &Project, tier: Tier) -> Result<Outcome> {
-    let tree = |depth| {
-        let mut tree = project.cargo(&["tree", "--package=kafka-terrarium", "--no-default-features", "--edges=normal"]);
-        output(tree.args(["--prefix=none", "--depth", depth]))
+    let tree = |package: &str, depth: &str| {
+        let mut tree = project.cargo(&["tree", "--package", package, "--no-default-features", "--edges=normal"]);
+        output(tree.args(["--prefix=none", "--depth", depth])).map(|tree| package_names(&tree))
     };
-    core_dependencies(&package_names(&tree("1")?), &package_names(&tree("99")?))?;
+    let all = tree("kafka-terrarium", "99")?;
+    let ours: BTreeSet<&str> = all.iter().map(String::as_str).filter(|name| name.starts_with("terrarium-")).collect();
+    for package in ours.into_iter().chain(["kafka-terrarium"]) {
+        let direct = tree(package, "1")?.into_iter().filter(|name| !name.starts_with("terrarium-"));
+        core_dependencies(&direct.collect::<Vec<_>>(), &all)?;
+    }
+    let is_engine = |name: &String| name.starts_with("terrarium-") && !PAGE_CRATES.contains(&name.as_str());
+    if let Some(name) = tree("terrarium-page", "99")?.into_iter().find(is_engine) {
+        bail!("the page must not depend on the engine, but it depends on {name}");
+    }
+    if tree("terrarium-worker", "99")?.iter().any(|name| name == "terrarium-course") {
+        bail!("the worker must not depend on terrarium-course, or editing a lesson would rebuild the engine's wasm");
+    }
     if tier == Tier::Full {
-        run(&mut project.cargo(&["check", "--lib", "--no-default-features"]))?;
+        run(&mut project.cargo(&["check", "--package=kafka-terrarium", "--lib", "--no-default-features"]))?;
+        let web = ["--no-default-features", "--features=web,gallery", "--target", WASM_TARGET];
+        run(project.cargo(&["check", "--package=kafka-terrarium", "--lib"]).args(web))?;
     }
     Ok(passed())
 }
@@ -269,12 +286,12 @@ fn core_dependencies(direct: &[String], all: &[String]) -> Result<()> {
 /// The Rust tests. Those in a module named `full_tier` repeat another test with more seeds.
 fn rust(project: &Project, tier: Tier) -> Result<Outcome> {
     let filter: &[&str] = tier.pick(&["--", "--skip=full_tier::"], &[]);
-    run(project.cargo(&["test", "--workspace", "--no-fail-fast"]).args(filter))?;
+    run(project.cargo(&["test", "--no-fail-fast"]).args(filter))?;
     Ok(passed())
 }
 
 fn docs(project: &Project) -> Result<Outcome> {
-    run(project.cargo(&["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "-Dwarnings"))?;
+    run(project.cargo(&["doc", "--no-deps"]).env("RUSTDOCFLAGS", "-Dwarnings"))?;
     Ok(passed())
 }
 

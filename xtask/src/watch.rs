@@ -10,7 +10,7 @@ use std::time::Duration;
 const QUIET: Duration = Duration::from_millis(150);
 
 /// The folders that the page is made of.
-const FOLDERS: [&str; 6] = ["src", "www", "lab/examples", "lab/host", "lab/panel", "lab/realm"];
+const FOLDERS: [&str; 7] = ["crates", "src", "www", "lab/examples", "lab/host", "lab/panel", "lab/realm"];
 /// What it is made of besides.
 const FILES: [&str; 2] = ["index.html", "Cargo.toml"];
 

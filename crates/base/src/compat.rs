@@ -18,19 +18,19 @@ pub trait Moved<const N: u8, Arguments, Engine> {
 
 impl Trial {
     /// Forms the group and makes the change. Returns a `session::Observation`.
-    pub fn begin<E>(&self, how: Rebalancing) -> <Self as Moved<0, (Self, Rebalancing), E>>::Output
+    pub fn begin<'a, E>(&'a self, how: Rebalancing) -> <Self as Moved<0, (&'a Self, Rebalancing), E>>::Output
     where
-        Self: Moved<0, (Self, Rebalancing), E>,
+        Self: Moved<0, (&'a Self, Rebalancing), E>,
     {
-        Self::call((*self, how))
+        Self::call((self, how))
     }
 
     /// Runs the trial to its end.
-    pub fn run<E>(&self, how: Rebalancing) -> Course
+    pub fn run<'a, E>(&'a self, how: Rebalancing) -> Course
     where
-        Self: Moved<1, (Self, Rebalancing), E, Output = Course>,
+        Self: Moved<1, (&'a Self, Rebalancing), E, Output = Course>,
     {
-        Self::call((*self, how))
+        Self::call((self, how))
     }
 }
 

@@ -28,7 +28,9 @@ impl fmt::Display for UnpackError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Newer => "a newer version of Kafka Terrarium made this link",
-            Self::Damaged => "this link is damaged: characters are missing or have changed. Copy it again, to its very end",
+            Self::Damaged => {
+                "this link is damaged: characters are missing or have changed. Copy it again, to its very end"
+            }
         })
     }
 }

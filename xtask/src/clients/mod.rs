@@ -7,7 +7,7 @@
 mod gateway;
 mod install;
 mod matrix;
-mod stories;
+mod recordings;
 mod suites;
 
 pub use install::{once, python, python_of};
@@ -39,7 +39,7 @@ pub struct Options {
     scenario: Option<String>,
     bench: bool,
     /// Stories of a real cluster instead.
-    stories: bool,
+    recordings: bool,
     /// Their own tests instead: all suites, or the one named.
     suites: Option<Option<String>>,
 }
@@ -47,7 +47,7 @@ pub struct Options {
 impl Options {
     /// Reads them from the rest of the command line.
     pub fn read(arguments: &mut lexopt::Parser) -> Result<Self> {
-        let mut options = Self { client: None, scenario: None, bench: false, stories: false, suites: None };
+        let mut options = Self { client: None, scenario: None, bench: false, recordings: false, suites: None };
         while let Some(argument) = arguments.next()? {
             match argument {
                 Long("client") => options.client = Some(known(&arguments.value()?.string()?, &matrix::client_names())?),
@@ -55,7 +55,7 @@ impl Options {
                     options.scenario = Some(known(&arguments.value()?.string()?, &matrix::scenario_names())?);
                 }
                 Long("bench") => options.bench = true,
-                Long("stories") => options.stories = true,
+                Long("recordings") => options.recordings = true,
                 Long("suites") => {
                     let name = arguments.optional_value().map(|name| name.string()).transpose()?;
                     options.suites = Some(name.map(|name| known(&name, &matrix::suite_names())).transpose()?);
@@ -79,8 +79,8 @@ pub fn run_all(project: &Project, options: &Options) -> Result<bool> {
     if options.bench {
         return bench(project).map(|()| true);
     }
-    if options.stories {
-        return stories::run_all(project).map(|()| true);
+    if options.recordings {
+        return recordings::run_all(project).map(|()| true);
     }
     if let Some(only) = &options.suites {
         run(&mut project.build_terrarium())?;

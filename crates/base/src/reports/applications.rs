@@ -1,7 +1,7 @@
 //! What a Streams, Connect, or MirrorMaker process reports about itself.
 
-use std::sync::Arc;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// What an application is built on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

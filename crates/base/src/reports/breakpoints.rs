@@ -1,8 +1,8 @@
 //! A breakpoint that was hit.
 
 use crate::{EventId, SimTime};
-use std::fmt;
 use serde::{Deserialize, Serialize};
+use std::fmt;
 
 /// What a breakpoint waited for has happened.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

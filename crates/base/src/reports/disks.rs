@@ -1,7 +1,7 @@
 //! The state of a log directory, and the reasons for deleting a segment.
 
-use std::sync::Arc;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// How a log directory is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,8 +1,8 @@
 //! The result of checking a client history for Jepsen's anomalies.
 
 use crate::SimTime;
-use std::fmt;
 use serde::{Deserialize, Serialize};
+use std::fmt;
 
 /// What a history comes to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

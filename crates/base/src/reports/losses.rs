@@ -1,9 +1,9 @@
 //! Acknowledged records that were lost, and what allowed the loss.
 
 use crate::{EventId, Sort, TopicPartition};
+use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::ops::Range;
-use serde::{Deserialize, Serialize};
 
 /// What Kafka was told that lets it lose a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -1,8 +1,8 @@
 //! A member of a consumer group, as its coordinator knows it.
 
 use crate::{Countdown, TopicPartition};
-use std::sync::Arc;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// A member of a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -127,4 +127,3 @@ impl From<Outcome> for Progress {
         Self { tries: 0, of: 0, sentence: String::new(), outcome: Some(outcome) }
     }
 }
-

@@ -1,9 +1,9 @@
 //! A rebalance trial: one change to a consumer group, run under each rebalance protocol.
 
 use crate::{SimDuration, SimTime, TopicPartition};
+use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;
 use std::sync::Arc;
-use serde::{Deserialize, Serialize};
 
 /// The group of a trial, and its topic.
 pub const TRIAL_GROUP: &str = "g";
@@ -167,5 +167,7 @@ impl Trial {
 
 fn member(n: u32, how: Rebalancing) -> String {
     let flags = how.flags();
-    format!("consumer c{n} --topic {TOPIC} --group {TRIAL_GROUP} --consumer-property auto.offset.reset=earliest {flags}")
+    format!(
+        "consumer c{n} --topic {TOPIC} --group {TRIAL_GROUP} --consumer-property auto.offset.reset=earliest {flags}"
+    )
 }

@@ -1,7 +1,43 @@
 //! The names of the tools and shell programs that a line can call.
 
 /// Every tool, whether it's simulated or not. The `tools` crate tests that its own table matches.
-pub const TOOLS: [&str; 35] = ["kafka-topics", "kafka-configs", "kafka-consumer-groups", "kafka-groups", "kafka-get-offsets", "kafka-leader-election", "kafka-metadata-quorum", "kafka-cluster", "kafka-features", "kafka-log-dirs", "kafka-broker-api-versions", "kafka-console-producer", "kafka-console-consumer", "kafka-console-share-consumer", "kafka-reassign-partitions", "kafka-delete-records", "kafka-transactions", "kafka-producer-perf-test", "kafka-consumer-perf-test", "kafka-verifiable-producer", "kafka-verifiable-consumer", "kafka-share-groups", "kafka-streams-groups", "kafka-client-metrics", "kafka-acls", "kafka-delegation-tokens", "kafka-dump-log", "kafka-storage", "kafka-metadata-shell", "kafka-replica-verification", "kafka-e2e-latency", "zookeeper-shell", "curl", "kafka-avro-console-producer", "kafka-avro-console-consumer"];
+pub const TOOLS: [&str; 35] = [
+    "kafka-topics",
+    "kafka-configs",
+    "kafka-consumer-groups",
+    "kafka-groups",
+    "kafka-get-offsets",
+    "kafka-leader-election",
+    "kafka-metadata-quorum",
+    "kafka-cluster",
+    "kafka-features",
+    "kafka-log-dirs",
+    "kafka-broker-api-versions",
+    "kafka-console-producer",
+    "kafka-console-consumer",
+    "kafka-console-share-consumer",
+    "kafka-reassign-partitions",
+    "kafka-delete-records",
+    "kafka-transactions",
+    "kafka-producer-perf-test",
+    "kafka-consumer-perf-test",
+    "kafka-verifiable-producer",
+    "kafka-verifiable-consumer",
+    "kafka-share-groups",
+    "kafka-streams-groups",
+    "kafka-client-metrics",
+    "kafka-acls",
+    "kafka-delegation-tokens",
+    "kafka-dump-log",
+    "kafka-storage",
+    "kafka-metadata-shell",
+    "kafka-replica-verification",
+    "kafka-e2e-latency",
+    "zookeeper-shell",
+    "curl",
+    "kafka-avro-console-producer",
+    "kafka-avro-console-consumer",
+];
 
 /// Their names.
 pub const SHELL_PROGRAMS: [&str; 15] = [

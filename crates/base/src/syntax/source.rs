@@ -155,8 +155,8 @@ impl Reader<'_> {
         let first = self.lines[self.next];
         // Behind `at 12s`, too, a shell's `<<END` may stand in the middle of its line.
         let put_off = first.trim_start().strip_prefix("at ").and_then(|rest| rest.trim_start().split_once(' '));
-        let is_shells =
-            pasted::is_for_shell(first) || put_off.is_some_and(|(_, rest)| rest.contains("<<") && pasted::is_for_shell(rest));
+        let is_shells = pasted::is_for_shell(first)
+            || put_off.is_some_and(|(_, rest)| rest.contains("<<") && pasted::is_for_shell(rest));
         let mut scan = Scan { is_shells, ..Scan::default() };
         loop {
             let line = self.next as u32 + 1;

@@ -3,10 +3,9 @@
 //! The world knows such a process only by [`ApplicationProcess`], and the page only by its [`ProcessReport`]. Processes
 //! whose reports have the same application stand together on the stage.
 
-pub use crate::base::reports::{ApplicationKind, ProcessReport, TaskHealth, TaskReport};
 use crate::base::SimTime;
+pub use crate::base::reports::{ApplicationKind, ProcessReport, TaskHealth, TaskReport};
 use crate::machine::{Ctx, Input};
-use serde::{Deserialize, Serialize};
 use std::any::Any;
 use std::fmt::Debug;
 

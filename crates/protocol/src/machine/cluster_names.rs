@@ -5,9 +5,9 @@
 //! Machines know nothing of this. Their facts get the prefix on the way to the trace, so the laws and the page can treat
 //! the two clusters as one set of names.
 
-pub use crate::base::names::{split_topic};
 use super::Fact;
 use crate::base::TopicPartition;
+pub use crate::base::names::split_topic;
 use std::sync::Arc;
 
 /// A name with its cluster in front. The first cluster is `None`, and its names stay as they are.

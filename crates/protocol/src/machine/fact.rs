@@ -1,6 +1,6 @@
 //! What machines tell the trace.
 
-pub use crate::base::reports::{SegmentDeletion};
+pub use crate::base::reports::SegmentDeletion;
 use crate::base::{ConnId, SimDuration, TopicPartition};
 use crate::wire::ErrorCode;
 use serde::{Deserialize, Serialize};

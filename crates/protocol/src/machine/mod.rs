@@ -17,6 +17,7 @@ mod connect_fact;
 mod fact;
 mod mirror_fact;
 mod mutant;
+pub mod reasons;
 mod registry_fact;
 mod streams_fact;
 mod zk_mode_fact;

@@ -3,8 +3,8 @@
 //! Like Kafka's messages they travel as values, and have bytes when somebody looks. A server answers the requests of one
 //! connection in order. Nothing here reaches a real socket.
 
-pub use crate::base::names::{HTTP_API};
 use super::Message;
+pub use crate::base::names::HTTP_API;
 use crate::base::{Endpoint, Json};
 use bytes::Bytes;
 use std::fmt::Write;

@@ -1,7 +1,7 @@
 //! What a group's coordinator tells the trace.
 
+use super::group::GroupEvent;
 use super::group::consumer::Partitions;
-use super::group::{GroupEvent, Removal};
 use crate::base::TopicPartition;
 use crate::machine::{Assigned, Fact};
 use crate::wire::StrBytes;
@@ -68,14 +68,7 @@ impl GroupEvent {
             },
             Self::Emptied { group, generation } => Fact::GroupEmpty { group: text(&group), generation },
             Self::Removed { group, member_id, why } => {
-                let reason = match why {
-                    Removal::Left => "it left",
-                    Removal::SessionExpired => "its session ran out",
-                    Removal::DidNotJoin => "it did not join the next generation in time",
-                    Removal::DidNotSync => "it did not ask for its assignment in time",
-                    Removal::DidNotRevoke => "it did not give up its partitions in time",
-                };
-                Fact::MemberRemoved { group: text(&group), member: text(&member_id), reason: reason.into() }
+                Fact::MemberRemoved { group: text(&group), member: text(&member_id), reason: why.frozen().into() }
             }
         }
     }

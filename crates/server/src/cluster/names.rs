@@ -1,8 +1,8 @@
 //! What a topic may be called.
 
-use crate::base::names::topic_name_error;
 use super::replication::ReplicationControl;
 use super::result::ApiError;
+use crate::base::names::topic_name_error;
 use crate::wire::ErrorCode;
 
 /// Checks the name of a new topic: legal, neither taken nor too like one of those that exist.

@@ -3,10 +3,10 @@
 //! Kafka does not watch its disks. It learns of a bad one when a write fails, and a full disk is no different from a broken
 //! one then. The directory stays *offline* until the process starts again, even if the volume is well by then.
 
-pub use crate::base::reports::{DirInfo};
 use super::disk::Disk;
 use super::log::Log;
 use crate::base::TopicPartition;
+pub use crate::base::reports::DirInfo;
 use serde::{Deserialize, Serialize};
 
 /// What can be done to the volume under a log directory.

@@ -6,6 +6,7 @@
 
 use super::calls::{self, Call, create, get_data, set_data, watch_exists};
 use super::{KafkaServer, Turn, znodes};
+use crate::machine::reasons::Halt;
 use crate::machine::{Ctx, Fact};
 use crate::wire::zookeeper::{Answer, CreateMode, Op, ZkError};
 
@@ -84,10 +85,7 @@ impl KafkaServer {
                 Some((_, stat)) if self.calls.owns_znode(stat) => self.registered(stat.czxid, turn),
                 Some((_, stat)) => {
                     let (path, owner) = (self.own_path(), stat.ephemeral_owner);
-                    let reason = format!(
-                        "NodeExistsException: {path} still belongs to session {owner:#x}. The broker can start when that \
-                         session has expired"
-                    );
+                    let reason = Halt::old_session(&path, owner);
                     self.halt(reason, turn.ctx);
                 }
                 None => self.register(turn),

@@ -6,10 +6,10 @@
 //!
 //! [`Loss`] is the only source of counts and causes. Anything that reports a loss must read them from there.
 
-pub(super) use crate::base::reports::due_to;
-pub use crate::base::reports::{Allowance, Loss};
 use super::window::Span;
 use crate::base::EventId;
+pub(super) use crate::base::reports::due_to;
+pub use crate::base::reports::{Allowance, Loss};
 use std::ops::Range;
 
 /// Records that a follower removed to match its leader.

@@ -55,6 +55,7 @@ mod verdicts;
 mod window;
 mod writers;
 
+use crate::machine::reasons::Rebalance;
 pub use compaction::newest_committed;
 pub use connectors::CONNECT_LAW;
 pub use evidence::Evidence;
@@ -329,7 +330,9 @@ impl Laws {
             Fact::OffsetReset { partition, offset, .. } => {
                 self.next_polled.insert((host, partition.clone()), *offset);
             }
-            Fact::GroupRebalancing { group, generation, reason } if reason.starts_with("Downgrade group") => {
+            Fact::GroupRebalancing { group, generation, reason }
+                if Rebalance::of(reason) == Some(Rebalance::Downgrade) =>
+            {
                 self.downgraded.insert(group.clone(), *generation);
             }
             Fact::LogsRecovered { .. } => self.restarted(host, evidence),

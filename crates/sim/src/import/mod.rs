@@ -30,7 +30,7 @@ mod topics;
 mod variables;
 mod yaml;
 
-pub use crate::base::syntax::{FileKind};
+pub use crate::base::syntax::FileKind;
 pub use client::check_client;
 pub use variables::{Variables, variables_of};
 

@@ -36,6 +36,7 @@ mod runner;
 mod shell;
 mod streams;
 mod tools;
+mod verbs;
 mod zookeeper;
 
 use crate::base::syntax::{error, pasted, source};
@@ -53,4 +54,5 @@ pub use programs::Program;
 pub use runner::{Chosen, Reply, Runner, Seen, Turn};
 pub use shell::Pipeline;
 pub use source::{MAX_SCRIPT_BYTES, goes_on, quoted, text_of_file};
+pub use verbs::{VERBS, Verb};
 pub use zookeeper::ZooKeeperQuery;

@@ -1,10 +1,10 @@
 //! The small programs of a shell that tutorials use around Kafka's tools: `grep orders` behind a `|`, `echo … > FILE`.
 
-use crate::base::syntax::commands::SHELL_PROGRAMS;
 use super::ast::Pattern;
 use super::cursor::Word;
 use super::error::Error;
 use super::jq::Jq;
+use crate::base::syntax::commands::SHELL_PROGRAMS;
 use crate::base::{Files, Sort};
 use crate::tools::ToolOutput;
 

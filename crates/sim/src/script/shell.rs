@@ -3,12 +3,12 @@
 //! `|` hands on what a program prints, `;` and `&&` begin the next, `<` and `>` name files. Whatever else a shell has is
 //! refused by name.
 
-use crate::base::syntax::commands::{SHELL_PROGRAMS, tool_named};
 use super::ast::Statement;
 use super::cursor::{Cursor, Word};
 use super::error::{Error, Position};
 use super::programs::Program;
 use super::{pasted, tools};
+use crate::base::syntax::commands::{SHELL_PROGRAMS, tool_named};
 use crate::tools::Invocation;
 use std::sync::Arc;
 

@@ -5,8 +5,8 @@
 
 use super::load::LoadError;
 use super::save::Save;
-pub use crate::base::link::{LONGEST_LINK, link_in, packed, part_of};
 use crate::base::link::{self, UnpackError};
+pub use crate::base::link::{LONGEST_LINK, link_in, packed, part_of};
 use std::fmt;
 
 /// How many checkpoints a link has: each costs twenty characters.

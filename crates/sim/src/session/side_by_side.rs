@@ -4,9 +4,9 @@
 //! [`Trial::script`] is a scenario like any other, so a page can open it; [`Observation::run_trial`] plays it and tells what became of
 //! each partition. [`reading`] does the same for a group of any scenario.
 
+use super::Session;
 use crate::base::reports::TRIAL_GROUP;
 pub use crate::base::reports::{Course, Fate, MemberChange, Reading, Rebalancing, Trial};
-use super::Session;
 use crate::base::{HostId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::machine::Fact;
 use crate::script;
@@ -45,7 +45,8 @@ pub struct Observation {
 impl Observation {
     /// Forms the trial's group under the rebalance protocol `how`, and makes the trial's change.
     pub fn of_trial(trial: &Trial, how: Rebalancing) -> Self {
-        Self::begin(&trial.script(how), TRIAL_GROUP, &trial.line(how), trial.seed, WATCHED).expect("the script is valid")
+        Self::begin(&trial.script(how), TRIAL_GROUP, &trial.line(how), trial.seed, WATCHED)
+            .expect("the script is valid")
     }
 
     /// Runs a trial to its end.

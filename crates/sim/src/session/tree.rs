@@ -3,9 +3,9 @@
 //! The save itself is the branch that is open, so whatever reads a save can play that one. The tree follows it, behind a tag.
 //! Each other branch is a whole save: it stays true when its parent is undone or removed.
 
-pub use crate::base::reports::{Branch, ChangedSetting, Fork};
 use super::load::LoadError;
 use super::save::Save;
+pub use crate::base::reports::{Branch, ChangedSetting, Fork};
 use serde::{Deserialize, Serialize};
 
 const TAG: &[u8] = b"TREE";

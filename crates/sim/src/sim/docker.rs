@@ -72,6 +72,36 @@ impl Unreachable {
             }
         }
     }
+
+    /// The `reason` of a `Fact::Unreachable`. It's part of the trace hash, so it must not change; reword [`Self::reason`] instead.
+    pub(super) fn frozen(self, to: &Endpoint) -> String {
+        let Endpoint { host, port } = to;
+        match self {
+            Self::OwnContainer => format!("in a container, {host} is that container itself"),
+            Self::NameOfContainer => format!("only containers know the name {host}"),
+            Self::UnknownName => format!("no container has the name {host}"),
+            Self::NotPublished => format!("no broker publishes port {port} on the host"),
+            Self::NoListener => "no listener of the broker has the port that it leads to".to_owned(),
+            Self::BoundToLoopback => {
+                "the listener binds localhost, so it takes no connection from elsewhere".to_owned()
+            }
+        }
+    }
+
+    /// Turns the `address` and `reason` of a `Fact::Unreachable` into the wording of [`Self::reason`].
+    pub fn explain(address: &str, frozen: &str) -> Option<String> {
+        let (host, port) = address.rsplit_once(':')?;
+        let to = Endpoint { host: host.into(), port: port.parse().ok()? };
+        let all = [
+            Self::OwnContainer,
+            Self::NameOfContainer,
+            Self::UnknownName,
+            Self::NotPublished,
+            Self::NoListener,
+            Self::BoundToLoopback,
+        ];
+        all.into_iter().find(|why| why.frozen(&to) == frozen).map(|why| why.reason(&to))
+    }
 }
 
 /// Whether a machine means itself by this name.

@@ -1,8 +1,8 @@
 //! Looking at groups, as their coordinators have them.
 
-pub use crate::base::reports::{MemberInfo};
 use super::clusters::Cluster;
 use super::world::World;
+pub use crate::base::reports::MemberInfo;
 use crate::base::{Countdown, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::consumer::{ConsumerGroup, ConsumerMember, Partitions};

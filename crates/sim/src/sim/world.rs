@@ -301,6 +301,7 @@ impl World {
         Arc::make_mut(&mut self.hosts[id.0 as usize])
     }
 
+    /// The state of the invariant checks.
     pub fn law_state(&self) -> &Laws {
         &self.laws
     }
@@ -449,7 +450,7 @@ impl World {
         match found.is_none().then(|| self.route(client, to)).flatten() {
             Some(Ok((host, socket))) => return (Some(host), socket),
             Some(Err(why)) if self.unreachable.insert((client, to.clone())) => {
-                self.tell(client, Fact::Unreachable { address: to.to_string(), reason: why.reason(to) }, cause);
+                self.tell(client, Fact::Unreachable { address: to.to_string(), reason: why.frozen(to) }, cause);
             }
             _ => {}
         }

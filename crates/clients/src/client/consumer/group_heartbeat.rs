@@ -5,6 +5,7 @@ use super::consumer_member::{ByTopic, LocalAssignment, MemberState};
 use super::subscription::Reads;
 use super::{Asked, Consumer};
 use crate::base::{SimDuration, SimTime, SortedSet};
+use crate::machine::reasons::POLL_TIMEOUT;
 use crate::machine::{Ctx, Fact};
 use crate::wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use crate::wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
@@ -18,8 +19,6 @@ const MAX_SLEEP: SimDuration = SimDuration::from_secs(5);
 /// The epochs with which a member leaves: for good, and, of a static one, until somebody comes in its place.
 const LEAVE: i32 = -1;
 const LEAVE_FOR_A_WHILE: i32 = -2;
-
-const POLL_TIMEOUT: &str = "consumer poll timeout has expired.";
 
 const NOT_SUPPORTED: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on \
                              the consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";

@@ -5,6 +5,7 @@ use super::classic_member::{Generation, MemberState};
 use super::{Asked, Consumer};
 use crate::base::{SimTime, exponential_backoff};
 use crate::machine::Ctx;
+use crate::machine::reasons::POLL_TIMEOUT;
 use crate::wire::messages::{HeartbeatRequest, HeartbeatResponse};
 use crate::wire::{ApiKey, ErrorCode, RequestKind};
 
@@ -45,7 +46,7 @@ impl Consumer {
             self.mark_coordinator_unknown(ctx);
             self.again = true;
         } else if !polling && poll_until <= now {
-            self.leave("consumer poll timeout has expired.", ctx);
+            self.leave(POLL_TIMEOUT, ctx);
         } else if !heartbeat.in_flight && heartbeat.due <= now {
             self.send_heartbeat(node, ctx);
         } else {

@@ -8,6 +8,7 @@ use crate::base::{SimDuration, SortedSet, TopicPartition};
 use crate::client::assignor::{
     self, Assignor, LastAssignment, Member, PartitionsPerTopic, RebalanceProtocol, read_members, subscribed_topics,
 };
+use crate::machine::reasons::{METADATA_CHANGED, SUBSCRIPTION_CHANGED};
 use crate::machine::{Ctx, Fact, Mutant};
 use crate::network::{Limits, NodeId};
 use crate::wire::consumer_protocol::{Assignment, CONSUMER_PROTOCOL_VERSION, Subscription};
@@ -145,8 +146,8 @@ impl Consumer {
         let Some(member) = self.membership.as_mut().and_then(Membership::classic_mut) else { return false };
         let subscribed_anew = member.joined_topics.as_ref().is_some_and(|joined| *joined != self.subscription.topics);
         let reason = match (member.metadata_changed, subscribed_anew) {
-            (true, _) => "cached metadata has changed",
-            (false, true) => "subscription has changed",
+            (true, _) => METADATA_CHANGED,
+            (false, true) => SUBSCRIPTION_CHANGED,
             (false, false) => return member.rejoin_needed || !matches!(member.join, Join::Idle),
         };
         if !member.rejoin_needed {

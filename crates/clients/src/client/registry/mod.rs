@@ -11,7 +11,7 @@ mod level;
 mod rest;
 mod store;
 
-pub use crate::base::names::{SCHEMAS_TOPIC};
+pub use crate::base::names::SCHEMAS_TOPIC;
 pub use config::RegistryConfig;
 pub use level::Level;
 pub use store::{Store, Version};

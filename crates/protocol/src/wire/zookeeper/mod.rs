@@ -7,7 +7,7 @@ mod jute;
 mod message;
 mod peer;
 
-pub use crate::base::names::{ZOOKEEPER_API};
+pub use crate::base::names::ZOOKEEPER_API;
 pub use message::{Call, Watches, ZkMessage, kind_name};
 pub use peer::{Change, Peer, Snapshot, Stance, Transaction, Vote, Znode};
 

@@ -3,6 +3,7 @@
 use super::consumer::Partitions;
 use crate::broker::coordinators;
 pub use crate::broker::coordinators::{MemberIdRandom, RequestToken, WriteId};
+pub use crate::machine::reasons::Removal;
 use crate::wire::messages::delete_groups_response::DeletableGroupResult;
 use crate::wire::messages::offset_fetch_response::OffsetFetchResponseGroup;
 use crate::wire::messages::{
@@ -151,19 +152,4 @@ pub enum GroupEvent {
         /// Why.
         why: Removal,
     },
-}
-
-/// Why a member is out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Removal {
-    /// It left, or an operator sent it away (LeaveGroup).
-    Left,
-    /// Its session ran out: no heartbeat came for `session.timeout.ms`.
-    SessionExpired,
-    /// It did not join the next generation before the rebalance timeout.
-    DidNotJoin,
-    /// It did not ask for its assignment before the rebalance timeout.
-    DidNotSync,
-    /// It did not give up the partitions that it was to before the rebalance timeout.
-    DidNotRevoke,
 }

@@ -19,9 +19,9 @@ mod telling;
 mod tests;
 mod unseen;
 
+pub use crate::base::reports::{Judgement, KindOfAnomaly, Told};
 pub use cycles::Cycle;
 pub use lag::{Lag, realtime_lags, worst_realtime_lag};
-pub use crate::base::reports::{Judgement, KindOfAnomaly, Told};
 pub use telling::judge;
 pub use unseen::{Unseen, unseen_series};
 

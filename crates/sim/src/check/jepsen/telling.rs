@@ -1,7 +1,7 @@
 //! Anomalies in words, and what a whole history comes to.
 
-use crate::base::reports::{Judgement, KindOfAnomaly, Told};
 use super::{Anomaly, Lag, Op, Outcome, Step, anomalies, realtime_lags};
+use crate::base::reports::{Judgement, KindOfAnomaly, Told};
 use crate::base::{Sort, SortedSet};
 
 /// How many anomalies of a kind are told one by one.
@@ -134,7 +134,12 @@ impl Anomaly {
 
 /// Judges a history. `name` names processes; a negative one is nobody's, and its reads are not counted; nothing is
 /// called lost or unseen in keys that are `out_of_reach`. Where `losses` are meant, so is what they leave behind.
-pub fn judge(history: &[Op], out_of_reach: &SortedSet<String>, losses: bool, name: impl Fn(i64) -> String) -> Judgement {
+pub fn judge(
+    history: &[Op],
+    out_of_reach: &SortedSet<String>,
+    losses: bool,
+    name: impl Fn(i64) -> String,
+) -> Judgement {
     let ok = || history.iter().filter(|op| op.outcome == Outcome::Ok);
     let mut out = Judgement {
         sent: ok().map(|op| op.sends().count()).sum(),

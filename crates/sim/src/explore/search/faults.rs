@@ -1,8 +1,8 @@
 //! The faults that a cluster can have, and schedules made of them.
 
-pub use crate::base::reports::{FaultKind};
 use super::goal::is_loss;
 use super::plan::{SECOND, Timed};
+pub use crate::base::reports::FaultKind;
 use crate::base::{Rng, SimDuration, SimTime, Sort};
 use crate::explore::{chance, client_hosts};
 use crate::script::{Expression, Query, partitions};

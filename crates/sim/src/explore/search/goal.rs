@@ -1,7 +1,7 @@
 //! What must never be: reading it, whether a set-up can say anything about it, and why it came true.
 
-pub use crate::base::reports::{Promise};
 use super::plan::breaks;
+pub use crate::base::reports::Promise;
 use crate::base::{SimDuration, SimTime, SortedSet};
 use crate::check::LAWS;
 use crate::script::{Expression, ExpressionKind, Query, Runner, Value, partitions};

@@ -11,7 +11,7 @@ mod plan;
 mod shrink;
 mod tries;
 
-pub use crate::base::reports::{Options, Progress, Outcome, Found};
+pub use crate::base::reports::{Found, Options, Outcome, Progress};
 pub use faults::FaultKind;
 pub use goal::{Promise, promises};
 

@@ -17,6 +17,7 @@ mod setup;
 mod streams;
 mod workload;
 
+use super::VERBS;
 use super::ast::{Line, Script, Statement};
 use super::cursor::{Cursor, Word};
 use super::error::{Error, nearest};
@@ -25,61 +26,6 @@ use super::{Breakpoint, Expression, pasted, shell};
 use crate::base::{SimDuration, SimTime};
 use crate::sim::Command;
 use crate::tools::ToolInput;
-
-/// The words a command can begin with, beside the names of Kafka's tools.
-const VERBS: [&str; 51] = [
-    "cluster",
-    "broker",
-    "producer",
-    "consumer",
-    "copier",
-    "streams",
-    "registry",
-    "program",
-    "mirror",
-    "worker",
-    "sql",
-    "feed",
-    "send",
-    "begin",
-    "abort",
-    "send-offsets",
-    "poll",
-    "commit",
-    "seek",
-    "busy",
-    "unsubscribe",
-    "flush",
-    "input",
-    "interrupt",
-    "fg",
-    "close",
-    "restart",
-    "crash",
-    "power-loss",
-    "stop",
-    "start",
-    "pause",
-    "resume",
-    "cut",
-    "heal",
-    "slow",
-    "reset",
-    "drop",
-    "delay",
-    "skew",
-    "fail",
-    "fill",
-    "repair",
-    "replace",
-    "run",
-    "at",
-    "show",
-    "status",
-    "expect",
-    "allow",
-    "break",
-];
 
 /// How long `run until` waits when no `within` says otherwise: longer than any of Kafka's own timeouts.
 const DEFAULT_WITHIN: SimDuration = SimDuration::from_secs(300);
@@ -195,6 +141,12 @@ fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::SetUp>, nested: 
 
 /// Reads a command that is not part of the set-up, from behind its verb on.
 fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    if verb.text.ends_with("connect-mirror-maker.sh") || verb.text.ends_with("connect-mirror-maker") {
+        return clusters::mirror_maker(cursor);
+    }
+    if !VERBS.iter().any(|known| known.name == verb.text) {
+        return Err(unknown(verb));
+    }
     if let Some(fault) = clusters::fault(verb, cursor)? {
         return Ok(fault);
     }
@@ -205,9 +157,6 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "program" => programs::program(cursor),
         "registry" => registry::registry(cursor),
         "mirror" => clusters::mirror(verb, cursor),
-        file if file.ends_with("connect-mirror-maker.sh") || file.ends_with("connect-mirror-maker") => {
-            clusters::mirror_maker(cursor)
-        }
         "worker" => connect::worker(verb, cursor),
         "sql" => connect::sql(cursor),
         "feed" => connect::feed(cursor),
@@ -259,13 +208,14 @@ fn unknown(verb: &Word) -> Error {
         return verb.error(format!("`{}`: {why}", verb.text));
     }
     let tools: Vec<String> = crate::tools::names().flat_map(|tool| [format!("{tool}.sh"), tool.to_owned()]).collect();
-    let mut all: Vec<&str> = VERBS.to_vec();
+    let verbs: Vec<&str> = VERBS.iter().map(|verb| verb.name).collect();
+    let mut all = verbs.clone();
     all.extend(tools.iter().map(String::as_str));
     let found = &verb.text;
     match nearest(found, &all) {
         Some(near) => verb.error(format!("unknown command `{found}`; did you mean `{near}`?")),
         None => {
-            verb.error(format!("unknown command `{found}`; the commands are {}, and Kafka's tools", VERBS.join(", ")))
+            verb.error(format!("unknown command `{found}`; the commands are {}, and Kafka's tools", verbs.join(", ")))
         }
     }
 }

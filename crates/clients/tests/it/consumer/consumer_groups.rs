@@ -1,0 +1,206 @@
+//! A member of a consumer group (KIP-848): what it says in heartbeats, and what it does about what it is assigned. The orders
+//! are those of the recorded stories.
+
+use crate::consumer::lab::{Asked, Lab};
+use terrarium_base::SimDuration;
+use terrarium_clients::client::{Call, ConsumerConfig, Reads};
+use terrarium_protocol::machine::Fact;
+use terrarium_protocol::wire::messages::ConsumerGroupHeartbeatResponse;
+use terrarium_protocol::wire::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
+use terrarium_protocol::wire::{ApiKey, ErrorCode, RequestKind, ResponseKind, StrBytes};
+use uuid::Uuid;
+
+/// The id of the first topic in the laboratory.
+const TOPIC: Uuid = Uuid::from_u128(1);
+
+fn config(configs: &[(&str, &str)]) -> ConsumerConfig {
+    let mut config = ConsumerConfig { group_id: Some("g".into()), ..ConsumerConfig::default() };
+    let usual = [("group.protocol", "consumer"), ("auto.offset.reset", "earliest")];
+    usual.iter().chain(configs).for_each(|(name, value)| config.set(name, value).expect("Kafka takes it"));
+    config
+}
+
+fn lab(configs: &[(&str, &str)]) -> Lab {
+    let mut lab = Lab::with_config(config(configs), 3);
+    lab.run(150);
+    lab
+}
+
+/// What a heartbeat says, as the recordings write it.
+fn said(asked: &Asked) -> String {
+    let RequestKind::ConsumerGroupHeartbeat(body) = &asked.request.body else { panic!("a ConsumerGroupHeartbeat") };
+    let mut text = format!("epoch={}", body.member_epoch);
+    if body.rebalance_timeout_ms >= 0 {
+        text += &format!(" rebalanceTimeout={}", body.rebalance_timeout_ms);
+    }
+    if let Some(topics) = &body.subscribed_topic_names {
+        text += &format!(" topics={:?}", topics.iter().map(|topic| &*topic.0).collect::<Vec<_>>());
+    }
+    if let Some(regex) = &body.subscribed_topic_regex {
+        text += &format!(" regex={}", &**regex);
+    }
+    if let Some(owned) = &body.topic_partitions {
+        text += &format!(" owned={:?}", owned.iter().flat_map(|topic| &topic.partitions).collect::<Vec<_>>());
+    }
+    text
+}
+
+/// Takes the heartbeat that waits, and answers it with an epoch and perhaps an assignment.
+fn beat(lab: &mut Lab, epoch: i32, assigned: Option<&[i32]>) -> String {
+    let asked = lab.take(ApiKey::ConsumerGroupHeartbeat);
+    let topic = |partitions: &[i32]| {
+        let topic = TopicPartitions::default().with_topic_id(TOPIC).with_partitions(partitions.to_vec());
+        let topics = if partitions.is_empty() { Vec::new() } else { vec![topic] };
+        Assignment::default().with_topic_partitions(topics)
+    };
+    let answer = ConsumerGroupHeartbeatResponse::default()
+        .with_member_epoch(epoch)
+        .with_heartbeat_interval_ms(5_000)
+        .with_assignment(assigned.map(topic));
+    lab.answer(&asked, ResponseKind::ConsumerGroupHeartbeat(answer));
+    said(&asked)
+}
+
+fn refuse(lab: &mut Lab, error: ErrorCode, message: &str) -> String {
+    let asked = lab.take(ApiKey::ConsumerGroupHeartbeat);
+    let message = Some(StrBytes::from_string(message.into()));
+    let answer = ConsumerGroupHeartbeatResponse::default().with_error_code(error.0).with_error_message(message);
+    lab.answer(&asked, ResponseKind::ConsumerGroupHeartbeat(answer));
+    said(&asked)
+}
+
+/// A member in epoch 1 that has these partitions and reads them.
+fn member(configs: &[(&str, &str)], partitions: &[i32]) -> Lab {
+    let mut lab = lab(configs);
+    beat(&mut lab, 1, Some(partitions));
+    if !partitions.is_empty() {
+        lab.give_committed();
+    }
+    assert_eq!(beat(&mut lab, 1, None), format!("epoch=1 owned={partitions:?}"));
+    lab
+}
+
+#[test]
+fn who_joins_says_everything_and_then_only_what_is_new() {
+    let mut lab = lab(&[("enable.auto.commit", "false")]);
+    assert_eq!(beat(&mut lab, 1, Some(&[0, 1])), "epoch=0 rebalanceTimeout=300000 topics=[\"t\"] owned=[]");
+    let RequestKind::OffsetFetch(body) = &lab.asked[0].request.body else { panic!("it asks where to start") };
+    assert_eq!((body.groups[0].member_epoch, body.groups[0].member_id.is_some()), (1, true));
+    lab.give_committed();
+    assert_eq!(beat(&mut lab, 1, None), "epoch=1 owned=[0, 1]");
+    lab.run(5_000);
+    assert_eq!(beat(&mut lab, 2, None), "epoch=1");
+    assert_eq!((lab.listener(), lab.client.membership().map(|(_, epoch)| epoch)), (vec!["+[0, 1]".into()], Some(2)));
+}
+
+/// The story group-848: an empty assignment is acknowledged, too.
+#[test]
+fn a_member_without_partitions_says_so_at_once() {
+    let mut lab = lab(&[]);
+    beat(&mut lab, 2, Some(&[]));
+    assert_eq!((beat(&mut lab, 2, None), lab.listener()), ("epoch=2 owned=[]".into(), vec!["+[]".to_owned()]));
+}
+
+#[test]
+fn it_commits_before_it_gives_up_and_reads_on_in_the_rest() {
+    let mut lab = member(&[("auto.commit.interval.ms", "60000")], &[0, 1]);
+    lab.produce(0, 2);
+    lab.produce(1, 2);
+    lab.run(5_000);
+    beat(&mut lab, 1, Some(&[0]));
+    assert_eq!(lab.listener(), ["+[0, 1]"], "its commit is on the way");
+    lab.produce(0, 1);
+    lab.produce(1, 1);
+    assert_eq!(lab.client.delivered(), 5, "what it will give up is handed over no more");
+    assert_eq!(lab.take_commit(), [(0, 2), (1, 2)].into());
+    assert_eq!(lab.listener(), ["+[0, 1]", "-[1]", "+[]"]);
+    assert_eq!(beat(&mut lab, 2, None), "epoch=1 owned=[0]");
+    assert_eq!(lab.client.assigned().len(), 1);
+}
+
+#[test]
+fn a_fenced_member_loses_all_and_joins_again_under_its_id() {
+    for error in [ErrorCode::FENCED_MEMBER_EPOCH, ErrorCode::UNKNOWN_MEMBER_ID] {
+        let mut lab = member(&[("enable.auto.commit", "false")], &[0]);
+        let id = lab.client.membership().map(|(id, _)| id.to_owned());
+        lab.run(5_000);
+        refuse(&mut lab, error, "gone");
+        assert_eq!(lab.listener(), ["+[0]", "lost[0]"]);
+        let told = |fact: &Fact| matches!(fact, Fact::MemberFenced { epoch: 1, .. });
+        assert!(lab.facts.iter().any(told));
+        assert_eq!(beat(&mut lab, 3, Some(&[])), "epoch=0 rebalanceTimeout=300000 topics=[\"t\"] owned=[]");
+        assert_eq!(lab.client.membership().map(|(id, _)| id.to_owned()), id);
+    }
+}
+
+/// The story poll-too-slow: it looks only when a heartbeat is due.
+#[test]
+fn who_polls_too_late_leaves_with_a_heartbeat_and_comes_back() {
+    let mut lab = member(&[("enable.auto.commit", "false"), ("max.poll.interval.ms", "6000")], &[0]);
+    lab.run(1_000);
+    lab.call(Call::Busy(SimDuration::from_secs(16)));
+    lab.run(4_000);
+    assert_eq!(beat(&mut lab, 1, None), "epoch=1");
+    lab.run(4_900);
+    assert!(lab.asked.is_empty(), "it is late, and does not know");
+    lab.run(200);
+    assert_eq!(beat(&mut lab, -1, None), "epoch=-1 owned=[]");
+    lab.run(5_000);
+    assert_eq!((lab.asked.len(), lab.listener()), (0, vec!["+[0]".to_owned()]));
+    lab.run(2_000);
+    assert_eq!(lab.listener(), ["+[0]", "lost[0]"]);
+    assert!(beat(&mut lab, 3, Some(&[])).starts_with("epoch=0 "));
+}
+
+#[test]
+fn another_coordinator_is_told_everything() {
+    let mut lab = member(&[("enable.auto.commit", "false")], &[0]);
+    lab.run(5_000);
+    refuse(&mut lab, ErrorCode::NOT_COORDINATOR, "");
+    // The question waits behind a fetch.
+    lab.run(600);
+    assert_eq!(beat(&mut lab, 1, Some(&[0])), "epoch=1 rebalanceTimeout=300000 topics=[\"t\"] owned=[0]");
+    assert_eq!(lab.listener(), ["+[0]"]);
+}
+
+#[test]
+fn it_leaves_for_good_or_as_a_static_member_for_a_while() {
+    let by_hand = ("enable.auto.commit", "false");
+    for (configs, epoch) in [(&[by_hand][..], -1), (&[by_hand, ("group.instance.id", "i")][..], -2)] {
+        let mut lab = member(configs, &[0]);
+        lab.close();
+        assert_eq!(beat(&mut lab, epoch, None), format!("epoch={epoch} topics=[] owned=[]"));
+        assert_eq!(lab.listener(), ["+[0]", "-[0]"]);
+    }
+}
+
+#[test]
+fn an_instance_id_that_is_taken_ends_it() {
+    let mut lab = lab(&[("group.instance.id", "i")]);
+    refuse(&mut lab, ErrorCode::UNRELEASED_INSTANCE_ID, "owned by another");
+    assert_eq!(lab.errors(), ["owned by another"]);
+    assert!(lab.asked.is_empty() && lab.client.has_ended());
+}
+
+#[test]
+fn the_coordinator_resolves_an_expression() {
+    let reads = Reads::BrokerPattern("t.*".into());
+    let mut lab = Lab::reading(reads, config(&[("metadata.max.age.ms", "3000")]), &[("t", 1)]);
+    lab.run(150);
+    assert_eq!(beat(&mut lab, 1, Some(&[0])), "epoch=0 rebalanceTimeout=300000 topics=[] regex=t.* owned=[]");
+    assert_eq!(lab.listener(), ["+[0]"]);
+    lab.run(4_000);
+    let by_id = |request: &RequestKind| match request {
+        RequestKind::Metadata(body) => body.topics.iter().flatten().any(|topic| topic.topic_id == TOPIC),
+        _ => false,
+    };
+    assert!(lab.seen.iter().any(|(_, _, request)| by_id(&request.body)), "metadata is asked for by id");
+}
+
+#[test]
+fn each_protocol_refuses_the_others_configs() {
+    let refused = |configs: &[(&str, &str)]| config(configs).validate().map_err(|error| error.to_string());
+    assert_eq!(refused(&[]), Ok(()));
+    let message = "heartbeat.interval.ms, session.timeout.ms cannot be set when group.protocol=CONSUMER";
+    assert_eq!(refused(&[("session.timeout.ms", "6000"), ("heartbeat.interval.ms", "2000")]), Err(message.into()));
+}

@@ -1,0 +1,290 @@
+//! The results of a class: files of many learners put together, counted by bet, and as a table for a spreadsheet.
+
+use crate::results::{Had, Results, Unread};
+use crate::{lesson, lessons};
+use terrarium_model::lesson::letter;
+
+/// A class.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Class {
+    /// Each learner's results with the name of their file.
+    files: Vec<(String, Results)>,
+    /// What there is to say about files that do not count, or not alone.
+    pub remarks: Vec<String>,
+}
+
+/// What a class has bet on in a lesson.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Bars {
+    /// The lesson's number.
+    pub id: String,
+    /// The question that it answers.
+    pub title: String,
+    /// Each answer with its letter, how many bet on it, and whether it came so.
+    pub answers: Vec<(char, String, usize, bool)>,
+    /// How many had the lesson, and how many of them were right.
+    pub had: usize,
+    /// How many were right.
+    pub right: usize,
+    /// How many have solved the task.
+    pub solved: usize,
+}
+
+impl Class {
+    /// Takes a file in, or says why it does not count.
+    pub fn take(&mut self, file: &str, bytes: &[u8]) {
+        let remark = match Results::read(bytes) {
+            Ok(results) => self.add(file, results),
+            Err(Unread::Foreign) => Some("holds no results of Kafka Terrarium.".to_owned()),
+            Err(Unread::Newer) => Some("was saved by a newer version than this page is.".to_owned()),
+            Err(Unread::Damaged) => Some("is damaged, or was changed after it was saved. Ask for it again.".to_owned()),
+        };
+        self.remarks.extend(remark.map(|remark| format!("“{file}” {remark}")));
+    }
+
+    fn add(&mut self, file: &str, results: Results) -> Option<String> {
+        let is_same =
+            |(_, other): &&mut (String, Results)| (other.learner, &other.name) == (results.learner, &results.name);
+        let Some((counted, other)) = self.files.iter_mut().find(is_same) else {
+            let has_name = |(_, other): &&(String, Results)| other.name == results.name;
+            let namesake = self.files.iter().find(has_name);
+            let remark = namesake
+                .map(|(other, _)| format!("and “{other}” are of two learners called {}. Both count.", results.name));
+            self.files.push((file.to_owned(), results));
+            return remark;
+        };
+        let before = counted.clone();
+        if results.saved > other.saved {
+            (*counted, *other) = (file.to_owned(), results);
+            return Some(format!("is a later file of {} than “{before}”. It counts instead.", other.name));
+        }
+        let word = if results.saved == other.saved { "the same file as" } else { "an earlier file than" };
+        Some(format!("of {} is {word} “{before}”. It does not count.", other.name))
+    }
+
+    /// How many learners there are.
+    pub fn len(&self) -> usize {
+        self.files.len()
+    }
+
+    /// Whether there is none.
+    pub fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Who they are, by name.
+    pub fn names(&self) -> Vec<&str> {
+        let mut names: Vec<&str> = self.files.iter().map(|(_, results)| results.name.as_str()).collect();
+        names.sort_unstable();
+        names
+    }
+
+    /// The lessons that anybody has had, in the order of the course; those that this version does not have come last.
+    fn ids(&self) -> Vec<&str> {
+        let mut ids: Vec<&str> = Vec::new();
+        for had in self.files.iter().flat_map(|(_, results)| &results.lessons) {
+            if !ids.contains(&had.id.as_str()) {
+                ids.push(&had.id);
+            }
+        }
+        let place = |id: &str| lessons().iter().position(|lesson| lesson.id == id).unwrap_or(usize::MAX);
+        ids.sort_by(|a, b| (place(a), a).cmp(&(place(b), b)));
+        ids
+    }
+
+    /// What was bet on, a lesson each.
+    pub fn bars(&self) -> Vec<Bars> {
+        self.ids().into_iter().map(|id| self.bars_of(id)).collect()
+    }
+
+    fn bars_of(&self, id: &str) -> Bars {
+        let all: Vec<&Had> = self.files.iter().filter_map(|(_, results)| had(results, id)).collect();
+        let lesson = lesson(id);
+        let texts = lesson.iter().flat_map(|lesson| &lesson.answers).map(|answer| answer.replace('`', ""));
+        let mut texts: Vec<String> = texts.collect();
+        let most = all.iter().filter_map(|had| had.answer).max().map_or(0, |answer| answer + 1);
+        texts.resize(texts.len().max(most), String::new());
+        let answer = |(n, text): (usize, String)| {
+            let bets = || all.iter().filter(move |had| had.answer == Some(n));
+            (letter(n), text, bets().count(), bets().any(|had| had.held))
+        };
+        Bars {
+            id: id.to_owned(),
+            title: lesson.map(|lesson| lesson.title.clone()).unwrap_or_default(),
+            answers: texts.into_iter().enumerate().map(answer).collect(),
+            had: all.len(),
+            right: all.iter().filter(|had| had.held).count(),
+            solved: all.iter().filter(|had| had.solved).count(),
+        }
+    }
+
+    /// The class as a table for a spreadsheet, a line for each learner. `separator`: a comma, or a semicolon where numbers have
+    /// a comma in them.
+    pub fn csv(&self, separator: char) -> String {
+        let ids = self.ids();
+        let first = ["Name", "Saved", "Bets", "Right", "Tasks"].into_iter().map(str::to_owned);
+        let heads = ids.iter().flat_map(|id| ["bet", "right", "task"].map(|what| format!("{id} {what}")));
+        let line = |(_, results): &(String, Results)| {
+            let count = |counts: fn(&Had) -> bool| results.lessons.iter().filter(|had| counts(had)).count().to_string();
+            let saved = results.saved.get(..16).unwrap_or(&results.saved).replace('T', " ");
+            let first =
+                [as_text(&results.name), saved, count(|_| true), count(|had| had.held), count(|had| had.solved)];
+            let yes = |is: bool| if is { "yes" } else { "no" }.to_owned();
+            let lesson = |id: &&str| match had(results, id) {
+                Some(it) => [it.answer.map(letter).map(String::from).unwrap_or_default(), yes(it.held), yes(it.solved)],
+                None => Default::default(),
+            };
+            first.into_iter().chain(ids.iter().flat_map(lesson)).collect::<Vec<_>>()
+        };
+        let mut lines = vec![first.chain(heads).collect::<Vec<_>>()];
+        lines.extend(self.files.iter().map(line));
+        let written = |line: Vec<String>| {
+            let fields: Vec<String> = line.iter().map(|field| escaped(field)).collect();
+            fields.join(separator.encode_utf8(&mut [0; 4])) + "\r\n"
+        };
+        // Excel takes the text for UTF-8 when it begins with this mark.
+        std::iter::once("\u{feff}".to_owned()).chain(lines.into_iter().map(written)).collect()
+    }
+}
+
+fn had<'a>(results: &'a Results, id: &str) -> Option<&'a Had> {
+    results.lessons.iter().find(|had| had.id == id)
+}
+
+/// Prefixes a name such as `007` with an apostrophe, so that a spreadsheet doesn't turn it into a number.
+fn as_text(name: &str) -> String {
+    let is_number = name.contains(|c: char| c.is_ascii_digit()) && !name.contains(char::is_alphabetic);
+    if is_number { format!("'{name}") } else { name.to_owned() }
+}
+
+/// Quotes a CSV field, and adds an apostrophe if a spreadsheet would run it as a formula. Every field needs this, including
+/// the header: names, times, and lesson IDs all come from the learners' files.
+fn escaped(text: &str) -> String {
+    let is_formula = text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
+    let guard = if is_formula || text.starts_with(char::is_control) { "'" } else { "" };
+    format!("\"{guard}{}\"", text.replace('"', "\"\""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Rng;
+
+    fn of(learner: u64, name: &str, saved: &str, lessons: &[(&str, usize, bool, bool)]) -> Results {
+        let had = |&(id, answer, held, solved): &(&str, usize, bool, bool)| Had {
+            id: id.into(),
+            answer: Some(answer),
+            held,
+            solved,
+        };
+        let saved = format!("2026-03-04T10:{saved}:00Z");
+        Results { learner, name: name.into(), saved, lessons: lessons.iter().map(had).collect() }
+    }
+
+    fn class(all: &[(&str, Results)]) -> Class {
+        let mut class = Class::default();
+        all.iter().for_each(|(file, results)| class.take(file, results.write().as_bytes()));
+        class
+    }
+
+    #[test]
+    fn a_class_is_counted_by_bet() {
+        let class = class(&[
+            ("a", of(1, "Ada", "15", &[("1.1", 1, true, true), ("1.2", 0, false, false)])),
+            ("b", of(2, "Bo", "16", &[("1.1", 0, false, false), ("99.9", 2, true, false)])),
+            ("c", of(3, "Cy", "17", &[("1.1", 1, true, false)])),
+        ]);
+        assert_eq!((class.len(), &class.remarks, class.names()), (3, &vec![], vec!["Ada", "Bo", "Cy"]));
+        let bars = class.bars();
+        assert_eq!(bars.iter().map(|it| it.id.as_str()).collect::<Vec<_>>(), ["1.1", "1.2", "99.9"]);
+        assert_eq!((bars[0].had, bars[0].right, bars[0].solved), (3, 2, 1));
+        let counts = |bars: &Bars| bars.answers.iter().map(|it| (it.0, it.2, it.3)).collect::<Vec<_>>();
+        assert_eq!(counts(&bars[0])[..2], [('A', 1, false), ('B', 2, true)]);
+        assert_eq!(bars[0].answers[0].1, "Nothing");
+        assert_eq!(counts(&bars[2]), [('A', 0, false), ('B', 0, false), ('C', 1, true)], "a lesson that is not here");
+        let csv = class.csv(',');
+        assert!(csv.starts_with('\u{feff}') && csv.lines().count() == 4);
+        let rows = cells(csv.trim_start_matches('\u{feff}'), ',');
+        assert_eq!(rows[0][..8], ["Name", "Saved", "Bets", "Right", "Tasks", "1.1 bet", "1.1 right", "1.1 task"]);
+        assert_eq!(rows[2].join(","), "Bo,2026-03-04 10:16,2,1,0,A,no,no,,,,C,yes,no");
+        assert_eq!(cells(&class.csv(';'), ';')[2], rows[2]);
+    }
+
+    #[test]
+    fn each_file_that_does_not_count_is_named() {
+        let mut class = class(&[
+            ("a", of(1, "Ada", "15", &[])),
+            ("a (1)", of(1, "Ada", "15", &[])),
+            ("late", of(1, "Ada", "20", &[("1.1", 0, true, false)])),
+            ("early", of(1, "Ada", "10", &[])),
+            ("other", of(2, "Ada", "10", &[])),
+        ]);
+        class.take("photo.png", b"\x89PNG");
+        let text = of(3, "Bo", "10", &[]).write();
+        class.take("half", &text.as_bytes()[..60]);
+        class.take("new", text.replace("results 1", "results 9").as_bytes());
+        assert_eq!(class.len(), 2);
+        assert_eq!(class.bars()[0].had, 1, "the latest counts");
+        assert_eq!(
+            class.remarks,
+            [
+                "“a (1)” of Ada is the same file as “a”. It does not count.",
+                "“late” is a later file of Ada than “a”. It counts instead.",
+                "“early” of Ada is an earlier file than “late”. It does not count.",
+                "“other” and “late” are of two learners called Ada. Both count.",
+                "“photo.png” holds no results of Kafka Terrarium.",
+                "“half” is damaged, or was changed after it was saved. Ask for it again.",
+                "“new” was saved by a newer version than this page is.",
+            ]
+        );
+    }
+
+    /// Reads a table as a spreadsheet does.
+    fn cells(csv: &str, separator: char) -> Vec<Vec<String>> {
+        let (mut lines, mut cell, mut quoted) = (vec![Vec::new()], String::new(), false);
+        let mut letters = csv.chars().peekable();
+        while let Some(letter) = letters.next() {
+            match letter {
+                '"' if quoted && letters.peek() == Some(&'"') => cell.extend(letters.next()),
+                '"' => quoted = !quoted,
+                '\r' if !quoted => {}
+                it if !quoted && (it == separator || it == '\n') => {
+                    lines.last_mut().expect("a line").push(std::mem::take(&mut cell));
+                    if it == '\n' {
+                        lines.push(Vec::new());
+                    }
+                }
+                it => cell.push(it),
+            }
+        }
+        lines
+    }
+
+    #[test]
+    fn a_results_file_cannot_add_formulas_or_columns() {
+        let lessons = [("x,=2+2;=3,y", 0, true, false), ("@SUM(\"1\")", 0, true, false)];
+        let class = class(&[("eve", Results { saved: "=1+1".into(), ..of(2, "007", "10", &lessons) })]);
+        for separator in [',', ';'] {
+            let rows = cells(class.csv(separator).trim_start_matches('\u{feff}'), separator);
+            assert_eq!((rows[0].len(), rows[1].len()), (11, 11), "{rows:?}");
+            assert_eq!([&rows[0][5], &rows[0][8]], ["'@SUM(\"1\") bet", "x,=2+2;=3,y bet"]);
+            assert_eq!(rows[1][..3], ["'007", "'=1+1", "2"]);
+        }
+    }
+
+    #[test]
+    fn any_text_stays_text_in_a_spreadsheet() {
+        let letters = ['=', '+', '-', '@', '\t', '\r', '\n', '"', ',', ';', ' ', 'ö', '1', '木', '＝', '\''];
+        let mut rng = Rng::stream(7, "cells");
+        for n in 0..3_000 {
+            let text: String = (0..rng.below(8)).map(|_| letters[rng.below(letters.len() as u64) as usize]).collect();
+            let separator = if n % 2 == 0 { ',' } else { ';' };
+            let found = cells(&format!("{}{separator}{}\r\n", escaped(&text), escaped("x")), separator);
+            let read = &found[0][0];
+            assert_eq!(found[0].len(), 2, "{text:?}");
+            assert!(*read == text || *read == format!("'{text}"), "{text:?} is {read:?}");
+            let first = read.trim_start().chars().next().unwrap_or('x');
+            assert!(!"=+-@＝＋－＠".contains(first) && !read.starts_with(['\t', '\r', '\n']), "{text:?} is {read:?}");
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! Which lessons the learner has taken. A prediction comes back the next day and a week later.
+
+use crate::Outline;
+use crate::lessons;
+use crate::results::Had;
+use serde::{Deserialize, Serialize};
+use terrarium_model::lesson::{SEEDS, SETS};
+
+/// Which lessons somebody has had.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress {
+    /// One for each, in the order in which they were first had.
+    lessons: Vec<Done>,
+    /// The lesson that was open last.
+    pub open: Option<String>,
+}
+
+/// A lesson that somebody has had.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Done {
+    id: String,
+    /// The day of the last bet, counted from the first of January 1970.
+    day: u32,
+    /// How many bets there were, each on another day.
+    bets: u32,
+    /// Whether the last one was right.
+    right: bool,
+    /// The first bet. Earlier versions did not keep it.
+    #[serde(default)]
+    first: Option<Bet>,
+    /// Whether the task is done.
+    task: bool,
+}
+
+/// A bet that was decided.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Bet {
+    /// The answer, from 0.
+    answer: usize,
+    /// Whether it came so.
+    held: bool,
+}
+
+/// How many days after the bet before it a bet comes back.
+const AGAIN: [u32; 2] = [1, 7];
+
+impl Progress {
+    /// A bet has been decided.
+    pub fn bet(&mut self, id: &str, day: u32, answer: usize, right: bool) {
+        let done = self.entry(id);
+        if done.bets == 0 {
+            done.first = Some(Bet { answer, held: right });
+        }
+        if done.bets == 0 || done.day != day {
+            done.bets += 1;
+        }
+        (done.day, done.right) = (day, right);
+    }
+
+    /// A task has been done.
+    pub fn solve(&mut self, id: &str) {
+        self.entry(id).task = true;
+    }
+
+    fn entry(&mut self, id: &str) -> &mut Done {
+        if !self.lessons.iter().any(|done| done.id == id) {
+            self.lessons.push(Done { id: id.to_owned(), ..Done::default() });
+        }
+        self.lessons.iter_mut().find(|done| done.id == id).expect("it was put there")
+    }
+
+    /// Whether a lesson's bet has been decided.
+    pub fn has_had(&self, id: &str) -> bool {
+        self.lessons.iter().any(|done| done.id == id && done.bets > 0)
+    }
+
+    /// The seed on which a lesson is shown on a day: the first, and each time that its bet comes back another one, with other
+    /// names.
+    pub fn seed(&self, id: &str, today: u32) -> u64 {
+        let bets = self.lessons.iter().find(|done| done.id == id).map_or(0, |done| u64::from(done.bets));
+        let sets = SETS as u64;
+        if bets == 0 { 1 } else { 1 + bets % sets + sets * (1 + u64::from(today) % (SEEDS / sets - 1)) }
+    }
+
+    /// Whether a lesson's task is done.
+    pub fn has_solved(&self, id: &str) -> bool {
+        self.lessons.iter().any(|done| done.id == id && done.task)
+    }
+
+    /// What there is to show to a teacher, in the order of the course.
+    pub fn results(&self) -> Vec<Had> {
+        let had = |lesson: &Outline| {
+            let done = self.lessons.iter().find(|done| done.id == lesson.id && done.bets > 0)?;
+            let held = done.first.map_or(done.right, |bet| bet.held);
+            Some(Had { id: done.id.clone(), answer: done.first.map(|bet| bet.answer), held, solved: done.task })
+        };
+        lessons().iter().filter_map(had).collect()
+    }
+
+    /// The lessons whose bets come back today.
+    pub fn due(&self, today: u32) -> Vec<&str> {
+        let is_due = |done: &&Done| {
+            let pause = AGAIN.get((done.bets as usize).wrapping_sub(1));
+            pause.is_some_and(|days| today >= done.day + days)
+        };
+        self.lessons.iter().filter(is_due).map(|done| done.id.as_str()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use terrarium_model::lesson::Reading;
+    use terrarium_model::lesson::Step;
+
+    #[test]
+    fn a_hall_reads_earlier_texts_while_the_lesson_stays_where_it_is() {
+        let mut reading = Reading::default();
+        let mut turn = |next, step| (reading.turn(next, step, 2), reading.text(step), reading.reason());
+        assert_eq!(turn(false, Step::SetUp), (true, Step::SetUp, None), "there is nothing before the first");
+        assert_eq!(turn(true, Step::SetUp), (false, Step::SetUp, None), "the lesson has to go on");
+        assert_eq!(turn(false, Step::Run), (true, Step::Bet, None));
+        assert_eq!(turn(false, Step::Run), (true, Step::SetUp, None));
+        assert_eq!(turn(true, Step::Look), (true, Step::Bet, None), "the run is over in the meantime");
+        assert_eq!(turn(true, Step::Look), (true, Step::Look, None));
+        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(0)));
+        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(1)));
+        assert_eq!(turn(true, Step::Why), (true, Step::Why, Some(1)), "there is nothing after the last");
+        assert_eq!(turn(false, Step::Why), (true, Step::Why, Some(0)));
+        assert_eq!(turn(false, Step::Why), (true, Step::Why, None));
+        assert_eq!(turn(false, Step::Why), (true, Step::Look, None));
+        assert_eq!(turn(false, Step::Why), (true, Step::Bet, None), "what ran is not read again");
+    }
+
+    #[test]
+    fn who_bets_again_finds_another_run_with_other_names() {
+        let mut progress = Progress::default();
+        assert_eq!(progress.seed("1.1", 100), 1);
+        for (first, bets) in (100..130).flat_map(|day| [(day, 1), (day, 2), (day, 3)]) {
+            progress = Progress::default();
+            (0..bets).for_each(|n| progress.bet("1.1", first + n, 0, true));
+            let (next, later) = (progress.seed("1.1", first + bets), progress.seed("1.1", first + bets + 7));
+            assert!([next, later].iter().all(|seed| (2..=SEEDS).contains(seed)), "{next} {later}");
+            assert_eq!((next - 1) % SETS as u64, u64::from(bets) % SETS as u64, "each time the next names");
+        }
+    }
+
+    #[test]
+    fn a_bet_comes_back_the_next_day_and_a_week_later() {
+        let mut progress = Progress::default();
+        assert!(!progress.has_had("1.1"));
+        progress.bet("1.1", 100, 1, false);
+        progress.bet("1.1", 100, 0, true);
+        assert!(progress.has_had("1.1") && progress.due(100).is_empty());
+        assert_eq!(progress.due(101), ["1.1"]);
+        progress.bet("1.1", 103, 0, true);
+        assert!(progress.due(109).is_empty());
+        assert_eq!(progress.due(110), ["1.1"]);
+        progress.bet("1.1", 110, 0, true);
+        assert!(progress.due(10_000).is_empty(), "after that it is known");
+        let results = progress.results();
+        assert_eq!((results.len(), results[0].answer, results[0].held), (1, Some(1), false), "the first bet counts");
+        progress.solve("1.1");
+        assert!(progress.has_solved("1.1") && !progress.has_solved("1.2"));
+    }
+}

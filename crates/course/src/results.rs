@@ -1,0 +1,209 @@
+//! What somebody has bet on and solved, as a file for a teacher: a few lines of text with a version and a checksum.
+//!
+//! ```text
+//! Kafka Terrarium results 1
+//! learner 5f0c2a9be1d3
+//! name Jörg Müller
+//! saved 2026-03-04T10:15:00Z
+//! lesson 1.1 B wrong task
+//! lesson 1.2 A right
+//! end 8c1f03aa
+//! ```
+//!
+//! A lesson has the first bet, whether it came so, and whether the task is solved. Lines and words that a reader does not know
+//! mean nothing to it. `end` has the CRC-32C of all lines before it.
+
+use std::fmt::Write as _;
+use terrarium_model::lesson::letter;
+
+const HEADER: &str = "Kafka Terrarium results ";
+
+const VERSION: u32 = 1;
+
+/// What one learner has done.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Results {
+    /// A number that the learner's browser has drawn: two learners may have one name.
+    pub learner: u64,
+    /// The name, as the learner typed it.
+    pub name: String,
+    /// When it was saved, by ISO 8601.
+    pub saved: String,
+    /// The lessons, in the course's order.
+    pub lessons: Vec<Had>,
+}
+
+/// A lesson that somebody has had.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Had {
+    /// Its number.
+    pub id: String,
+    /// The first bet, from 0. Progress of earlier versions does not know it.
+    pub answer: Option<usize>,
+    /// Whether it came so.
+    pub held: bool,
+    /// Whether the task is solved.
+    pub solved: bool,
+}
+
+/// Why a file cannot be read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Unread {
+    /// It is something else.
+    Foreign,
+    /// A newer version has saved it.
+    Newer,
+    /// It is not as it was saved.
+    Damaged,
+}
+
+impl Results {
+    /// The file's text.
+    pub fn write(&self) -> String {
+        // A name is one line, whatever was typed.
+        let name: String = self.name.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
+        let mut text =
+            format!("{HEADER}{VERSION}\nlearner {:x}\nname {}\nsaved {}\n", self.learner, name.trim(), self.saved);
+        for Had { id, answer, held, solved } in &self.lessons {
+            let answer = answer.map_or('-', letter);
+            let (held, solved) = (if *held { "right" } else { "wrong" }, if *solved { " task" } else { "" });
+            // Text takes text.
+            let _ = writeln!(text, "lesson {id} {answer} {held}{solved}");
+        }
+        let sum = checksum(text.lines());
+        text + &format!("end {sum:08x}\n")
+    }
+
+    /// Reads a file.
+    ///
+    /// # Errors
+    /// When it is not one of these, or not whole.
+    pub fn read(bytes: &[u8]) -> Result<Self, Unread> {
+        let text = String::from_utf8_lossy(bytes);
+        // Editors and mail programs may add a mark at the beginning, and end lines in their own way.
+        let lines: Vec<&str> = text.trim_start_matches('\u{feff}').trim_end().lines().collect();
+        let version = lines.first().and_then(|line| line.strip_prefix(HEADER)).ok_or(Unread::Foreign)?;
+        if version.parse::<u32>().map_err(|_| Unread::Damaged)? > VERSION {
+            return Err(Unread::Newer);
+        }
+        let (end, lines) = lines.split_last().ok_or(Unread::Foreign)?;
+        if *end != format!("end {:08x}", checksum(lines.iter().copied())) {
+            return Err(Unread::Damaged);
+        }
+        let mut results = Self::default();
+        lines.iter().skip(1).try_for_each(|line| results.take(line)).ok_or(Unread::Damaged)?;
+        Ok(results)
+    }
+
+    /// Takes a line in; none if it cannot be what it says.
+    fn take(&mut self, line: &str) -> Option<()> {
+        let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
+        match word {
+            "learner" => self.learner = u64::from_str_radix(rest, 16).ok()?,
+            "name" => self.name = rest.to_owned(),
+            "saved" => self.saved = rest.to_owned(),
+            "lesson" => {
+                let mut words = rest.split(' ');
+                let (id, answer, held) = (words.next()?, words.next()?, words.next()?);
+                let answer = match answer.as_bytes() {
+                    b"-" => None,
+                    [letter @ b'A'..=b'Z'] => Some(usize::from(letter - b'A')),
+                    _ => return None,
+                };
+                let had =
+                    Had { id: id.to_owned(), answer, held: held == "right", solved: words.any(|it| it == "task") };
+                self.lessons.push(had);
+            }
+            _ => {}
+        }
+        Some(())
+    }
+}
+
+fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> u32 {
+    lines.fold(0, |sum, line| crc32c::crc32c_append(crc32c::crc32c_append(sum, line.as_bytes()), b"\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Rng;
+
+    const SAVED: &str = "Kafka Terrarium results 1
+learner 5f0c2a9be1d3
+name Jörg Müller
+saved 2026-03-04T10:15:00Z
+lesson 1.1 B wrong task
+lesson 1.2 - right
+";
+
+    fn with_end(text: &str) -> String {
+        format!("{text}end {:08x}\n", checksum(text.lines()))
+    }
+
+    fn jörg() -> Results {
+        let had = |id: &str, answer, held, solved| Had { id: id.into(), answer, held, solved };
+        Results {
+            learner: 0x5f0c_2a9b_e1d3,
+            name: "Jörg Müller".into(),
+            saved: "2026-03-04T10:15:00Z".into(),
+            lessons: vec![had("1.1", Some(1), false, true), had("1.2", None, true, false)],
+        }
+    }
+
+    #[test]
+    fn the_first_version_is_read_and_written_as_it_is() {
+        assert_eq!(jörg().write(), format!("{SAVED}end 35e38ef8\n"));
+        assert_eq!(Results::read(jörg().write().as_bytes()), Ok(jörg()));
+    }
+
+    #[test]
+    fn other_line_ends_a_mark_and_words_to_come_change_nothing() {
+        let by_mail = format!("\u{feff}{}\r\n", jörg().write().replace('\n', "\r\n"));
+        assert_eq!(Results::read(by_mail.as_bytes()), Ok(jörg()));
+        let more =
+            with_end(&SAVED.replace("wrong task", "wrong sure task slowly").replace("saved", "mood good\nsaved"));
+        assert_eq!(Results::read(more.as_bytes()), Ok(jörg()));
+    }
+
+    #[test]
+    fn what_is_not_whole_or_something_else_is_told_apart() {
+        let whole = jörg().write();
+        let read = |text: &str| Results::read(text.as_bytes()).unwrap_err();
+        assert_eq!(read(&whole[..whole.len() / 2]), Unread::Damaged);
+        assert_eq!(read(&whole.replace("wrong", "right")), Unread::Damaged);
+        assert_eq!(read(&with_end(&SAVED.replace("1.1 B", "1.1 BB"))), Unread::Damaged);
+        assert_eq!(read(&whole.replace("results 1", "results 2")), Unread::Newer);
+        assert_eq!(
+            (read(""), read("KTERRASV"), read("\u{feff}\n")),
+            (Unread::Foreign, Unread::Foreign, Unread::Foreign)
+        );
+        assert_eq!(Results::read(b"\x89PNG\r\n\x1a\n\xff\xfe\0"), Err(Unread::Foreign));
+    }
+
+    #[test]
+    fn any_results_come_back_and_no_damage_is_taken_for_results() {
+        let mut rng = Rng::stream(7, "results");
+        let letters = ['a', 'Ü', '=', ',', '"', '\n', '\t', ' ', '木', '\u{7f}', '\r', '-'];
+        for _ in 0..2_000 {
+            let mut below = |bound: u64| rng.below(bound) as usize;
+            let name: String = (0..below(12)).map(|_| letters[below(letters.len() as u64)]).collect();
+            let lessons = (0..below(6)).map(|n| Had {
+                id: format!("{}.{n}", below(13)),
+                answer: Some(below(5)).filter(|answer| *answer < 4),
+                held: below(2) == 0,
+                solved: below(2) == 0,
+            });
+            let results = Results { lessons: lessons.collect(), name, ..jörg() };
+            let text = results.write();
+            let read = Results::read(text.as_bytes()).expect("it was just written");
+            assert_eq!(read.lessons, results.lessons);
+            assert_eq!(read.name, results.name.replace(char::is_control, " ").trim(), "{text}");
+            let mut bytes = text.into_bytes();
+            let (at, to) = (below(bytes.len() as u64), below(256) as u8);
+            bytes[at] = to;
+            bytes.truncate(bytes.len() - below(3) * below(20));
+            assert!(Results::read(&bytes).is_ok_and(|it| it == read) || Results::read(&bytes).is_err());
+        }
+    }
+}

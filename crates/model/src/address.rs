@@ -1,0 +1,476 @@
+//! The page's address: what is open on it. It is what follows the `?` of a URL, so that a link, a reload and the browser's
+//! back button lead to the same view.
+//!
+//! | part | means |
+//! |---|---|
+//! | nothing, or `course` | the course |
+//! | `sandbox` | the sandbox; so does any part below without a view |
+//! | `lab` | the code lab; `lab=avro` opens an example in it |
+//! | `lesson=6.1` | a lesson |
+//! | `handout=6` | a module of the course, to be printed |
+//! | `make=my-1` | a lesson that somebody makes |
+//! | `step=bet` | the step of that lesson; with `why`, the bet comes first |
+//! | `tab=log` | the list below the stage |
+//! | `dialog=keys` | the dialog that is open; `dialog=configs:topic:orders` has the configs of a topic |
+//! | `t=12.5` | the moment to begin at, in seconds since the world's start |
+//! | `present`, `embed` | as a presentation, or as a part of another page |
+//! | `notes` | the speaker's notes of a presentation of that view |
+//! | `seed=7` | the seed of a new session, or of the lesson's run |
+//! | `scenario=leader-crash` | the scenario that the sandbox begins with; nothing of it is stored |
+//!
+//! Parts that mean nothing here are kept as they are.
+
+use crate::base::SimTime;
+use crate::base::reports::MemberChange;
+use crate::compare::Sides;
+use crate::forms::Owner;
+
+/// What fills the page.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum View {
+    /// The course: what there is to learn, and the way to everything else.
+    #[default]
+    Course,
+    /// The results of a class.
+    Class,
+    /// The sandbox: a cluster with everything that can be done to it.
+    Sandbox,
+    /// The lesson with this number.
+    Lesson(String),
+    /// The module with this number, to be printed.
+    Handout(u32),
+    /// The form for a lesson of one's own, by its name in this browser.
+    Make(String),
+    /// The code lab, with the example that it opens; that may be empty.
+    Lab(String),
+}
+
+impl View {
+    fn of(name: &str, value: &str) -> Option<Self> {
+        match name {
+            "course" => Some(Self::Course),
+            "class" => Some(Self::Class),
+            "sandbox" => Some(Self::Sandbox),
+            "lesson" if !value.is_empty() => Some(Self::Lesson(value.to_owned())),
+            "lab" => Some(Self::Lab(value.to_owned())),
+            "handout" => value.parse().ok().map(Self::Handout),
+            "make" if !value.is_empty() => Some(Self::Make(value.to_owned())),
+            _ => None,
+        }
+    }
+}
+
+/// A list below the stage.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Tab {
+    /// Who led what, and when.
+    #[default]
+    Timeline,
+    /// The selected thing, where there is no room for it at the side.
+    Inspector,
+    /// The event log.
+    Log,
+    /// Messages.
+    Messages,
+    /// ZooKeeper's znodes and sessions, in ZooKeeper mode.
+    ZooKeeper,
+    /// Groups of consumers.
+    Groups,
+    /// Applications with their processes and tasks.
+    Applications,
+    /// Records in logs.
+    Records,
+    /// The schema registry's subjects, while there is one.
+    Schemas,
+    /// Metrics.
+    Metrics,
+    /// The stage as tables.
+    Tables,
+    /// What was typed.
+    Terminal,
+}
+
+impl Tab {
+    /// All of them, in their order.
+    pub const ALL: [Self; 12] = [
+        Self::Timeline,
+        Self::ZooKeeper,
+        Self::Inspector,
+        Self::Log,
+        Self::Messages,
+        Self::Groups,
+        Self::Applications,
+        Self::Records,
+        Self::Schemas,
+        Self::Metrics,
+        Self::Tables,
+        Self::Terminal,
+    ];
+
+    /// Its name in the address.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Timeline => "timeline",
+            Self::Inspector => "inspector",
+            Self::Log => "log",
+            Self::Messages => "messages",
+            Self::ZooKeeper => "zookeeper",
+            Self::Groups => "groups",
+            Self::Applications => "applications",
+            Self::Records => "records",
+            Self::Schemas => "schemas",
+            Self::Metrics => "metrics",
+            Self::Tables => "tables",
+            Self::Terminal => "terminal",
+        }
+    }
+}
+
+/// A dialog.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Dialog {
+    /// The map of the keys.
+    Keys,
+    /// Kafka's terms.
+    Terms,
+    /// The saved sessions.
+    Sessions,
+    /// The session as a link.
+    Share,
+    /// What holds, and what does not.
+    Laws,
+    /// The history, judged as Jepsen would.
+    Judgement,
+    /// When time is to stop by itself.
+    Breakpoints,
+    /// The search for faults that break the set-up.
+    Explorer,
+    /// How groups rebalance when this happens to a member.
+    Rebalancing(MemberChange),
+    /// The list of branches.
+    Branches,
+    /// The form for a change of the past.
+    WhatIf,
+    /// Two histories side by side. It covers the whole view.
+    Compare(Sides),
+    /// The form for something new.
+    New,
+    /// The choice of a new cluster.
+    Cluster,
+    /// Somebody's configs.
+    Configs(Owner),
+}
+
+impl Dialog {
+    fn word(&self) -> String {
+        match self {
+            Self::Keys => "keys".into(),
+            Self::Terms => "terms".into(),
+            Self::Sessions => "sessions".into(),
+            Self::Share => "share".into(),
+            Self::Laws => "laws".into(),
+            Self::Judgement => "judgement".into(),
+            Self::Breakpoints => "breakpoints".into(),
+            Self::Explorer => "explorer".into(),
+            Self::Rebalancing(MemberChange::Joins) => "rebalancing:joins".into(),
+            Self::Rebalancing(MemberChange::Leaves) => "rebalancing:leaves".into(),
+            Self::Rebalancing(MemberChange::Dies) => "rebalancing:dies".into(),
+            Self::Branches => "branches".into(),
+            Self::WhatIf => "what-if".into(),
+            Self::Compare(Sides::Branches([left, right])) => format!("compare:{left}:{right}"),
+            Self::Compare(Sides::Bet(option)) => format!("compare:bet:{option}"),
+            Self::Compare(Sides::Modes) => "compare:modes".into(),
+            Self::New => "new".into(),
+            Self::Cluster => "cluster".into(),
+            Self::Configs(Owner::Brokers) => "configs:brokers".into(),
+            Self::Configs(Owner::Broker(id)) => format!("configs:broker:{id}"),
+            Self::Configs(Owner::Topic(name)) => format!("configs:topic:{name}"),
+            Self::Configs(Owner::Producer(name)) => format!("configs:producer:{name}"),
+            Self::Configs(Owner::Consumer(name)) => format!("configs:consumer:{name}"),
+        }
+    }
+
+    fn of(word: &str) -> Option<Self> {
+        let mut parts = word.splitn(3, ':');
+        let name = (parts.next(), parts.next(), parts.next().filter(|name| !name.is_empty()));
+        Some(match name {
+            (Some("keys"), None, _) => Self::Keys,
+            (Some("terms"), None, _) => Self::Terms,
+            (Some("sessions"), None, _) => Self::Sessions,
+            (Some("share"), None, _) => Self::Share,
+            (Some("laws"), None, _) => Self::Laws,
+            (Some("judgement"), None, _) => Self::Judgement,
+            (Some("breakpoints"), None, _) => Self::Breakpoints,
+            (Some("explorer"), None, _) => Self::Explorer,
+            (Some("rebalancing"), Some("joins"), _) => Self::Rebalancing(MemberChange::Joins),
+            (Some("rebalancing"), Some("leaves"), _) => Self::Rebalancing(MemberChange::Leaves),
+            (Some("rebalancing"), Some("dies"), _) => Self::Rebalancing(MemberChange::Dies),
+            (Some("branches"), None, _) => Self::Branches,
+            (Some("what-if"), None, _) => Self::WhatIf,
+            (Some("compare"), Some("modes"), None) => Self::Compare(Sides::Modes),
+            (Some("compare"), Some("bet"), Some(option)) => Self::Compare(Sides::Bet(option.parse().ok()?)),
+            (Some("compare"), Some(left), Some(right)) => {
+                Self::Compare(Sides::Branches([left.parse().ok()?, right.parse().ok()?]))
+            }
+            (Some("new"), None, _) => Self::New,
+            (Some("cluster"), None, _) => Self::Cluster,
+            (Some("configs"), Some("brokers"), None) => Self::Configs(Owner::Brokers),
+            (Some("configs"), Some("broker"), Some(id)) => Self::Configs(Owner::Broker(id.parse().ok()?)),
+            (Some("configs"), Some("topic"), Some(name)) => Self::Configs(Owner::Topic(name.into())),
+            (Some("configs"), Some("producer"), Some(name)) => Self::Configs(Owner::Producer(name.into())),
+            (Some("configs"), Some("consumer"), Some(name)) => Self::Configs(Owner::Consumer(name.into())),
+            _ => return None,
+        })
+    }
+}
+
+/// See the module.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Address {
+    /// What fills the page.
+    pub view: View,
+    /// The step at which the lesson begins.
+    pub step: Option<String>,
+    /// The list below the stage.
+    pub tab: Tab,
+    /// The dialog that is open.
+    pub dialog: Option<Dialog>,
+    /// The moment to begin at.
+    pub moment: Option<SimTime>,
+    /// Whether it is presented to a hall.
+    pub present: bool,
+    /// Whether the page is a part of another.
+    pub embed: bool,
+    /// Whether it shows what the speaker of a presentation needs.
+    pub notes: bool,
+    /// The seed of a new session.
+    pub seed: Option<u64>,
+    /// The name of the scenario that the sandbox begins with.
+    pub scenario: Option<String>,
+    /// Parts that mean nothing here, as they were found.
+    pub rest: Vec<String>,
+}
+
+impl Address {
+    /// Reads what follows the `?` of a URL.
+    pub fn parse(query: &str) -> Self {
+        let (mut address, mut view, mut says_more) = (Self::default(), None, false);
+        for part in query.strip_prefix('?').unwrap_or(query).split('&').filter(|part| !part.is_empty()) {
+            let (name, value) = part.split_once('=').unwrap_or((part, ""));
+            let (name, value) = (decoded(name), decoded(value));
+            if let Some(named) = View::of(&name, &value) {
+                view = Some(named);
+            } else if address.take(&name, &value).is_some() {
+                says_more = true;
+            } else {
+                says_more |= name == "scene";
+                address.rest.push(part.to_owned());
+            }
+        }
+        // Links from before there was a course speak of the sandbox without its name.
+        address.view = view.unwrap_or(if says_more { View::Sandbox } else { View::Course });
+        address
+    }
+
+    /// Takes a part in; none if it means nothing here.
+    fn take(&mut self, name: &str, value: &str) -> Option<()> {
+        match name {
+            "tab" => self.tab = Tab::ALL.into_iter().find(|tab| tab.word() == value)?,
+            "step" if STEPS.contains(&value) => self.step = Some(value.to_owned()),
+            "dialog" => self.dialog = Some(Dialog::of(value)?),
+            "t" => self.moment = Some(moment(value)?),
+            "present" => self.present = true,
+            "embed" => self.embed = true,
+            "notes" => self.notes = true,
+            "seed" => self.seed = Some(value.parse().ok()?),
+            "scenario" if !value.is_empty() => self.scenario = Some(value.to_owned()),
+            _ => return None,
+        }
+        Some(())
+    }
+
+    /// The sandbox, for a session that a link holds: what was open belonged to another one. A link may ask for a comparison.
+    pub fn of_session(before: &Self) -> Self {
+        let Self { present, embed, rest, dialog, .. } = before.clone();
+        let dialog = dialog.filter(|dialog| matches!(dialog, Dialog::Compare(Sides::Branches(_) | Sides::Modes)));
+        // The code lab shows the same session, and a link that was made in it is about its programs.
+        let view = if matches!(before.view, View::Lab(_)) { View::Lab(String::new()) } else { View::Sandbox };
+        Self { view, dialog, present, embed, rest, ..Self::default() }
+    }
+
+    /// The address as it follows a URL's path: with its `?`, or nothing where all is as usual.
+    pub fn query(&self) -> String {
+        let mut parts = Vec::new();
+        match &self.view {
+            View::Course => {}
+            View::Class => parts.push("class".to_owned()),
+            View::Sandbox => parts.push("sandbox".to_owned()),
+            View::Lab(example) if example.is_empty() => parts.push("lab".to_owned()),
+            View::Lab(example) => parts.push(format!("lab={}", encoded(example))),
+            View::Lesson(id) => parts.push(format!("lesson={}", encoded(id))),
+            View::Handout(number) => parts.push(format!("handout={number}")),
+            View::Make(name) => parts.push(format!("make={}", encoded(name))),
+        }
+        let views = parts.len();
+        parts.extend(self.step.iter().map(|step| format!("step={step}")));
+        if self.tab != Tab::default() {
+            parts.push(format!("tab={}", self.tab.word()));
+        }
+        parts.extend(self.dialog.as_ref().map(|dialog| format!("dialog={}", encoded(&dialog.word()))));
+        parts.extend(self.moment.map(|at| format!("t={}", seconds(at))));
+        parts.extend(self.present.then(|| "present".to_owned()));
+        parts.extend(self.embed.then(|| "embed".to_owned()));
+        parts.extend(self.notes.then(|| "notes".to_owned()));
+        parts.extend(self.seed.map(|seed| format!("seed={seed}")));
+        parts.extend(self.scenario.as_ref().map(|name| format!("scenario={}", encoded(name))));
+        parts.extend(self.rest.iter().cloned());
+        if views == 0 && !parts.is_empty() {
+            parts.insert(0, "course".to_owned());
+        }
+        if parts.is_empty() { String::new() } else { format!("?{}", parts.join("&")) }
+    }
+
+    /// How many things lie over the view, each of which the back button takes away.
+    pub fn depth(&self) -> u32 {
+        u32::from(self.present) + u32::from(self.dialog.is_some())
+    }
+}
+
+/// The steps of a lesson that an address can name.
+const STEPS: [&str; 5] = ["bet", "run", "look", "why", "task"];
+
+/// The farthest moment that an address can name: a year.
+const LAST: f64 = 366.0 * 86_400.0;
+
+fn moment(text: &str) -> Option<SimTime> {
+    let seconds: f64 = text.parse().ok()?;
+    (0.0..=LAST).contains(&seconds).then(|| SimTime((seconds * 1e6).round() as u64))
+}
+
+fn seconds(at: SimTime) -> String {
+    let text = format!("{}.{:06}", at.0 / 1_000_000, at.0 % 1_000_000);
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// A text as a URL may hold it.
+fn encoded(text: &str) -> String {
+    let mut out = String::new();
+    for byte in text.bytes() {
+        match byte {
+            b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' | b':' => out.push(char::from(byte)),
+            _ => out.push_str(&format!("%{byte:02X}")),
+        }
+    }
+    out
+}
+
+/// The text that a part of a URL stands for; what is no escape stands for itself.
+fn decoded(part: &str) -> String {
+    let hex = |byte: Option<&u8>| byte.and_then(|b| char::from(*b).to_digit(16));
+    let (bytes, mut out, mut at) = (part.as_bytes(), Vec::new(), 0);
+    while let Some(byte) = bytes.get(at) {
+        match (byte, hex(bytes.get(at + 1)), hex(bytes.get(at + 2))) {
+            (b'%', Some(high), Some(low)) => {
+                out.push((high * 16 + low) as u8);
+                at += 3;
+                continue;
+            }
+            (b'+', ..) => out.push(b' '),
+            _ => out.push(*byte),
+        }
+        at += 1;
+    }
+    String::from_utf8_lossy(&out).into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Rng;
+
+    #[test]
+    fn an_address_says_what_is_open() {
+        let address =
+            Address::parse("?lesson=6.1&step=bet&tab=log&dialog=configs:topic:my%20orders&t=12.5&present&seed=7");
+        let expected = Address {
+            view: View::Lesson("6.1".into()),
+            step: Some("bet".into()),
+            tab: Tab::Log,
+            dialog: Some(Dialog::Configs(Owner::Topic("my orders".into()))),
+            moment: Some(SimTime(12_500_000)),
+            present: true,
+            seed: Some(7),
+            ..Address::default()
+        };
+        assert_eq!(address, expected);
+        assert_eq!(
+            address.query(),
+            "?lesson=6.1&step=bet&tab=log&dialog=configs:topic:my%20orders&t=12.5&present&seed=7"
+        );
+        assert_eq!(Address::parse("?sandbox").query(), "?sandbox");
+        assert_eq!((Address::parse("?class").view, Address::parse("?class").query()), (View::Class, "?class".into()));
+        assert_eq!(Address::parse("?tab=log").view, View::Sandbox, "links from before there was a course");
+        assert_eq!((Address::parse("").view, Address::default().query()), (View::Course, String::new()));
+        assert!(Address::parse("embed=1").embed);
+        let story = Address::parse("?embed&scenario=leader-crash");
+        assert_eq!((&story.view, story.scenario.as_deref()), (&View::Sandbox, Some("leader-crash")));
+        assert_eq!(story.query(), "?sandbox&embed&scenario=leader-crash");
+        assert_eq!(Address::parse("?lesson=1.1&notes&seed=3").query(), "?lesson=1.1&notes&seed=3");
+        assert_eq!(Address::parse("?handout=6").view, View::Handout(6));
+    }
+
+    #[test]
+    fn what_means_nothing_is_ignored_and_kept() {
+        let address = Address::parse("?colour=red&seed=soon&tab=%zz&t=-3&dialog=configs:broker:x&&=&lesson=");
+        assert_eq!(Address { rest: vec![], ..address.clone() }, Address::default());
+        assert_eq!(address.query(), "?course&colour=red&seed=soon&tab=%zz&t=-3&dialog=configs:broker:x&=&lesson=");
+        assert_eq!(Address::parse("?scene=two-faults").view, View::Sandbox);
+        assert_eq!(Address::parse("t=NaN&t=inf&t=1e300").moment, None);
+    }
+
+    #[test]
+    fn any_text_is_read_and_any_address_written_is_read_as_itself() {
+        const PIECES: [&str; 34] = [
+            "class",
+            "scenario",
+            "lesson",
+            "handout",
+            "notes",
+            "6",
+            "make",
+            "step",
+            "why",
+            "tab",
+            "dialog",
+            "t",
+            "seed",
+            "present",
+            "embed",
+            "sandbox",
+            "course",
+            "scene",
+            "=",
+            "=",
+            "=",
+            "&",
+            "&",
+            "&",
+            "%",
+            "%4",
+            "%2B",
+            "+",
+            "configs:topic:",
+            "keys",
+            "log",
+            "1.5",
+            "é",
+            "?",
+        ];
+        let mut rng = Rng::stream(7, "addresses");
+        for _ in 0..4_000 {
+            let text: String = (0..rng.below(14)).map(|_| PIECES[rng.below(PIECES.len() as u64) as usize]).collect();
+            let address = Address::parse(&text);
+            assert_eq!(Address::parse(&address.query()), address, "{text}");
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! What somebody waits for, and what comes when the time is up.
+
+use super::words::{any_broker, brokers_are, is_internal, name, partitions, seconds, seen_at, shares_again};
+use super::{Caption, CaptionWeight, Now, zookeeper};
+use crate::base::{SimDuration, TopicPartition};
+use crate::scene::{Process, Wait, WaitKind};
+use crate::stage::Selection;
+use std::sync::Arc;
+
+/// An application may work for so long before anybody minds.
+const PATIENCE: SimDuration = SimDuration::from_secs(60);
+
+/// The wait that matters most, if one is worth a caption.
+pub(super) fn wait(now: &Now<'_>) -> Option<Caption> {
+    let (wait, caption) = now.waits.iter().find_map(|wait| Some((wait, waited(now, wait)?)))?;
+    Some(Caption { wait: Some(wait.clone()), ..caption })
+}
+
+fn waited(now: &Now<'_>, wait: &Wait) -> Option<Caption> {
+    let span = wait.until.map_or(String::new(), |until| seconds(until.since(wait.since)));
+    let (about, headline, detail) = match &wait.kind {
+        WaitKind::Election { next } => {
+            let detail = match next {
+                Some(id) if !has_majority(now, *id) => "Too few are left to elect one. It takes a majority.",
+                Some(_) => "The others notice it soon, and vote for a new one.",
+                None => "None is left that could be elected.",
+            };
+            (None, "No controller is *active*.".into(), detail.into())
+        }
+        WaitKind::ZooKeeperLeader { .. } => {
+            let (headline, detail) = zookeeper::leaderless(now.scene);
+            (None, headline, detail)
+        }
+        WaitKind::Race => {
+            (None, "*Nobody* is the controller.".into(), "The brokers race to create `/controller`.".into())
+        }
+        WaitKind::Failover { broker } => {
+            let headline = format!("The znode of broker {broker} is *gone*.");
+            (Some(seen_at(now.scene, *broker)), headline, "The controller takes it out of its partitions.".into())
+        }
+        WaitKind::BrokerSilent { broker } if now.scene.ensemble.is_some() => {
+            let (headline, detail) = zookeeper::silent(now.scene, &silent(now).collect::<Vec<_>>(), &span);
+            (Some(seen_at(now.scene, *broker)), headline, detail)
+        }
+        WaitKind::BrokerSilent { broker } => {
+            let ids: Vec<i32> = silent(now).collect();
+            let detail = format!("The controller waits {span} for a heartbeat.");
+            (Some(seen_at(now.scene, *broker)), format!("{} *silent*.", brokers_are(&ids)), detail)
+        }
+        WaitKind::NoLeader { partition, candidates } => return leaderless(now, partition, candidates),
+        WaitKind::MemberSilent { group, member } => {
+            let detail = format!("Group {} waits {span} for a heartbeat.", name(group));
+            (Some(Selection::Group(group.clone())), format!("{} is *silent*.", name(member)), detail)
+        }
+        WaitKind::Rebalance { group, missing } => return Some(rebalance(now, group, missing, &span)),
+        WaitKind::NotPolling { group, consumer } => {
+            let minded = wait.until.is_some_and(|until| until.since(wait.since) <= PATIENCE);
+            if !minded {
+                return None;
+            }
+            let detail = format!("If it asks for no more within {span}, group {} drops it.", name(group));
+            (Some(Selection::Group(group.clone())), format!("{} is *busy*.", name(consumer)), detail)
+        }
+        WaitKind::ReplicaBehind { partition, .. } | WaitKind::CatchingUp { partition, .. }
+            if is_internal(partition) =>
+        {
+            return None;
+        }
+        WaitKind::ReplicaBehind { partition, broker } => {
+            let headline = format!("Broker {broker} *does not copy* {}.", name(partition));
+            (Some(Selection::Partition(partition.clone())), headline, format!("Its leader waits {span} for it."))
+        }
+        WaitKind::BrokerStarting { broker } if !now.scene.starts(*broker) => {
+            let headline = format!("Broker {broker} runs, but is *out of service*.");
+            let detail = "The controller lets it in again when its heartbeats arrive.";
+            (Some(seen_at(now.scene, *broker)), headline, detail.into())
+        }
+        WaitKind::BrokerStarting { broker } => {
+            let detail = match now.scene.ensemble {
+                Some(_) => "It creates its znode, and the controller tells it about its partitions.",
+                None => "It reads first what has changed in the cluster.",
+            };
+            (Some(seen_at(now.scene, *broker)), format!("Broker {broker} *starts*."), detail.into())
+        }
+        WaitKind::BrokerStopping { broker } => {
+            let leads = now.scene.brokers.get(broker).is_some_and(|view| view.leads > 0);
+            let detail = if leads { "It hands its partitions over first." } else { "Others lead its partitions now." };
+            (Some(seen_at(now.scene, *broker)), format!("Broker {broker} *stops*."), detail.into())
+        }
+        WaitKind::CatchingUp { partition, broker } => {
+            let headline = format!("Broker {broker} *copies* what it missed of {}.", name(partition));
+            (Some(Selection::Partition(partition.clone())), headline, String::new())
+        }
+        // What they wait for is told, where there is anything to tell.
+        WaitKind::AwaitingAck { .. } | WaitKind::Tool { .. } | WaitKind::Pause => return None,
+    };
+    Some(Caption::new(CaptionWeight::Wait, headline, detail).about(about))
+}
+
+/// Whether more than half of the controllers run in the cluster of this one.
+fn has_majority(now: &Now<'_>, controller: i32) -> bool {
+    let scene = now.scene;
+    let all = || scene.controllers.keys().filter(|id| scene.side_of_node(**id) == scene.side_of_node(controller));
+    all().filter(|id| scene.controller_process(**id) == Process::Running).count() * 2 > all().count()
+}
+
+/// The brokers that the controller waits for.
+fn silent<'a>(now: &'a Now<'_>) -> impl Iterator<Item = i32> + 'a {
+    now.waits.iter().filter_map(|wait| match wait.kind {
+        WaitKind::BrokerSilent { broker } => Some(broker),
+        _ => None,
+    })
+}
+
+fn leaderless(now: &Now<'_>, partition: &TopicPartition, candidates: &[i32]) -> Option<Caption> {
+    if is_internal(partition) {
+        return None;
+    }
+    let all = now.waits.iter().filter_map(|wait| match &wait.kind {
+        WaitKind::NoLeader { partition, .. } if !is_internal(partition) => Some(partition.clone()),
+        _ => None,
+    });
+    let all: Vec<TopicPartition> = all.collect();
+    let detail = match candidates {
+        [] => "No broker has a copy that may lead.".into(),
+        [one] if !now.scene.broker_process(*one).is_up() => {
+            format!("Only broker {one} has all records, and it is down.")
+        }
+        some => format!("It waits for {} to come back.", any_broker(some)),
+    };
+    let headline = format!("*Nobody leads* {}.", partitions(&all));
+    Some(Caption::new(CaptionWeight::Wait, headline, detail).about(Some(Selection::Partition(partition.clone()))))
+}
+
+fn rebalance(now: &Now<'_>, group: &Arc<str>, missing: &[Arc<str>], span: &str) -> Caption {
+    let gathers = now.scene.groups.get(group).is_some_and(|group| group.gathers);
+    let runs = |host: u32| now.scene.hosts.get(&host).is_some_and(|host| host.process == Process::Running);
+    let so_far = now.chronicle.assignments_of(group).iter().filter(|assignment| assignment.at <= now.at);
+    let known = so_far.rev().find_map(|assignment| assignment.assigned.as_ref());
+    let had = |client: &Arc<str>| known.is_some_and(|all| all.iter().any(|(name, _)| name == client));
+    let mut consumers = now.scene.consumers_of(group);
+    let newcomer = consumers.find(|(name, consumer)| !had(name) && runs(consumer.host));
+    let shares = shares_again(now.scene, group);
+    let (headline, detail) = match (missing, newcomer) {
+        _ if gathers => (format!("Group {} *begins*.", name(group)), format!("It waits {span} for more members.")),
+        (_, Some((newcomer, _))) => (
+            format!("{} *joins* group {}.", name(newcomer), name(group)),
+            "Its members share the partitions out again.".into(),
+        ),
+        ([], _) => (shares, String::new()),
+        ([one], _) => (shares, format!("It waits until {} has heard of it.", name(one))),
+        (some, _) => (shares, format!("It waits until {} members have heard of it.", some.len())),
+    };
+    Caption::new(CaptionWeight::Wait, headline, detail).about(Some(Selection::Group(group.clone())))
+}

@@ -1,0 +1,86 @@
+//! Parts that the caption's sentences share.
+
+use crate::base::{SimDuration, Sort, TopicPartition};
+use crate::scene::Scene;
+use crate::stage::Selection;
+use crate::text::list;
+use std::fmt::Display;
+
+/// How many brokers a sentence has room for.
+const BROKERS: usize = 3;
+
+/// A name, as the caption marks it.
+pub(crate) fn name(name: impl Display) -> String {
+    format!("`{}`", name.to_string().replace(['`', '*'], ""))
+}
+
+/// `` `orders-0` ``, `` `orders-0` and `orders-2` ``, `5 partitions`.
+pub(super) fn partitions(all: &[TopicPartition]) -> String {
+    match all {
+        [one] => name(one),
+        [one, other] => format!("{} and {}", name(one), name(other)),
+        _ => format!("{} partitions", all.len()),
+    }
+}
+
+/// `Broker 2 is`, `Brokers 1 and 3 are`, `12 brokers are`.
+pub(super) fn brokers_are(ids: &[i32]) -> String {
+    let mut ids = ids.to_vec();
+    ids.order();
+    ids.dedup();
+    match ids.len() {
+        1 => format!("Broker {} is", ids[0]),
+        n if n > BROKERS => format!("{n} brokers are"),
+        _ => format!("Brokers {} are", list(&ids)),
+    }
+}
+
+/// `broker 2`, `brokers 1 and 3`, `12 brokers`.
+pub(super) fn brokers(ids: &[i32]) -> String {
+    match ids.len() {
+        1 => format!("broker {}", ids[0]),
+        n if n > BROKERS => format!("{n} brokers"),
+        _ => format!("brokers {}", list(ids)),
+    }
+}
+
+/// `broker 1`, `broker 1 or 3`.
+pub(super) fn any_broker(ids: &[i32]) -> String {
+    let mut ids = ids.to_vec();
+    ids.order();
+    format!("broker {}", list(&ids).replace(" and ", " or "))
+}
+
+/// Small numbers as words: `three brokers`.
+pub(super) fn number(n: usize, what: &str) -> String {
+    const WORDS: [&str; 10] = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
+    let n_text = WORDS.get(n).map_or_else(|| n.to_string(), |word| (*word).to_owned());
+    format!("{n_text} {what}{}", if n == 1 { "" } else { "s" })
+}
+
+/// `9 s`, `2.5 s`.
+pub(crate) fn seconds(span: SimDuration) -> String {
+    match (span.0 + 50_000) / 100_000 {
+        tenths if tenths % 10 == 0 => format!("{} s", tenths / 10),
+        tenths => format!("{}.{} s", tenths / 10, tenths % 10),
+    }
+}
+
+/// That a group rebalances. Connect's workers share tasks, and not partitions.
+pub(super) fn shares_again(scene: &Scene, group: &str) -> String {
+    let what = if scene.is_connect(group) { "tasks" } else { "partitions" };
+    format!("Group {} *shares its {what} out* again.", name(group))
+}
+
+/// Whether a partition is one of Kafka's own topics: its affairs are no caption.
+pub(crate) fn is_internal(tp: &TopicPartition) -> bool {
+    crate::scene::is_system_topic(&tp.topic)
+}
+
+/// What a caption about a broker is seen at: a partition that it leads, or has a copy of.
+pub(super) fn seen_at(scene: &Scene, broker: i32) -> Selection {
+    let own = || scene.partitions.iter().filter(|(tp, _)| !is_internal(tp));
+    let leads = own().find(|(_, view)| view.leader == Some(broker));
+    let found = leads.or_else(|| own().find(|(_, view)| view.replicas.contains(&broker)));
+    found.map_or(Selection::Broker(broker), |(tp, _)| Selection::Partition(tp.clone()))
+}

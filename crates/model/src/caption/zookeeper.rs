@@ -1,0 +1,78 @@
+//! What the caption says otherwise in ZooKeeper mode: sessions instead of heartbeats, and a race instead of a vote.
+
+use super::words::{brokers, brokers_are};
+use super::{Caption, CaptionWeight, Now};
+use crate::scene::{EnsembleView, Process, Scene};
+use crate::stage::Selection;
+use crate::text::capital;
+
+/// Headline and detail while ZooKeeper waits for brokers, for `span` in all.
+pub(super) fn silent(scene: &Scene, ids: &[i32], span: &str) -> (String, String) {
+    match ids {
+        [one] if scene.is_controller(*one) => (
+            "The controller is *silent*.".into(),
+            format!("Broker {one} keeps `/controller` until its session ends, after {span}."),
+        ),
+        [_] => (
+            format!("{} *silent*.", brokers_are(ids)),
+            format!("Nothing happens until ZooKeeper ends its session, after {span} of silence."),
+        ),
+        _ => (format!("{} *silent*.", brokers_are(ids)), "Nothing happens until ZooKeeper ends their sessions.".into()),
+    }
+}
+
+/// The same while ZooKeeper has no leader.
+pub(super) fn leaderless(scene: &Scene) -> (String, String) {
+    if !scene.lacks_majority() {
+        return ("ZooKeeper has *no leader*.".into(), "Its servers elect one. The brokers keep their sessions.".into());
+    }
+    let is_missed = |id: &i32| scene.broker_process(*id) != Process::Running && !scene.brokers[id].fenced;
+    let missed: Vec<i32> = scene.brokers.keys().copied().filter(is_missed).collect();
+    let detail = match missed[..] {
+        [] => "Records still flow. But no leader, ISR or topic can change.".into(),
+        _ => format!("So no session ends, and nobody takes over from {}.", brokers(&missed)),
+    };
+    let is_alone = scene.ensemble.as_ref().is_some_and(|it| it.servers.len() == 1);
+    (if is_alone { "ZooKeeper is *away*." } else { "ZooKeeper has *no majority*." }.into(), detail)
+}
+
+/// A broker has become the controller.
+pub(super) fn race(ensemble: &EnsembleView) -> Option<Caption> {
+    let race = ensemble.race.as_ref()?;
+    let detail = match race.refused[..] {
+        [] => "It was the first to create `/controller`.".into(),
+        _ => format!("It created `/controller` first. {} came too late.", capital(&brokers(&race.refused))),
+    };
+    let caption = Caption::new(CaptionWeight::News, format!("Broker {} is the *new controller*.", race.winner), detail);
+    Some(caption.about(Some(Selection::Broker(race.winner))))
+}
+
+/// The ensemble has a new leader.
+pub(super) fn elected(ensemble: &EnsembleView) -> Option<Caption> {
+    let (id, detail) = (ensemble.leader?, "Every session gets its whole timeout again.");
+    let headline = match ensemble.servers.len() {
+        1 => "ZooKeeper is *back*.".into(),
+        _ => format!("ZooKeeper server {id} is the *new leader*."),
+    };
+    Some(Caption::new(CaptionWeight::News, headline, detail).about(Some(Selection::ZooKeeper(id))))
+}
+
+/// A broker that runs without a znode, or servers that are down while the others go on.
+pub(super) fn amiss(now: &Now<'_>) -> Option<Caption> {
+    let ensemble = now.scene.ensemble.as_ref()?;
+    let runs = |id: i32| now.scene.broker_process(id) == Process::Running;
+    if let Some((id, _)) = now.scene.brokers.iter().find(|(id, view)| view.fenced && runs(**id)) {
+        let detail = "The controller counts it as dead. It does not know that, and serves on.";
+        let caption = Caption::new(CaptionWeight::State, format!("Broker {id} has *lost its session*."), detail);
+        return Some(caption.about(Some(Selection::Broker(*id))));
+    }
+    let down: Vec<i32> =
+        ensemble.servers.keys().copied().filter(|id| !now.scene.zookeeper_process(*id).is_up()).collect();
+    let (first, all) = (*down.first()?, ensemble.servers.len());
+    let who = match down.len() {
+        1 => format!("ZooKeeper server {first} is"),
+        n => format!("{n} ZooKeeper servers are"),
+    };
+    let detail = format!("{} of {all} are left, and {} are a majority.", all - down.len(), ensemble.majority());
+    Some(Caption::new(CaptionWeight::State, format!("{who} *down*."), detail).about(Some(Selection::ZooKeeper(first))))
+}

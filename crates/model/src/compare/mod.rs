@@ -1,0 +1,13 @@
+//! Branches, what-ifs, and two histories side by side.
+
+mod branches;
+mod lane;
+mod pair;
+mod player;
+mod what_if;
+
+pub use branches::{BranchEdit, BranchList, BranchView};
+pub use lane::{PairLane, outages};
+pub use pair::{Comparison, Contrast, PairNews, PairWish, Side, Sides};
+pub use player::{PairPlayer, PairSpeed};
+pub use what_if::{WhatIf, WhatIfChoices};

@@ -1,0 +1,21 @@
+//! What the inspector and the panels show about the selection.
+
+mod message;
+mod programs;
+mod rebalances;
+mod record;
+mod records;
+mod segments;
+mod sheet;
+mod why;
+mod znodes;
+
+pub use message::{Dissection, Row};
+pub use programs::{ConsoleEntry, Instance};
+pub use rebalances::{Note, Rebalances, Round};
+pub use record::RecordView;
+pub use records::{Format, From, Query, Records, Stored, send_line, shown};
+pub use segments::{SegmentView, age, oldest, reason, rough, size};
+pub use sheet::{Sheet, Table, sheet};
+pub use why::{Cause, CauseKind, Link, Setting, Why};
+pub use znodes::{ZnodeRow, watched_absent, znode_rows};

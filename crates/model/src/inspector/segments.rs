@@ -1,0 +1,116 @@
+//! A segment of a partition's log: its age, and when retention will delete it.
+
+use crate::base::SimDuration;
+use crate::base::reports::SegmentDeletion;
+use crate::text::count;
+use serde::{Deserialize, Serialize};
+
+/// A segment of a log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SegmentView {
+    /// The offset that its file is named after.
+    pub base: i64,
+    /// The offset at which the next segment begins, or the log's end.
+    pub end: i64,
+    /// How many records are in it: fewer than offsets after compaction.
+    pub records: i64,
+    /// Its size in bytes.
+    pub bytes: u64,
+    /// How old its newest record is; none while it is empty.
+    pub age: Option<SimDuration>,
+    /// Whether records are written to it.
+    pub is_active: bool,
+    /// In how long its broker deletes it, unless something is written to it, and why; none if no config lets it go.
+    pub goes: Option<(SimDuration, SegmentDeletion)>,
+}
+
+impl SegmentView {
+    /// What becomes of it, in a few words.
+    pub fn fate(&self) -> String {
+        match self.goes {
+            Some((span, _)) => format!("goes in {}", rough(span)),
+            None if self.is_active => "is written to".into(),
+            None => "stays".into(),
+        }
+    }
+
+    /// Why it goes, as a sentence; empty if it stays.
+    pub fn why(&self) -> String {
+        let Some((_, cause)) = self.goes else { return String::new() };
+        let cause = match cause {
+            SegmentDeletion::RetentionMs(most) => {
+                format!(
+                    "all its records are then older than retention.ms ({})",
+                    age(SimDuration::from_millis(most.unsigned_abs()))
+                )
+            }
+            _ => reason(1, cause),
+        };
+        let unless = if self.is_active { ", unless more is written" } else { "" };
+        format!("The broker looks for old segments at intervals. It deletes this one{unless}: {cause}.")
+    }
+
+    /// What is in it: how many records, how many bytes, how old.
+    pub fn content(&self) -> String {
+        let Some(age) = self.age else { return "empty".into() };
+        let offsets = self.end - self.base;
+        let records = match self.records {
+            kept if kept < offsets => format!("{kept} of {}", count(offsets, "record")),
+            all => count(all, "record"),
+        };
+        format!("{records}, {}, {} old", size(self.bytes), rough(age))
+    }
+}
+
+/// A size as one says it: `812 B`, `2.1 kB`, `14 MB`.
+pub fn size(bytes: u64) -> String {
+    let (value, unit) = match bytes {
+        0..1_000 => return format!("{bytes} B"),
+        1_000..1_000_000 => (bytes as f64 / 1e3, "kB"),
+        1_000_000..1_000_000_000 => (bytes as f64 / 1e6, "MB"),
+        _ => (bytes as f64 / 1e9, "GB"),
+    };
+    if value < 10.0 { format!("{value:.1} {unit}") } else { format!("{value:.0} {unit}") }
+}
+
+/// A span of any length, roughly: `8 s`, `4 min`, `3 h`, `6 days`.
+pub fn rough(span: SimDuration) -> String {
+    let s = span.as_millis().div_ceil(1_000);
+    match s {
+        0..120 => format!("{s} s"),
+        120..7_200 => format!("{} min", s / 60),
+        7_200..172_800 => format!("{} h", s / 3_600),
+        _ => format!("{} days", s / 86_400),
+    }
+}
+
+/// Explains why retention deletes this many segments.
+pub fn reason(segments: u32, cause: SegmentDeletion) -> String {
+    let (their, lie) = if segments == 1 { ("its", "it lies") } else { ("their", "they lie") };
+    match cause {
+        SegmentDeletion::RetentionMs(most) => {
+            let most = SimDuration::from_millis(most.unsigned_abs());
+            format!("all {their} records are older than retention.ms ({})", age(most))
+        }
+        SegmentDeletion::RetentionBytes(most) => {
+            format!("the log is larger than retention.bytes ({})", count(most, "byte"))
+        }
+        SegmentDeletion::LogStart => format!("{lie} before the log's start"),
+    }
+}
+
+/// A span as one sets it: `1 day`, `36 h`, `5 min`, `90 s`, `300 ms`.
+pub fn age(span: SimDuration) -> String {
+    const UNITS: [(u64, &str); 4] = [(86_400_000, "day"), (3_600_000, "h"), (60_000, "min"), (1_000, "s")];
+    let ms = span.as_millis();
+    match UNITS.iter().find(|(unit, _)| ms >= *unit && ms.is_multiple_of(*unit)) {
+        Some((unit, "day")) => count((ms / unit) as i64, "day"),
+        Some((unit, name)) => format!("{} {name}", ms / unit),
+        None => format!("{ms} ms"),
+    }
+}
+
+/// `oldest segment`, or `3 oldest segments`.
+pub fn oldest(segments: u32) -> String {
+    if segments == 1 { "oldest segment".into() } else { format!("{segments} oldest segments") }
+}

@@ -1,0 +1,81 @@
+//! The inspector in ZooKeeper mode: a server's sheet, and what a broker's says of its session.
+
+use super::{Sheet, Table, process};
+use crate::scene::{BROKERS_ZNODE, BrokerPhase, BrokerView, EnsembleView, Scene, Tone, ZooKeeperRole};
+use crate::stage::process_word;
+
+/// The sheet of a server.
+pub(super) fn server(scene: &Scene, id: i32, now: f64) -> Sheet {
+    let mut out = Sheet { title: format!("ZooKeeper server {id}"), ..Sheet::default() };
+    let Some((ensemble, view)) = scene.ensemble.as_ref().and_then(|it| Some((it, it.servers.get(&id)?))) else {
+        return out;
+    };
+    process(&mut out, scene, view.host, now);
+    let (all, majority) = (ensemble.servers.len(), ensemble.majority());
+    out.lead = match view.role {
+        _ if scene.lacks_majority() && all > 1 => {
+            format!("ZooKeeper needs {majority} of its {all} servers together. Until then it answers nobody.")
+        }
+        _ if out.state.is_some() && all == 1 => "Until it is back, nothing about the cluster can change.".into(),
+        _ if out.state.is_some() => "The other servers are a majority, and go on without it.".into(),
+        ZooKeeperRole::Standalone => "It keeps the znodes, and ends the ZooKeeper sessions of silent brokers.".into(),
+        ZooKeeperRole::Leader => {
+            "It orders all writes to znodes, and ends the ZooKeeper sessions of silent brokers.".into()
+        }
+        ZooKeeperRole::Follower => "It answers reads from its copy of the znodes, and passes writes on.".into(),
+        ZooKeeperRole::Looking => "It takes part in a vote, and answers no broker meanwhile.".into(),
+    };
+    if out.state.is_none() {
+        let tone = if view.role == ZooKeeperRole::Looking { Tone::Warn } else { Tone::Plain };
+        out.state = Some((crate::text::capital(view.role.word()), tone));
+    }
+    out.row("Last zxid", format!("{:#x}", view.zxid));
+    out.row("Znodes", scene.znodes.len());
+    out.row("Controller", ensemble.controller.map_or("none".into(), |id| format!("Broker {id}")));
+    out.row("Controller epoch", ensemble.controller_epoch);
+    out.tables.push(servers(scene, ensemble));
+    out
+}
+
+fn servers(scene: &Scene, ensemble: &EnsembleView) -> Table {
+    let rows = ensemble.servers.iter().map(|(id, server)| {
+        let down = process_word(scene.zookeeper_process(*id));
+        let cells =
+            vec![format!("Server {id}"), format!("{:#x}", server.zxid), down.unwrap_or(server.role.word()).into()];
+        (cells, if down.is_some() { Tone::Quiet } else { Tone::Plain })
+    });
+    Table { title: "Ensemble", head: vec!["", "zxid", "state"], rows: rows.collect() }
+}
+
+/// What a broker's sheet says of its place in ZooKeeper.
+pub(super) fn broker(out: &mut Sheet, scene: &Scene, (id, view): (i32, &BrokerView), now: f64) {
+    let (is_up, is_controller) = (scene.broker_process(id).is_up(), scene.is_controller(id));
+    let lead = match (is_up, view.fenced) {
+        (true, _) if view.phase == BrokerPhase::Starting => "It opens a ZooKeeper session, and creates its znode.",
+        (true, _) if view.phase != BrokerPhase::Running => "",
+        (true, true) => "Its znode is gone, so the controller counts it as dead. It needs a new ZooKeeper session.",
+        (true, false) => "",
+        (false, true) => "Its process is gone, and so is its znode.",
+        (false, false) => "Its process is gone, but its znode stays until its ZooKeeper session ends.",
+    };
+    if !lead.is_empty() {
+        out.lead = lead.into();
+    }
+    if is_controller {
+        out.lead += if is_up { " It is the controller, too." } else { " Until then it is the controller, too." };
+        out.state.get_or_insert(("Controller".into(), Tone::Plain));
+        out.row("Controller epoch", scene.ensemble.as_ref().map_or(0, |it| it.controller_epoch));
+    }
+    if view.fenced {
+        out.state.get_or_insert(("No znode".into(), Tone::Warn));
+        return out.toned("Znode", "none", Tone::Warn);
+    }
+    out.row("Znode", format!("{BROKERS_ZNODE}/{id}"));
+    match view.session {
+        Some(session) => {
+            let left = (session.until.0 as f64 - now).max(0.0) / 1e6;
+            out.toned("ZooKeeper session", format!("{left:.1} s left"), if is_up { Tone::Plain } else { Tone::Warn });
+        }
+        None => out.toned("ZooKeeper session", "stands still", Tone::Warn),
+    }
+}

@@ -1,0 +1,90 @@
+//! Znodes: what a fact does to them, and their tree as a list of rows that is short enough to be read.
+//!
+//! What decides who leads comes first. A znode without data that has one child shares its row with that child. Kafka's own
+//! topics and long lists of children are counted instead of listed.
+
+use crate::base::{Sort, SortedMap};
+use crate::scene::{BROKERS_ZNODE, CONTROLLER_ZNODE, Scene, ZnodeChange, ZnodeView, is_recent, is_system_topic};
+use std::sync::Arc;
+
+/// How many children of a znode are listed.
+const LISTED: usize = 12;
+
+/// The znodes that are listed before their siblings, in this order.
+const FIRST: [&str; 6] =
+    [CONTROLLER_ZNODE, "/controller_epoch", "/brokers", BROKERS_ZNODE, "/brokers/topics", "/config/topics"];
+
+/// A row of the tree.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ZnodeRow<'a> {
+    /// The whole path.
+    pub path: &'a str,
+    /// The part of it below the row of its parent.
+    pub name: &'a str,
+    /// How many rows above it are its ancestors.
+    pub depth: usize,
+    /// The znode.
+    pub znode: &'a ZnodeView,
+    /// The hosts that watch it.
+    pub watchers: &'a [u32],
+    /// What was done to it a moment ago, if anything.
+    pub change: Option<ZnodeChange>,
+    /// How many of its children are not listed.
+    pub more: usize,
+}
+
+struct Tree<'a> {
+    scene: &'a Scene,
+    children: SortedMap<&'a str, Vec<&'a str>>,
+    now: f64,
+}
+
+/// The rows of the tree at `now`, in microseconds.
+pub fn znode_rows(scene: &Scene, now: f64) -> Vec<ZnodeRow<'_>> {
+    let mut children: SortedMap<&str, Vec<&str>> = SortedMap::new();
+    for path in scene.znodes.keys().filter(|path| &***path != "/") {
+        children.entry(path.rsplit_once('/').map_or("", |(parent, _)| parent)).or_default().push(path);
+    }
+    let (tree, mut rows) = (Tree { scene, children, now }, Vec::new());
+    tree.children_of("").into_iter().for_each(|path| tree.add(&mut rows, "", path, 0));
+    rows
+}
+
+/// The paths that are watched and have no znode: their watch fires when one is created.
+pub fn watched_absent(scene: &Scene) -> impl Iterator<Item = (&Arc<str>, &Vec<u32>)> {
+    scene.ensemble.iter().flat_map(|it| &it.watches).filter(|(path, _)| !scene.znodes.contains_key(*path))
+}
+
+impl<'a> Tree<'a> {
+    fn children_of(&self, path: &str) -> Vec<&'a str> {
+        let mut all = self.children.get(path).cloned().unwrap_or_default();
+        all.order_by_key(|path| {
+            let place = FIRST.iter().position(|first| first == path).unwrap_or(FIRST.len());
+            // Partition 10 comes after partition 9.
+            (place, is_system_topic(last_name(path)), last_name(path).parse::<i64>().ok(), *path)
+        });
+        all
+    }
+
+    fn watchers(&self, path: &str) -> &'a [u32] {
+        self.scene.ensemble.as_ref().and_then(|it| it.watches.get(path)).map_or(&[], Vec::as_slice)
+    }
+
+    fn add(&self, rows: &mut Vec<ZnodeRow<'a>>, parent: &str, path: &'a str, depth: usize) {
+        let Some(znode) = self.scene.znodes.get(path) else { return };
+        let (children, watchers) = (self.children_of(path), self.watchers(path));
+        if let ([only], None, []) = (&children[..], &znode.data, watchers) {
+            return self.add(rows, parent, only, depth);
+        }
+        let listed = if is_system_topic(last_name(path)) { 0 } else { LISTED };
+        let writes = self.scene.ensemble.iter().flat_map(|it| &it.writes).filter(|it| is_recent(it.at, self.now));
+        let change = writes.flat_map(|it| &it.changes).rfind(|(_, of)| **of == *path).map(|(change, _)| *change);
+        let (name, more) = (&path[parent.len()..], children.len().saturating_sub(listed));
+        rows.push(ZnodeRow { path, name, depth, znode, watchers, change, more });
+        children.into_iter().take(listed).for_each(|child| self.add(rows, path, child, depth + 1));
+    }
+}
+
+fn last_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}

@@ -1,0 +1,439 @@
+//! A lesson while somebody writes it: its text, and the fields of a form in it.
+//!
+//! The text is the truth. A field is a place in it, and changing the field changes its line and nothing else, so that whoever
+//! prefers the text finds their own lines again. A text that is no lesson yet has fields, too: they are empty.
+
+mod field;
+mod part;
+
+pub use field::Field;
+
+use super::syntax::OWN;
+use crate::base::Sort;
+use crate::base::syntax::{Position, goes_on};
+use field::Slot;
+use part::{Part, Word, is_last};
+use serde::{Deserialize, Serialize};
+
+/// See the module.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Draft {
+    /// The lesson's own lines, each with what stands below it. The first has no line.
+    parts: Vec<Part>,
+}
+
+/// What a command of a lesson is part of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Phase {
+    /// It lies behind whoever comes.
+    SetUp,
+    /// It is what happens.
+    Act,
+    /// It solves the task.
+    Task,
+}
+
+/// What has causes in every cluster.
+const FIRST_CHAIN: &str = "controller()";
+
+/// What a lesson has until somebody writes it.
+const EMPTY: &str = "lesson mine \"\" --minutes 5 --terms \"\" --stage topic:orders\n\nbet \"\"\n\nact \"\"\n\nlook \"\"\n\
+    why \"\" --chain controller()\n";
+
+impl Default for Draft {
+    fn default() -> Self {
+        Self::read(EMPTY)
+    }
+}
+
+impl Draft {
+    /// Takes any text.
+    pub fn read(text: &str) -> Self {
+        let mut lines = text.lines();
+        let mut parts = vec![Part::default()];
+        while let Some(line) = lines.next() {
+            let verb = line.split_whitespace().next().unwrap_or_default();
+            let is_own = verb != ">" && OWN.contains(&verb);
+            // Up to its end, what stands below belongs to it whatever it is.
+            let end = line.rsplit_once("<<").filter(|_| matches!(verb, "slip" | "solution")).map(|(_, end)| end.trim());
+            if is_own {
+                parts.push(Part { line: line.to_owned(), below: Vec::new() });
+            }
+            let below = &mut parts.last_mut().expect("there is a first").below;
+            if is_own && end.is_none() {
+                continue;
+            }
+            let mut unit = (!is_own).then(|| line.to_owned());
+            loop {
+                let text = match unit.take() {
+                    Some(text) => text,
+                    None => match lines.next() {
+                        Some(line) => line.to_owned(),
+                        None => break,
+                    },
+                };
+                let mut text = text;
+                while !text.starts_with('>') && goes_on(&text) {
+                    let Some(more) = lines.next() else { break };
+                    text = format!("{text}\n{more}");
+                }
+                let is_end = end.is_none_or(|end| text.trim() == end);
+                below.push(text);
+                if is_end {
+                    break;
+                }
+            }
+        }
+        Self { parts }
+    }
+
+    /// The text.
+    pub fn text(&self) -> String {
+        let line = |part: &Part| (!part.line.is_empty()).then(|| part.line.clone());
+        let all = self.parts.iter().flat_map(|part| line(part).into_iter().chain(part.below.iter().cloned()));
+        all.map(|line| line + "\n").collect()
+    }
+
+    /// Whether nobody has said yet whose causes are shown.
+    pub fn has_first_chain(&self) -> bool {
+        self.get(Field::Chain) == FIRST_CHAIN
+    }
+
+    /// How many options there are.
+    pub fn options(&self) -> usize {
+        self.parts.iter().filter(|part| part.verb() == "option").count()
+    }
+
+    /// Whether there is a task.
+    pub fn has_task(&self) -> bool {
+        self.find("task", 0).is_some()
+    }
+
+    /// What a field says; texts that follow each other are lines of it.
+    pub fn get(&self, field: Field) -> String {
+        let (verb, nth, slot) = field.place();
+        let Some(part) = self.find(verb, nth).map(|at| &self.parts[at]) else { return String::new() };
+        let words = part.words();
+        match slot {
+            Slot::Quoted(nth) => quoted(&words, nth).map(|at| words[at].text.clone()),
+            Slot::Flag(name) => value(&words, name).map(|at| words[at].text.clone()),
+            Slot::Texts => Some(part.texts().collect::<Vec<_>>().join("\n")),
+            Slot::Commands => None,
+        }
+        .unwrap_or_default()
+    }
+
+    /// Writes what a field says. The line that it stands in is made if there is none.
+    pub fn set(&mut self, field: Field, text: &str) {
+        let (verb, nth, slot) = field.place();
+        if text.trim().is_empty() && self.find(verb, nth).is_none() {
+            return;
+        }
+        let at = self.make(verb, nth);
+        match slot {
+            Slot::Texts => self.parts[at].set_texts(text),
+            Slot::Quoted(nth) => {
+                let mut words = self.parts[at].words();
+                match quoted(&words, nth) {
+                    Some(at) => words[at].text = one_line(text),
+                    None => words.push(Word { text: one_line(text), is_quoted: true, column: 0 }),
+                }
+                self.parts[at].set_words(&words);
+            }
+            Slot::Flag(name) => {
+                let mut words = self.parts[at].words();
+                let is_quoted = matches!(name, "--reason" | "--says" | "--figure");
+                let text =
+                    if is_quoted { one_line(text) } else { text.split_whitespace().collect::<Vec<_>>().join(" ") };
+                let flag = words.iter().position(|word| !word.is_quoted && word.text == name);
+                if let Some(at) = flag {
+                    words.drain(at..(at + 2).min(words.len()));
+                }
+                // A reason is asked for, even if there is none yet.
+                if !text.is_empty() || name == "--reason" {
+                    let last = words.iter().position(|word| !word.is_quoted && is_last(&word.text));
+                    let at = flag.or(last.filter(|_| !is_last(name))).unwrap_or(words.len());
+                    words.insert(at, Word { text, is_quoted, column: 0 });
+                    words.insert(at, Word { text: name.to_owned(), is_quoted: false, column: 0 });
+                }
+                self.parts[at].set_words(&words);
+            }
+            Slot::Commands => {}
+        }
+    }
+
+    /// All commands, with what they are part of.
+    pub fn commands(&self) -> Vec<(Phase, String)> {
+        let of =
+            |(phase, part): (Phase, &Part)| part.commands().map(|line| (phase, line.to_owned())).collect::<Vec<_>>();
+        self.parts.iter().filter_map(|part| Some((part.phase()?, part))).flat_map(of).collect()
+    }
+
+    /// Writes them, each in its part.
+    pub fn set_commands(&mut self, all: Vec<(Phase, String)>) {
+        let verbs = [(Phase::SetUp, "lesson"), (Phase::Act, "act"), (Phase::Task, "solution")];
+        for (phase, verb) in verbs {
+            let mut own: Vec<String> =
+                all.iter().filter(|(of, _)| *of == phase).map(|(_, line)| line.clone()).collect();
+            if phase == Phase::Task && !own.is_empty() {
+                self.make("task", 0);
+            }
+            if self.find(verb, 0).is_none() && own.is_empty() {
+                continue;
+            }
+            self.make(verb, 0);
+            let last = self.parts.iter().rposition(|part| part.phase() == Some(phase)).expect("it was made");
+            for (at, part) in self.parts.iter_mut().enumerate().filter(|(_, part)| part.phase() == Some(phase)) {
+                part.set_commands(if at == last { std::mem::take(&mut own) } else { Vec::new() });
+            }
+        }
+    }
+
+    /// The command at this place is the first of its part: of the act, or of what solves the task.
+    pub fn begin(&mut self, phase: Phase, at: usize) {
+        let phase_at = |n: usize, old: Phase| match (n >= at, old < phase) {
+            (true, true) => phase,
+            (false, false) => {
+                if phase == Phase::Task {
+                    Phase::Act
+                } else {
+                    Phase::SetUp
+                }
+            }
+            _ => old,
+        };
+        self.set_commands(
+            self.commands().into_iter().enumerate().map(|(n, (old, line))| (phase_at(n, old), line)).collect(),
+        );
+        if phase == Phase::Task {
+            self.offer();
+        }
+    }
+
+    /// Puts the commands that solve the task at hand as buttons, if none are yet.
+    fn offer(&mut self) {
+        if self.find("offer", 0).is_some() {
+            return;
+        }
+        let all = self.commands().into_iter().filter(|(phase, line)| {
+            *phase == Phase::Task && !line.starts_with("run ") && !line.starts_with('#') && !line.contains('\n')
+        });
+        let lines: Vec<String> = all.map(|(_, line)| format!("offer \"{}\" {line}", label(&line))).collect();
+        let Some(task) = self.find("task", 0).filter(|_| !lines.is_empty()) else { return };
+        let parts = lines.into_iter().map(|line| Part { line, below: Vec::new() });
+        self.parts.splice(task + 1..task + 1, parts);
+    }
+
+    /// Takes a command out.
+    pub fn remove_command(&mut self, at: usize) {
+        let mut all = self.commands();
+        if at < all.len() {
+            all.remove(at);
+            self.set_commands(all);
+        }
+    }
+
+    /// Adds an option.
+    pub fn add_option(&mut self) {
+        self.make("option", self.options());
+    }
+
+    /// Takes an option out, with what belongs to it.
+    pub fn remove_option(&mut self, nth: usize) {
+        let Some(at) = self.find("option", nth) else { return };
+        let end = (at + 1..self.parts.len()).find(|at| self.parts[*at].verb() != "with").unwrap_or(self.parts.len());
+        self.remove(at, end);
+    }
+
+    /// Takes the task out. Its commands are gone, too.
+    pub fn remove_task(&mut self) {
+        if let Some(at) = self.find("task", 0) {
+            self.remove(at, self.parts.len());
+        }
+    }
+
+    fn remove(&mut self, from: usize, to: usize) {
+        let removed: Vec<Part> = self.parts.drain(from..to).collect();
+        // An empty line stays before what follows.
+        let is_empty = |part: &Part| part.below.last().is_some_and(|line| line.trim().is_empty());
+        if removed.last().is_some_and(is_empty) && !is_empty(&self.parts[from - 1]) {
+            self.parts[from - 1].below.push(String::new());
+        }
+    }
+
+    /// The same with what a run cannot do without: a lesson can be looked at long before it is done.
+    #[must_use]
+    pub fn filled(&self) -> Self {
+        let mut out = self.clone();
+        let empty = Self::default();
+        for verb in ["lesson", "bet", "act", "look", "why"] {
+            if out.find(verb, 0).is_none() {
+                let at = out.make(verb, 0);
+                out.parts[at].line.clone_from(&empty.parts[empty.find(verb, 0).expect("it has all")].line);
+            }
+        }
+        for field in self.gaps() {
+            out.set(field, if field == Field::Chain { FIRST_CHAIN } else { "time() < 0s" });
+        }
+        out
+    }
+
+    /// Predicates that are still missing: without them it cannot be read.
+    fn gaps(&self) -> Vec<Field> {
+        let is_gap = |field: &Field| {
+            matches!(field, Field::Holds(_) | Field::Chain | Field::Reached) && self.get(*field).is_empty()
+        };
+        self.needed().filter(is_gap).collect()
+    }
+
+    /// The fields that may not be empty.
+    fn needed(&self) -> impl Iterator<Item = Field> {
+        let has_task = self.has_task();
+        let all = Field::all(self.options().max(2)).into_iter().filter(|field| field.question().is_some());
+        all.filter(move |field| has_task || !matches!(field, Field::Goal | Field::Reached))
+    }
+
+    /// What is still missing, each as the question that it answers.
+    pub fn missing(&self) -> Vec<(Field, String)> {
+        let empty = self.needed().filter(|field| self.get(*field).trim().is_empty());
+        empty.filter_map(|field| Some((field, field.question()?))).collect()
+    }
+
+    /// The place of a field in the form.
+    pub fn order_of(&self, field: Field) -> usize {
+        Field::all(self.options().max(2)).iter().position(|it| *it == field).unwrap_or(usize::MAX)
+    }
+
+    /// Where a field stands, or would stand.
+    pub fn place_of(&self, field: Field) -> Position {
+        let (verb, nth, _) = field.place();
+        let at = self.find(verb, nth).unwrap_or(self.parts.len());
+        let before: u32 = self.parts[..at].iter().map(Part::lines).sum();
+        Position { line: before + u32::from(at < self.parts.len()), column: 1 }
+    }
+
+    /// The field that stands at a place of the text.
+    pub fn field_at(&self, at: Position) -> Option<Field> {
+        let mut line = 1;
+        let part = self.parts.iter().enumerate().find_map(|(n, part)| {
+            let begin = line;
+            line += part.lines();
+            (at.line < line).then(|| (n, at.line.saturating_sub(begin)))
+        });
+        let (n, below) = part?;
+        let part = &self.parts[n];
+        let here = |field: &Field| {
+            let (verb, nth, _) = field.place();
+            self.find(verb, nth) == Some(n)
+        };
+        let mut all = Field::all(self.options()).into_iter().filter(here);
+        if below > 0 {
+            let mut left = below;
+            let unit = part.below.iter().find(|unit| {
+                let lines = unit.lines().count().max(1) as u32;
+                left = left.saturating_sub(lines);
+                left == 0
+            });
+            let is_text = unit.is_some_and(|unit| unit.starts_with('>'));
+            let texts = all.find(|field| field.place().2 == Slot::Texts);
+            return texts.filter(|_| is_text).or_else(|| part.phase().map(|_| Field::Commands));
+        }
+        let words = part.words();
+        let column = |field: &Field| match field.place().2 {
+            Slot::Quoted(nth) => Some(words[quoted(&words, nth)?].column),
+            Slot::Flag(name) => Some(words[value(&words, name)?].column),
+            Slot::Texts | Slot::Commands => None,
+        };
+        let mut placed: Vec<(u32, Field)> = all.filter_map(|field| Some((column(&field)?, field))).collect();
+        placed.order_by_key(|(column, _)| *column);
+        let last = placed.iter().rev().find(|(column, _)| *column <= at.column.max(1));
+        last.or_else(|| placed.first()).map(|(_, field)| *field)
+    }
+
+    /// The part that begins with this word. A `with` is that of the option with this number.
+    fn find(&self, verb: &str, nth: usize) -> Option<usize> {
+        if verb == "with" {
+            let next = self.find("option", nth)? + 1;
+            return self.parts.get(next).is_some_and(|part| part.verb() == verb).then_some(next);
+        }
+        let mut own = self.parts.iter().enumerate().filter(|(_, part)| part.verb() == verb);
+        own.nth(nth).map(|(at, _)| at)
+    }
+
+    /// The same, made if there is none: behind all that comes before it in a lesson.
+    fn make(&mut self, verb: &'static str, nth: usize) -> usize {
+        if let Some(at) = self.find(verb, nth) {
+            return at;
+        }
+        let rank = |verb: &str| OWN.iter().position(|own| *own == verb);
+        let at = match verb {
+            "with" => self.make("option", nth) + 1,
+            "option" if nth > 0 => {
+                let mut at = self.make("option", nth - 1) + 1;
+                while self.parts.get(at).is_some_and(|part| part.verb() == "with") {
+                    at += 1;
+                }
+                at
+            }
+            _ => self.parts.iter().rposition(|part| rank(part.verb()) < rank(verb)).map_or(1, |at| at + 1),
+        };
+        let (line, below) = match verb {
+            "with" => ("with \"\" for \"\"".to_owned(), vec![]),
+            "option" => ("option \"\" --reason \"\"".to_owned(), vec![]),
+            "solution" => ("solution <<END".to_owned(), vec!["END".to_owned()]),
+            _ => (format!("{verb} \"\""), vec![]),
+        };
+        self.parts.insert(at, Part { line, below });
+        // The empty line before the next part stays before it.
+        let joins = matches!(verb, "with" | "option" | "hint" | "solution");
+        let before = &mut self.parts[at - 1].below;
+        if joins && before.last().is_some_and(|line| line.trim().is_empty()) {
+            let empty = self.parts[at - 1].below.pop().expect("it is the last");
+            self.parts[at].below.push(empty);
+        } else if !joins && at > 1 && before.last().is_none_or(|line| !line.trim().is_empty()) {
+            before.push(String::new());
+        }
+        at
+    }
+}
+
+/// The letter of an option. A file of results may name any number.
+pub fn letter(nth: usize) -> char {
+    char::from(b'A' + nth.min(25) as u8)
+}
+
+/// What a button says that does a command.
+fn label(command: &str) -> String {
+    if command.starts_with("send ") {
+        return "Write a record".into();
+    }
+    let text = command.split(" --").next().unwrap_or_default().replace('"', "");
+    let mut letters = text.chars();
+    letters.next().map_or(String::new(), |first| first.to_uppercase().chain(letters.take(26)).collect())
+}
+
+/// The word that is the value of a flag.
+fn value(words: &[Word], name: &str) -> Option<usize> {
+    let flag = words.iter().position(|word| !word.is_quoted && word.text == name)?;
+    (flag + 1 < words.len()).then_some(flag + 1)
+}
+
+/// The so-manieth text between quotes that is no flag's value.
+fn quoted(words: &[Word], nth: usize) -> Option<usize> {
+    let is_value = |at: usize| at > 0 && !words[at - 1].is_quoted && words[at - 1].text.starts_with("--");
+    (0..words.len()).filter(|at| words[*at].is_quoted && !is_value(*at)).nth(nth)
+}
+
+/// A text as it can stand between quotes.
+fn one_line(text: &str) -> String {
+    let mut is_open = false;
+    let quote = |c: char| match c {
+        '"' => {
+            is_open = !is_open;
+            if is_open { '“' } else { '”' }
+        }
+        c if c.is_control() => ' ',
+        c => c,
+    };
+    text.chars().map(quote).collect()
+}

@@ -1,0 +1,111 @@
+//! A lesson's own line with what stands below it, taken apart into words and put together again.
+
+use super::super::syntax::piece;
+use super::Phase;
+
+/// See the module.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Part {
+    pub(super) line: String,
+    /// Texts and commands. A command that goes on in the next line is one.
+    pub(super) below: Vec<String>,
+}
+
+/// A word of one of the lesson's own lines.
+pub(super) struct Word {
+    pub(super) text: String,
+    pub(super) is_quoted: bool,
+    /// Where its text begins, from 1.
+    pub(super) column: u32,
+}
+
+pub(super) fn verb_of(line: &str) -> &str {
+    line.split_whitespace().next().unwrap_or_default()
+}
+
+/// Whether a flag's value goes on to the end of the line.
+pub(super) fn is_last(flag: &str) -> bool {
+    matches!(flag, "--if" | "--chain")
+}
+
+impl Part {
+    /// How many lines it has.
+    pub(super) fn lines(&self) -> u32 {
+        let below = self.below.iter().map(|unit| unit.lines().count().max(1) as u32);
+        u32::from(!self.line.is_empty()) + below.sum::<u32>()
+    }
+
+    pub(super) fn verb(&self) -> &str {
+        verb_of(&self.line)
+    }
+
+    pub(super) fn phase(&self) -> Option<Phase> {
+        match self.verb() {
+            "lesson" | "mark" => Some(Phase::SetUp),
+            "act" => Some(Phase::Act),
+            "solution" => Some(Phase::Task),
+            _ => None,
+        }
+    }
+
+    pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
+        self.below.iter().filter_map(|line| line.strip_prefix('>')).map(str::trim)
+    }
+
+    pub(super) fn set_texts(&mut self, text: &str) {
+        let at = self.below.iter().position(|line| line.starts_with('>')).unwrap_or(0);
+        self.below.retain(|line| !line.starts_with('>'));
+        let texts = text.lines().filter(|line| !line.trim().is_empty()).map(|line| format!("> {}", line.trim()));
+        self.below.splice(at..at, texts);
+    }
+
+    /// The line that ends what stands below a `solution`.
+    pub(super) fn end(&self) -> Option<&str> {
+        self.line.rsplit_once("<<").filter(|_| self.verb() == "solution").map(|(_, end)| end.trim())
+    }
+
+    pub(super) fn commands(&self) -> impl Iterator<Item = &str> {
+        let is_command =
+            |line: &&str| !line.starts_with('>') && !line.trim().is_empty() && self.end() != Some(line.trim());
+        self.below.iter().map(String::as_str).filter(is_command)
+    }
+
+    pub(super) fn set_commands(&mut self, lines: Vec<String>) {
+        if self.commands().eq(lines.iter().map(String::as_str)) {
+            return;
+        }
+        let end = self.end().map(str::to_owned);
+        let after = self.below.iter().rev().take_while(|line| line.trim().is_empty()).count();
+        self.below.retain(|line| line.starts_with('>'));
+        self.below.extend(lines);
+        self.below.extend(end);
+        self.below.extend(std::iter::repeat_n(String::new(), after));
+    }
+
+    /// The words of its line behind the verb.
+    pub(super) fn words(&self) -> Vec<Word> {
+        let chars: Vec<char> = self.line.chars().collect();
+        let mut at = chars.iter().position(|c| c.is_whitespace()).unwrap_or(chars.len());
+        let mut words: Vec<Word> = Vec::new();
+        while at < chars.len() {
+            if chars[at].is_whitespace() {
+                at += 1;
+                continue;
+            }
+            let rest = || (chars[at..].iter().collect::<String>().trim_end().to_owned(), at, chars.len());
+            let goes_on = words.last().is_some_and(|word| !word.is_quoted && is_last(&word.text));
+            let (text, from, next) = if goes_on { rest() } else { piece(&chars, at).unwrap_or_else(rest) };
+            words.push(Word { text, is_quoted: from > at, column: from as u32 + 1 });
+            at = next;
+        }
+        words
+    }
+
+    pub(super) fn set_words(&mut self, words: &[Word]) {
+        let mut line = self.verb().to_owned();
+        for Word { text, is_quoted, .. } in words {
+            line += &if *is_quoted { format!(" \"{text}\"") } else { format!(" {text}") };
+        }
+        self.line = line;
+    }
+}

@@ -1,0 +1,105 @@
+//! Other names for who takes a lesson again: the same story, told of other programs, topics and groups.
+//!
+//! Each seed has its names, so what is checked with a seed is what a page shows with it. The first seed has the names that
+//! the author wrote. Names are whole words: `shipping` and `shipping2` change together, `delivery.timeout.ms` stays.
+//! Members of a group get their partitions in the order of their names, so each column keeps the order of the first.
+
+/// How many sets of names there are.
+pub const SETS: usize = 3;
+
+/// Programs. Their names are names wherever they stand, also on a button: `Start shipping`.
+pub const PROGRAMS: [[&str; SETS]; 4] = [
+    ["billing", "cashier", "office"],
+    ["checkout", "cart", "kiosk"],
+    ["shipping", "delivery", "packing"],
+    ["statistics", "reporting", "research"],
+];
+
+/// Topics and groups. Outside of commands and backticks, the first are plain words: `three orders`.
+pub const TOPICS_AND_GROUPS: [[&str; SETS]; 3] =
+    [["orders", "sales", "purchases"], ["parcels", "packages", "boxes"], ["bills", "invoices", "receipts"]];
+
+/// The text of a lesson with the names that belong to a seed.
+pub fn named(text: &str, seed: u64) -> String {
+    let set = (seed.saturating_sub(1) % SETS as u64) as usize;
+    if set == 0 || has_other_names(text) {
+        return text.to_owned();
+    }
+    let mut out: String = text.lines().map(|line| named_line(line, set) + "\n").collect();
+    if !text.ends_with('\n') {
+        out.pop();
+    }
+    out
+}
+
+/// Whether a text has one of the names already that others would get: then two things would have one name.
+fn has_other_names(text: &str) -> bool {
+    let others = || PROGRAMS.iter().chain(&TOPICS_AND_GROUPS).flat_map(|names| &names[1..]);
+    text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| others().any(|other| *other == word))
+}
+
+/// A line is made of commands, but for what is said to the reader.
+fn named_line(line: &str, set: usize) -> String {
+    let verb = line.split_whitespace().next().unwrap_or_default();
+    match verb {
+        _ if line.starts_with('>') => prose(line, set),
+        "lesson" | "mark" | "bet" | "option" | "act" | "look" | "why" | "task" | "hint" => {
+            quoted(line, set, usize::MAX)
+        }
+        // What stands behind the label is a command, and may have quotes of its own.
+        "offer" => quoted(line, set, 1),
+        "with" => match line.split_once("--says") {
+            Some((changes, says)) => format!("{}--says{}", code(changes, set), prose(says, set)),
+            None => code(line, set),
+        },
+        _ => code(line, set),
+    }
+}
+
+/// The first `most` texts between quotes are said to the reader, the rest is not. So is nothing behind `--if` and `--chain`,
+/// which go on to the end.
+fn quoted(line: &str, set: usize, most: usize) -> String {
+    let end = ["--if ", "--chain "].iter().filter_map(|flag| Some(line.rfind(flag)? + flag.len())).min();
+    let (said, rest) = line.split_at(end.filter(|_| most > 1).unwrap_or(line.len()));
+    let piece = |(n, piece): (usize, &str)| {
+        if n % 2 == 1 && n / 2 < most { prose(piece, set) } else { code(piece, set) }
+    };
+    let said: Vec<String> = said.split('"').enumerate().map(piece).collect();
+    said.join("\"") + &code(rest, set)
+}
+
+/// What is said to the reader. Names stand between backticks, and in the expressions between braces.
+fn prose(text: &str, set: usize) -> String {
+    let mut out = String::new();
+    let mut rest = text;
+    while let Some(at) = rest.find(['`', '{']) {
+        let end = if rest[at..].starts_with('`') { '`' } else { '}' };
+        let Some(length) = rest[at + 1..].find(end) else { break };
+        out += &words(&rest[..at], set, &PROGRAMS);
+        out += &code(&rest[at..at + length + 2], set);
+        rest = &rest[at + length + 2..];
+    }
+    out + &words(rest, set, &PROGRAMS)
+}
+
+fn code(text: &str, set: usize) -> String {
+    words(&words(text, set, &PROGRAMS), set, &TOPICS_AND_GROUPS)
+}
+
+/// The text with these names changed. A name is a whole word, with or without a number behind it.
+fn words(text: &str, set: usize, names: &[[&str; SETS]]) -> String {
+    let is_inside = |c: char| c.is_alphanumeric() || c == '_';
+    let mut out = String::new();
+    let mut rest = text;
+    while let Some(from) = rest.find(is_inside) {
+        let length = rest[from..].find(|c| !is_inside(c)).unwrap_or(rest.len() - from);
+        let word = &rest[from..from + length];
+        let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
+        let other = names.iter().find(|all| all[0] == stem).map_or(stem, |all| all[set]);
+        out += &rest[..from];
+        out += other;
+        out += &word[stem.len()..];
+        rest = &rest[from + length..];
+    }
+    out + rest
+}

@@ -1,0 +1,71 @@
+//! What somebody who presents a lesson sees beside it, and the hall does not.
+
+use super::learner::Step;
+use super::told::Told;
+use serde::{Deserialize, Serialize};
+
+/// Where a presentation of a lesson is: which text the hall reads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Slide {
+    /// The state whose text it is.
+    pub step: Step,
+    /// How many reasons the hall has been given.
+    pub reasons: usize,
+}
+
+impl Slide {
+    /// The next text, or the one before, in a lesson with so many reasons.
+    pub fn turn(self, next: bool, reasons: usize) -> Self {
+        let steps = Step::ALL.map(|(step, _)| step);
+        let at = steps.iter().position(|step| *step == self.step).unwrap_or(steps.len() - 1);
+        match next {
+            true if at + 1 == steps.len() => Self { reasons: (self.reasons + 1).min(reasons), ..self },
+            true => Self { step: steps[at + 1], reasons: 0 },
+            false if self.reasons > 0 => Self { reasons: self.reasons - 1, ..self },
+            false => Self { step: steps[at.saturating_sub(1)], reasons: 0 },
+        }
+    }
+}
+
+impl Told {
+    /// What a hall is told one after the other when it knows what came out: the causes, and what else there is to say.
+    pub fn reasons(&self) -> impl Iterator<Item = &str> {
+        self.causes.iter().map(|cause| cause.text.as_str()).chain(self.explanation.iter().map(String::as_str))
+    }
+
+    /// What came out, with the number that matters.
+    pub fn result(&self) -> String {
+        let figure = self.figure.as_ref().map(|figure| format!("{figure} ")).unwrap_or_default();
+        format!("{figure}{}", self.outcome)
+    }
+
+    /// What the hall reads.
+    pub fn text_at(&self, slide: Slide) -> String {
+        match slide.step {
+            Step::SetUp => self.title.clone(),
+            Step::Bet => self.question.clone(),
+            Step::Run => self.watch.first().unwrap_or(&self.deed).clone(),
+            Step::Look => self.look.clone(),
+            Step::Why => {
+                let reason = slide.reasons.checked_sub(1).and_then(|n| self.reasons().nth(n));
+                reason.map_or_else(|| self.result(), str::to_owned)
+            }
+            Step::Task => self.tasks.first().map(|task| task.goal.clone()).unwrap_or_default(),
+        }
+    }
+
+    /// What to say with it, or to point at.
+    pub fn said_with(&self, slide: Slide) -> Vec<String> {
+        match slide.step {
+            Step::SetUp => self.marks.iter().map(|(term, text)| format!("{term}: {text}")).collect(),
+            Step::Run => self.watch.iter().skip(1).cloned().collect(),
+            Step::Why => {
+                let cause = slide.reasons.checked_sub(1).and_then(|n| self.causes.get(n));
+                let setting = cause.and_then(|cause| cause.setting.as_ref());
+                setting.map(|setting| format!("The setting behind it: `{setting}`")).into_iter().collect()
+            }
+            Step::Task => self.tasks.iter().flat_map(|task| task.hints.clone()).collect(),
+            Step::Bet | Step::Look => Vec::new(),
+        }
+    }
+}

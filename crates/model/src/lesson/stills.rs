@@ -1,0 +1,39 @@
+//! A run as a few still pictures, for people who want little to move.
+
+use super::told::Moments;
+use crate::base::{SimDuration, SimTime, Sort};
+use crate::timeline::{Chronicle, MarkKind};
+
+/// A wait that is shorter has no picture of its own.
+const WAIT: SimDuration = SimDuration::from_secs(1);
+
+/// Moments closer than this are one picture.
+const CLOSE: SimDuration = SimDuration::from_millis(100);
+
+impl Moments {
+    /// What is to be seen of the run: the deed, half of the longest wait, the first new leader or the first new shares of a
+    /// group, and the first write after that.
+    pub fn stills(&self, chronicle: &Chronicle) -> Vec<SimTime> {
+        let is_now = |at: &SimTime| *at > self.bet && *at <= self.end;
+        let marks: Vec<_> = chronicle.marks().iter().filter(|mark| is_now(&mark.at)).collect();
+        let of = |kinds: &[MarkKind]| marks.iter().find(|mark| kinds.contains(&mark.kind)).map(|mark| mark.at);
+        let deed = marks.iter().find(|mark| mark.kind.is_command()).map(|mark| mark.at);
+        let turn = of(&[MarkKind::Election, MarkKind::UncleanElection, MarkKind::Assigned, MarkKind::Controller]);
+        let mut writes: Vec<SimTime> =
+            chronicle.writes().iter().flat_map(|(_, all)| all.iter().map(|write| write.at)).filter(is_now).collect();
+        writes.order();
+        let after = turn.or(deed);
+        let write = writes.iter().find(|at| after.is_none_or(|after| **at > after)).copied();
+        // What is seen is a wait's end: the run's, too.
+        let seen = [self.bet, self.end].into_iter().chain(marks.iter().map(|mark| mark.at)).chain(writes);
+        let mut seen: Vec<SimTime> = seen.collect();
+        seen.order();
+        let longest = seen.windows(2).max_by_key(|pair| pair[1].since(pair[0]));
+        let wait = longest.filter(|pair| pair[1].since(pair[0]) >= WAIT);
+        let half = wait.map(|pair| SimTime(pair[0].0.midpoint(pair[1].0)));
+        let mut stills: Vec<SimTime> = [deed, half, turn, write].into_iter().flatten().collect();
+        stills.order();
+        stills.dedup_by(|next, last| next.since(*last) < CLOSE);
+        stills
+    }
+}

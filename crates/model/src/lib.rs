@@ -1,0 +1,27 @@
+//! What the page shows and how it behaves, as plain data without the engine or the DOM.
+//!
+//! The `watch` crate reads a world and produces [`playback::Frame`]s. The page's [`playback::Player`] shows each frame at its
+//! moment, and [`stage::layout`] says where things go. Every number in a [`scene::Scene`] is read from a machine's state, and
+//! every packet is one message of the trace.
+
+pub mod address;
+pub mod caption;
+pub mod compare;
+mod compat;
+pub mod forms;
+pub mod inspector;
+pub mod lesson;
+pub mod link;
+pub mod metrics;
+pub mod playback;
+pub mod presentation;
+pub mod save;
+pub mod scenarios;
+pub mod scene;
+pub mod stage;
+pub mod terminal;
+pub mod terms;
+pub mod text;
+pub mod timeline;
+
+use terrarium_base as base;

@@ -1,0 +1,64 @@
+//! Text that the page asks the worker to parse, because only the engine has the parsers.
+
+use serde::{Deserialize, Serialize};
+
+/// Text to parse. The answer doesn't depend on the open session.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Parse {
+    /// A script.
+    Script(String),
+    /// A compose file or a properties file.
+    Config {
+        /// The file's name.
+        name: String,
+        /// Its text.
+        text: String,
+        /// The script of the cluster that a client's properties are checked against.
+        cluster: Option<String>,
+    },
+    /// The bytes of a lesson file.
+    Lesson(Vec<u8>),
+    /// Topic configs as `name=value`, separated by spaces.
+    TopicConfigs(String),
+}
+
+/// The answer to the [`Parse`] of the same name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Parsed {
+    /// The script's title, or the line number and message of its first error.
+    Script(Result<Option<String>, (u32, String)>),
+    /// What the file describes, or why it can't be read.
+    Config(Result<ConfigReport, String>),
+    /// The lesson's text, or why it isn't a lesson.
+    Lesson(Result<String, String>),
+    /// The first error.
+    TopicConfigs(Option<String>),
+}
+
+/// What a config file describes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfigReport {
+    /// A one-sentence summary.
+    pub summary: String,
+    /// What will go wrong.
+    pub warnings: Vec<ConfigFinding>,
+    /// What is good to know.
+    pub notes: Vec<ConfigFinding>,
+    /// The script that sets up its cluster. A client's properties have none.
+    pub script: Option<String>,
+}
+
+/// A warning or a note about a config file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConfigFinding {
+    /// The line that it's about.
+    pub line: u32,
+    /// Other lines with the same problem.
+    pub also: Vec<u32>,
+    /// What was found.
+    pub message: String,
+    /// Why it matters.
+    pub reason: String,
+    /// The lesson that explains it.
+    pub lesson: Option<String>,
+}

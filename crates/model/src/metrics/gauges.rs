@@ -1,0 +1,306 @@
+//! Metrics under the names that Kafka gives them in JMX, over time. Each is computed from what the scene shows: what a
+//! scene does not show has no gauge.
+
+use super::lags::Lags;
+use super::series::{Coverage, INTERVAL, Stretch, tick};
+use crate::base::{SortedMap, TopicPartition};
+use crate::scene::{Health, PartitionView, Scene};
+
+/// Over how many microseconds a rate is taken.
+const RATE_OVER: f64 = 2e6;
+
+/// A metric over time.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Gauge {
+    /// Its MBean, as `kafka.server:type=ReplicaManager,name=LeaderCount`.
+    pub bean: String,
+    /// Whose it is: `broker 1`, `cluster`.
+    pub of: String,
+    /// The attribute that is shown.
+    pub attribute: &'static str,
+    /// Samples: microseconds since the world's start, value.
+    pub samples: Vec<(f64, f64)>,
+}
+
+impl Gauge {
+    /// The value at a moment: that of the last sample before it.
+    pub fn at(&self, now: f64) -> Option<f64> {
+        let n = self.samples.partition_point(|(at, _)| *at <= now);
+        n.checked_sub(1).map(|n| self.samples[n].1)
+    }
+}
+
+/// A gauge as the Metrics panel shows it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Metric<'a> {
+    /// The MBean, the owner, and the attribute, as in [`Gauge`].
+    pub name: (String, String, &'static str),
+    /// The current value. There is none if the owner isn't running, or if a rate wasn't sampled at this moment.
+    pub now: Option<f64>,
+    /// The samples, split where time wasn't sampled.
+    pub history: Vec<Stretch<'a, (f64, f64)>>,
+}
+
+/// A gauge's MBean, attribute, and owner.
+type Key = (String, &'static str, String);
+
+/// All gauges.
+#[derive(Clone, Debug, Default)]
+pub struct Gauges {
+    all: SortedMap<Key, (Gauge, Coverage)>,
+    /// The recent values of each counter that a rate is computed from.
+    counts: SortedMap<Key, Vec<(f64, f64)>>,
+    lags: Lags,
+    /// How far the scene has been watched, in microseconds.
+    watched: Option<f64>,
+    /// When the last sample was taken, unless time was skipped since.
+    sampled: Option<f64>,
+}
+
+impl Gauges {
+    /// Takes the samples that are due by `now`, in microseconds. The scene must not have changed since the previous call.
+    pub fn look(&mut self, scene: &Scene, now: f64) {
+        let last = tick(now);
+        let first = self.watched.map_or(last, |watched| tick(watched) + INTERVAL);
+        if first > last {
+            return;
+        }
+        self.watched = Some(now);
+        // The scene is the same at every sampling time in between.
+        if first < last {
+            self.sample(scene, first);
+        }
+        self.sample(scene, last);
+    }
+
+    /// Continues at `now` without sampling the time in between.
+    pub(crate) fn jump(&mut self, now: f64) {
+        if self.watched.replace(now).map(tick) != Some(tick(now)) {
+            self.sampled = None;
+            self.counts.clear();
+        }
+    }
+
+    /// The lags of groups: Kafka has no metric for them but its consumers' own.
+    pub fn lags(&self) -> &Lags {
+        &self.lags
+    }
+
+    /// Forgets what came after a moment: history goes another way from there.
+    pub fn cut(&mut self, now: f64) {
+        self.all.values_mut().for_each(|(gauge, coverage)| coverage.cut(&mut gauge.samples, now));
+        self.all.retain(|_, (gauge, _)| !gauge.samples.is_empty());
+        self.lags.cut(now);
+        self.jump(now);
+    }
+
+    /// All of them, by name and owner.
+    pub fn all(&self) -> impl Iterator<Item = &Gauge> {
+        self.all.values().map(|(gauge, _)| gauge)
+    }
+
+    /// Every metric that `scene` has or that was sampled earlier, with its value at `now`.
+    pub fn metrics(&self, scene: &Scene, now: f64) -> Vec<Metric<'_>> {
+        let mut current: SortedMap<Key, Option<f64>> = self.all.keys().map(|key| (key.clone(), None)).collect();
+        for Reading { key, value, is_counter } in Readings::of(scene).0 {
+            let rate = || {
+                let samples = &self.all.get(&key)?.0.samples;
+                let sampled = samples.iter().rfind(|(at, _)| *at == tick(now)).map(|(_, rate)| *rate);
+                sampled.or_else(|| rate(self.counts.get(&key)?))
+            };
+            let value = if is_counter { rate() } else { Some(value) };
+            current.insert(key, value);
+        }
+        let metric = |(key, now): (Key, Option<f64>)| {
+            let history = self.all.get(&key).map(|(gauge, coverage)| coverage.stretches(&gauge.samples));
+            Metric { name: (key.0, key.2, key.1), now, history: history.unwrap_or_default() }
+        };
+        current.into_iter().map(metric).collect()
+    }
+
+    fn sample(&mut self, scene: &Scene, at: f64) {
+        let previous = self.sampled.replace(at);
+        for Reading { key, value, is_counter } in Readings::of(scene).0 {
+            let Some(value) = (if is_counter { self.count(&key, at, value) } else { Some(value) }) else { continue };
+            let (gauge, coverage) = self.all.entry(key.clone()).or_insert_with(|| {
+                let (bean, attribute, of) = key;
+                (Gauge { bean, of, attribute, samples: Vec::new() }, Coverage::default())
+            });
+            coverage.insert(&mut gauge.samples, (at, value), previous);
+        }
+        self.lags.look(scene, at, previous);
+    }
+
+    /// Records a counter's value and returns its rate.
+    fn count(&mut self, key: &Key, at: f64, value: f64) -> Option<f64> {
+        let counts = self.counts.entry(key.clone()).or_default();
+        counts.retain(|(then, _)| *then >= at - RATE_OVER);
+        counts.push((at, value));
+        rate(counts)
+    }
+}
+
+/// How fast a counter grew, per second. That takes two values.
+fn rate(counts: &[(f64, f64)]) -> Option<f64> {
+    let [(then, before), .., (now, after)] = counts else { return None };
+    Some((after - before).max(0.0) / ((now - then) / 1e6))
+}
+
+/// One value read from a scene.
+struct Reading {
+    key: Key,
+    value: f64,
+    /// Whether the gauge shows how fast the value grows instead of the value itself.
+    is_counter: bool,
+}
+
+/// Every value that one scene provides.
+struct Readings(Vec<Reading>);
+
+impl Readings {
+    fn of(scene: &Scene) -> Self {
+        let mut readings = Self(Vec::new());
+        readings.brokers(scene);
+        readings.controllers(scene);
+        readings.clients(scene);
+        readings
+    }
+
+    fn brokers(&mut self, scene: &Scene) {
+        #[derive(Default)]
+        struct Held {
+            leads: u32,
+            holds: u32,
+            under_replicated: u32,
+            under_min_isr: u32,
+        }
+        let mut held: SortedMap<i32, Held> = scene.brokers.keys().map(|id| (*id, Held::default())).collect();
+        for (tp, view) in &scene.partitions {
+            for id in &view.replicas {
+                held.entry(*id).or_default().holds += 1;
+            }
+            let Some(leader) = view.leader.and_then(|id| held.get_mut(&id)) else { continue };
+            leader.leads += 1;
+            leader.under_replicated += u32::from(view.isr.len() < view.copies());
+            leader.under_min_isr += u32::from(scene.health(tp) == Health::BelowMinIsr);
+        }
+        for (id, held) in &held {
+            // A process that is gone has no metrics.
+            if !scene.broker_process(*id).is_up() {
+                continue;
+            }
+            let of = format!("broker {id}");
+            let bean = |name: &str| format!("kafka.server:type=ReplicaManager,name={name}");
+            self.put(&bean("LeaderCount"), &of, f64::from(held.leads));
+            self.put(&bean("PartitionCount"), &of, f64::from(held.holds));
+            self.put(&bean("UnderReplicatedPartitions"), &of, f64::from(held.under_replicated));
+            self.put(&bean("UnderMinIsrPartitionCount"), &of, f64::from(held.under_min_isr));
+        }
+        // Counting only leaders would make a whole log look new after an election.
+        let longest = |(tp, view): (&TopicPartition, &PartitionView)| {
+            view.replicas.iter().filter_map(|id| scene.replicas.get(&(tp.clone(), *id))).map(|it| it.leo).max()
+        };
+        let written: i64 = scene.partitions.iter().filter_map(longest).sum();
+        let bean = "kafka.server:type=BrokerTopicMetrics,name=MessagesInPerSec";
+        self.counter(bean, "all leaders", "Count, per s", written as f64);
+    }
+
+    fn controllers(&mut self, scene: &Scene) {
+        let bean = |name: &str| format!("kafka.controller:type=KafkaController,name={name}");
+        let is_active =
+            |id: &&i32| scene.quorum_of(**id).active == Some(**id) && scene.controller_process(**id).is_up();
+        // In ZooKeeper mode every broker can be the controller.
+        let eligible =
+            || scene.brokers.keys().filter(|id| scene.ensemble.is_some() && scene.broker_process(**id).is_up());
+        for id in eligible() {
+            let active = f64::from(u8::from(scene.is_controller(*id)));
+            self.put(&bean("ActiveControllerCount"), &format!("broker {id}"), active);
+        }
+        for active in
+            scene.controllers.keys().filter(is_active).chain(eligible().filter(|id| scene.is_controller(**id)))
+        {
+            let side = scene.side_of_node(*active);
+            let brokers = || scene.brokers.values().filter(|b| scene.side_of_host(b.host) == side);
+            let partitions =
+                || scene.partitions.iter().filter(|(tp, _)| scene.side_of_name(&tp.topic) == side).map(|(_, p)| p);
+            let topics = scene.topics.keys().filter(|name| scene.side_of_name(name) == side);
+            let of = format!("{} {active}", if scene.ensemble.is_some() { "broker" } else { "controller" });
+            let fenced = brokers().filter(|b| b.epoch.is_some() && b.fenced).count();
+            let serving = brokers().filter(|b| b.epoch.is_some() && !b.fenced).count();
+            let offline = partitions().filter(|p| p.leader.is_none()).count();
+            let preferred = partitions().filter(|p| p.leader != p.replicas.first().copied()).count();
+            self.put(&bean("ActiveBrokerCount"), &of, serving as f64);
+            self.put(&bean("FencedBrokerCount"), &of, fenced as f64);
+            self.put(&bean("GlobalTopicCount"), &of, topics.count() as f64);
+            self.put(&bean("GlobalPartitionCount"), &of, partitions().count() as f64);
+            self.put(&bean("OfflinePartitionsCount"), &of, offline as f64);
+            self.put(&bean("PreferredReplicaImbalanceCount"), &of, preferred as f64);
+        }
+        for (id, view) in &scene.controllers {
+            if scene.controller_process(*id).is_up() {
+                let of = format!("controller {id}");
+                let active = f64::from(u8::from(scene.quorum_of(*id).active == Some(*id)));
+                self.put(&bean("ActiveControllerCount"), &of, active);
+                self.attribute("kafka.server:type=raft-metrics", &of, "current-epoch", f64::from(view.epoch));
+                self.attribute("kafka.server:type=raft-metrics", &of, "log-end-offset", view.leo as f64);
+            }
+        }
+    }
+
+    fn clients(&mut self, scene: &Scene) {
+        for (name, producer) in &scene.producers {
+            let bean = format!("kafka.producer:type=producer-metrics,client-id={name}");
+            self.counter(&bean, name, "record-send-rate", producer.acked as f64);
+        }
+        for (name, consumer) in &scene.consumers {
+            let bean = format!("kafka.consumer:type=consumer-fetch-manager-metrics,client-id={name}");
+            self.counter(&bean, name, "records-consumed-rate", consumer.delivered as f64);
+            let lag = |(tp, at): &(_, i64)| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - at).max(0));
+            let most = consumer.positions.iter().map(lag).max().unwrap_or(0);
+            self.attribute(&bean, name, "records-lag-max", most as f64);
+        }
+    }
+
+    fn put(&mut self, bean: &str, of: &str, value: f64) {
+        self.attribute(bean, of, "Value", value);
+    }
+
+    fn counter(&mut self, bean: &str, of: &str, attribute: &'static str, value: f64) {
+        self.0.push(Reading { key: (bean.to_owned(), attribute, of.to_owned()), value, is_counter: true });
+    }
+
+    fn attribute(&mut self, bean: &str, of: &str, attribute: &'static str, value: f64) {
+        self.0.push(Reading { key: (bean.to_owned(), attribute, of.to_owned()), value, is_counter: false });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scene::fixture;
+
+    #[test]
+    fn gauges_say_what_the_scene_does() {
+        let mut scene = fixture::two_faults();
+        let mut gauges = Gauges::default();
+        gauges.look(&scene, 10e6);
+        gauges.look(&scene, 10.1e6);
+        assert!(gauges.all().all(|gauge| gauge.samples.len() == 1), "too soon is no sample");
+        for producer in scene.producers.values_mut() {
+            producer.acked += 10;
+        }
+        gauges.look(&scene, 11e6);
+        let value = |gauges: &Gauges, name: &str, of: &str| {
+            let gauge = gauges.all().find(|g| (g.bean.contains(name) || g.attribute == name) && g.of == of);
+            gauge.and_then(|g| g.at(11e6))
+        };
+        assert_eq!(value(&gauges, "LeaderCount", "broker 1"), Some(1.0));
+        assert_eq!(value(&gauges, "UnderMinIsrPartitionCount", "broker 1"), Some(1.0));
+        assert_eq!(value(&gauges, "LeaderCount", "broker 2"), None, "a process that is down has none");
+        assert_eq!(value(&gauges, "FencedBrokerCount", "controller 102"), Some(1.0));
+        assert_eq!(value(&gauges, "record-send-rate", "checkout"), Some(10.0));
+        gauges.cut(10e6);
+        assert_eq!(value(&gauges, "LeaderCount", "broker 1"), Some(1.0));
+        assert!(gauges.all().all(|gauge| gauge.samples.len() <= 1));
+    }
+}

@@ -1,0 +1,317 @@
+//! What the cluster and its clients wait for: who is silent, who must answer, who must catch up, and until when.
+//!
+//! Every moment is read from a machine's own timer, so a wait ends when its time-out runs out, or before, when what it
+//! waits for comes.
+
+use super::Scene;
+use super::clients::{ConsumerView, ProducerView};
+use super::data::PartitionView;
+use super::groups::{GroupState, GroupView};
+use super::hosts::{BrokerPhase, BrokerView, Process};
+use crate::base::reports::MemberInfo;
+use crate::base::{Countdown, SimDuration, SimTime, Sort, TopicPartition};
+use std::sync::Arc;
+
+/// Something that is waited for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Wait {
+    /// What.
+    pub kind: WaitKind,
+    /// Since when: the last sign of life, where one is missing.
+    pub since: SimTime,
+    /// When the time-out runs out; none where nothing but the event itself ends it.
+    pub until: Option<SimTime>,
+    /// The setting behind the time-out, by Kafka's name.
+    pub setting: Option<&'static str>,
+    /// Whether a sign of life that was due has not come.
+    pub overdue: bool,
+}
+
+/// What is waited for, what matters most first.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WaitKind {
+    /// No controller is active: the others wait until one of them stands for election and wins.
+    Election {
+        /// The controller whose patience ends first, if one is left.
+        next: Option<i32>,
+    },
+    /// ZooKeeper has no leader, and serves nobody.
+    ZooKeeperLeader {
+        /// Whether enough servers are together to elect one.
+        has_majority: bool,
+    },
+    /// The active controller waits for a broker's heartbeat, or ZooKeeper for its ping. Without one its session ends.
+    BrokerSilent {
+        /// The broker.
+        broker: i32,
+    },
+    /// `/controller` is gone, and the brokers race to create it.
+    Race,
+    /// A broker's znode is gone. The controller reads and writes its partitions' znodes, and has not finished yet.
+    Failover {
+        /// The broker.
+        broker: i32,
+    },
+    /// A partition has no leader, and waits for one of these brokers to come back.
+    NoLeader {
+        /// The partition.
+        partition: TopicPartition,
+        /// Those who could lead it.
+        candidates: Vec<i32>,
+    },
+    /// A group's coordinator waits for a member's heartbeat, and takes it out of the group if none comes.
+    MemberSilent {
+        /// The group.
+        group: Arc<str>,
+        /// The member's client.
+        member: Arc<str>,
+    },
+    /// A group is rebalanced: its coordinator waits until every member has joined, or for the leader's assignment.
+    Rebalance {
+        /// The group.
+        group: Arc<str>,
+        /// The members that it still waits for, by their clients.
+        missing: Vec<Arc<str>>,
+    },
+    /// An application has more work than it may take before it polls again: its consumer is about to leave the group.
+    NotPolling {
+        /// The group.
+        group: Arc<str>,
+        /// The consumer.
+        consumer: Arc<str>,
+    },
+    /// A producer waits for an acknowledgement, for longer than usual.
+    AwaitingAck {
+        /// The producer.
+        producer: Arc<str>,
+        /// The partition that its oldest records are for.
+        partition: TopicPartition,
+    },
+    /// A leader waits for a follower to fetch what it lacks, and asks for it to be put out of the ISR if it does not.
+    ReplicaBehind {
+        /// The partition.
+        partition: TopicPartition,
+        /// The follower.
+        broker: i32,
+    },
+    /// A broker's process runs, and is not in service yet.
+    BrokerStarting {
+        /// The broker.
+        broker: i32,
+    },
+    /// A broker hands its leaderships over before it stops.
+    BrokerStopping {
+        /// The broker.
+        broker: i32,
+    },
+    /// A replica out of the ISR fetches what it lacks, and comes back into it then.
+    CatchingUp {
+        /// The partition.
+        partition: TopicPartition,
+        /// The replica's broker.
+        broker: i32,
+    },
+    /// A command-line tool waits for its answer.
+    Tool {
+        /// The tool.
+        name: Arc<str>,
+        /// Its number as a host.
+        host: u32,
+    },
+    /// A script lets time pass, and nothing else matters meanwhile.
+    Pause,
+}
+
+/// What usually takes a few hops is waited for once it has taken so long.
+const LONG: SimDuration = SimDuration::from_millis(250);
+
+/// A heartbeat is missed once it is so late. While minutes pass in seconds, the scene is up to a quarter of a second old.
+const MISSED: SimDuration = SimDuration::from_millis(500);
+
+/// A follower that lacks nothing fetches twice a second (`replica.fetch.wait.max.ms`): only then is it late.
+const LATE_FETCH: SimDuration = SimDuration::from_secs(1);
+
+/// Everything that is waited for at `now`, what matters most first.
+pub fn waits(scene: &Scene, now: SimTime) -> Vec<Wait> {
+    let mut all: Vec<Wait> = Vec::new();
+    all.extend(election(scene));
+    all.extend(zookeeper(scene));
+    all.extend(scene.brokers.iter().filter_map(|(id, view)| broker(scene, *id, view, now)));
+    all.extend(scene.groups.iter().flat_map(|(id, group)| members(scene, id, group, now)));
+    all.extend(scene.groups.iter().filter_map(|(id, group)| rebalance(id, group)));
+    all.extend(scene.consumers.iter().filter_map(|(name, view)| not_polling(name, view)));
+    all.extend(scene.producers.iter().filter_map(|(name, view)| acknowledgement(name, view, now)));
+    partitions(scene, now, &mut all);
+    let tool = |(host, view): (u32, &super::hosts::HostView)| {
+        Wait::open(WaitKind::Tool { name: view.name.clone(), host }, view.since)
+    };
+    all.extend(scene.tools().map(tool));
+    all.order_by(|a, b| a.kind.cmp(&b.kind));
+    all
+}
+
+impl Wait {
+    /// A stretch that a script lets pass.
+    pub(crate) fn pause(since: SimTime, until: SimTime) -> Self {
+        Self { until: Some(until), ..Self::open(WaitKind::Pause, since) }
+    }
+
+    fn open(kind: WaitKind, since: SimTime) -> Self {
+        Self { kind, since, until: None, setting: None, overdue: false }
+    }
+
+    fn within(kind: WaitKind, countdown: Countdown, setting: &'static str) -> Self {
+        let Countdown { since, until } = countdown;
+        Self { kind, since, until: Some(until), setting: Some(setting), overdue: false }
+    }
+
+    /// How much of the time-out is over at `now`, in microseconds: 0 to 1. None where there is none.
+    pub fn fraction(&self, now: f64) -> Option<f64> {
+        let (since, until) = (self.since.0 as f64, self.until?.0 as f64);
+        Some(if until <= since { 1.0 } else { ((now - since) / (until - since)).clamp(0.0, 1.0) })
+    }
+}
+
+fn election(scene: &Scene) -> Option<Wait> {
+    // Nobody waits for an election in a cluster that is down.
+    let is_awaited = |id: &&i32| scene.clusters.is_none() || scene.controller_process(**id).is_up();
+    let leaderless = |id: &i32| Some((scene.side_of_node(*id), scene.quorum_of(*id).leaderless_since?));
+    let (side, since) = scene.controllers.keys().filter(is_awaited).find_map(leaderless)?;
+    let up = scene
+        .controllers
+        .iter()
+        .filter(|(id, _)| scene.side_of_node(**id) == side)
+        .filter(|(id, _)| scene.controller_process(**id) == Process::Running);
+    let next = up.filter_map(|(id, view)| Some((view.patience?, *id))).min();
+    let kind = WaitKind::Election { next: next.map(|(_, id)| id) };
+    Some(match next {
+        Some((until, _)) => Wait::within(kind, Countdown { since, until }, "controller.quorum.fetch.timeout.ms"),
+        None => Wait::open(kind, since),
+    })
+}
+
+/// In ZooKeeper mode each of these needs the one before: a leader of the ensemble, a controller, and what that decides.
+fn zookeeper(scene: &Scene) -> Option<Wait> {
+    let ensemble = scene.ensemble.as_ref()?;
+    if let Some(since) = ensemble.leaderless_since {
+        return Some(Wait::open(WaitKind::ZooKeeperLeader { has_majority: !scene.lacks_majority() }, since));
+    }
+    let Some(controller) = ensemble.controller else {
+        let races =
+            scene.brokers.iter().any(|(id, view)| !view.fenced && scene.broker_process(*id) == Process::Running);
+        return ensemble.writes.last().filter(|_| races).map(|write| Wait::open(WaitKind::Race, write.at));
+    };
+    // A new controller takes the lead away from a dead broker first, and gives it to another in a second step.
+    let can_lead = |id: &i32| scene.brokers.get(id).is_some_and(|view| !view.fenced);
+    let is_unsettled = |it: &PartitionView, id: i32| match it.leader {
+        Some(_) => it.isr.contains(&id),
+        None => it.replicas.contains(&id) && it.isr.iter().any(can_lead),
+    };
+    let is_counted_on = |id: i32| scene.partitions.values().any(|it| is_unsettled(it, id));
+    let (broker, view) = scene.brokers.iter().find(|(id, view)| view.fenced && is_counted_on(**id))?;
+    let acts = scene.broker_process(controller) == Process::Running;
+    acts.then(|| Wait::open(WaitKind::Failover { broker: *broker }, view.fenced_since))
+}
+
+fn broker(scene: &Scene, id: i32, view: &BrokerView, now: SimTime) -> Option<Wait> {
+    let host = scene.hosts.get(&view.host)?;
+    // A broker that has lost its znode does not start again: it goes on as it was.
+    let starts =
+        view.fenced && scene.ensemble.is_none() || matches!(view.phase, BrokerPhase::Starting | BrokerPhase::Recovery);
+    match host.process {
+        Process::Running if view.phase == BrokerPhase::Stopping => {
+            return Some(Wait::open(WaitKind::BrokerStopping { broker: id }, host.since));
+        }
+        Process::Running if starts => return Some(Wait::open(WaitKind::BrokerStarting { broker: id }, host.since)),
+        _ => {}
+    }
+    let session = view.session.filter(|_| !view.fenced)?;
+    let overdue = now > session.since + view.heartbeat + MISSED;
+    let setting = if scene.ensemble.is_some() { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" };
+    let wait = Wait::within(WaitKind::BrokerSilent { broker: id }, session, setting);
+    (overdue || host.process != Process::Running).then_some(Wait { overdue, ..wait })
+}
+
+fn members<'a>(
+    scene: &'a Scene,
+    id: &'a Arc<str>,
+    group: &'a GroupView,
+    now: SimTime,
+) -> impl Iterator<Item = Wait> + 'a {
+    group.members.iter().filter_map(move |member| {
+        let session = member.session.filter(|_| !member.awaits_join && !member.awaits_sync)?;
+        let consumer = scene.consumer_of(member).map(|(_, view)| view);
+        // Of a client from outside nobody knows how often it sends heartbeats; Kafka asks for three in a session.
+        let interval = consumer.map_or(SimDuration(session.span().0 / 3), |consumer| consumer.heartbeat);
+        let overdue = now > session.since + interval + MISSED;
+        let kind = WaitKind::MemberSilent { group: id.clone(), member: member.client.clone() };
+        let wait = Wait::within(kind, session, "session.timeout.ms");
+        (overdue || is_silent(scene, member)).then_some(Wait { overdue, ..wait })
+    })
+}
+
+/// Whether a member's process is a consumer of this world that does not run any more.
+fn is_silent(scene: &Scene, member: &MemberInfo) -> bool {
+    if let Some((_, consumer)) = scene.consumer_of(member) {
+        return scene.hosts.get(&consumer.host).is_some_and(|host| host.process != Process::Running);
+    }
+    let mut named = scene.hosts.values().filter(|host| host.role.reads() && host.name == member.client);
+    named.next_back().is_some_and(|host| !host.process.is_up())
+}
+
+fn rebalance(id: &Arc<str>, group: &GroupView) -> Option<Wait> {
+    let countdown = group.rebalance.filter(|_| group.state.rebalances())?;
+    let joins = group.state == GroupState::PreparingRebalance;
+    let missing = |member: &&MemberInfo| if joins { !member.awaits_join } else { !member.awaits_sync };
+    let missing = match group.gathers {
+        true => Vec::new(),
+        false => group.members.iter().filter(missing).map(|member| member.client.clone()).collect(),
+    };
+    let setting = if group.gathers { "group.initial.rebalance.delay.ms" } else { "max.poll.interval.ms" };
+    Some(Wait::within(WaitKind::Rebalance { group: id.clone(), missing }, countdown, setting))
+}
+
+fn not_polling(name: &Arc<str>, view: &ConsumerView) -> Option<Wait> {
+    let kind = WaitKind::NotPolling { group: view.group.clone()?, consumer: name.clone() };
+    Some(Wait::within(kind, view.overworked?, "max.poll.interval.ms"))
+}
+
+fn acknowledgement(name: &Arc<str>, view: &ProducerView, now: SimTime) -> Option<Wait> {
+    let (partition, countdown) = view.oldest.clone().filter(|(_, countdown)| now > countdown.since + LONG)?;
+    let kind = WaitKind::AwaitingAck { producer: name.clone(), partition };
+    Some(Wait::within(kind, countdown, "delivery.timeout.ms"))
+}
+
+/// Leaders that are missed, and followers that have yet to catch up.
+fn partitions(scene: &Scene, now: SimTime, all: &mut Vec<Wait>) {
+    let runs = |id: i32| {
+        let stops = scene.brokers.get(&id).is_some_and(|broker| broker.phase == BrokerPhase::Stopping);
+        scene.broker_process(id) == Process::Running && !stops
+    };
+    let lacks = |tp: &TopicPartition, broker: i32| {
+        let end = scene.leader_replica(tp).map_or(0, |(_, replica)| replica.leo);
+        runs(broker) && scene.replicas.get(&(tp.clone(), broker)).is_some_and(|replica| replica.leo < end)
+    };
+    for (tp, view) in &scene.partitions {
+        if view.leader.is_none() {
+            let candidates = view.isr.iter().chain(&view.elr).copied().collect();
+            let since = view.election.map_or(SimTime::ZERO, |election| election.at);
+            all.push(Wait::open(WaitKind::NoLeader { partition: tp.clone(), candidates }, since));
+        } else if view.isr.len() < view.copies() {
+            // Who cannot reach the leader does not catch up.
+            let reaches = |id: i32| view.leader.is_some_and(|leader| !scene.broker_link(leader, id).cut);
+            let is_out = |id: &&i32| !view.isr.contains(id) && !view.adding.contains(id);
+            let lagging = view.replicas.iter().filter(is_out).filter(|id| runs(**id) && reaches(**id));
+            for broker in lagging {
+                let since = scene.brokers.get(broker).map_or(SimTime::ZERO, |broker| broker.fenced_since);
+                all.push(Wait::open(WaitKind::CatchingUp { partition: tp.clone(), broker: *broker }, since));
+            }
+        }
+    }
+    for ((tp, broker), replica) in &scene.replicas {
+        if let Some(behind) = replica.behind.filter(|behind| now > behind.since + LATE_FETCH && lacks(tp, *broker)) {
+            let kind = WaitKind::ReplicaBehind { partition: tp.clone(), broker: *broker };
+            all.push(Wait::within(kind, behind, "replica.lag.time.max.ms"));
+        }
+    }
+}

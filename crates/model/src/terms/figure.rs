@@ -1,0 +1,210 @@
+//! The small pictures on the cards: the same marks as on the stage, with the values of the cluster that runs.
+
+use super::Picture;
+use super::values::Moment;
+use crate::base::reports::MemberInfo;
+use crate::base::{SimTime, Sort, TopicPartition};
+use crate::scene::{Cell, Process, ReplicaView, Standing, WaitKind, waits};
+use std::sync::Arc;
+
+/// A picture.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Figure {
+    /// Logs, one below the other.
+    Tapes(Tapes),
+    /// The replicas of a partition, and whether they are in sync.
+    InSync(Vec<Copy>),
+    /// The members of a group with their partitions.
+    Group(Vec<Share>),
+    /// Brokers, and how long they have been silent.
+    Heartbeats(Vec<Beat>),
+}
+
+/// Logs, one below the other.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Tapes {
+    /// The logs.
+    pub tapes: Vec<Tape>,
+    /// How many records each has room for.
+    pub room: i64,
+    /// Whether the high watermark is drawn.
+    pub water: bool,
+    /// The offset where somebody goes on reading.
+    pub flag: Option<Flag>,
+}
+
+/// The last records of a log.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Tape {
+    /// Whose it is.
+    pub label: String,
+    /// Whether it leads.
+    pub leads: bool,
+    /// The offset at its left end.
+    pub first: i64,
+    /// The offset behind its last record.
+    pub end: i64,
+    /// Up to where its records are committed.
+    pub water: i64,
+    /// The records.
+    pub cells: Vec<Cell>,
+}
+
+/// Where somebody goes on reading.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Flag {
+    /// Who.
+    pub name: Arc<str>,
+    /// In which partition.
+    pub tp: TopicPartition,
+    /// The offset.
+    pub at: i64,
+    /// How many records are left.
+    pub left: i64,
+}
+
+/// A replica of a partition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Copy {
+    /// Its broker.
+    pub broker: i32,
+    /// Whether it leads.
+    pub leads: bool,
+    /// Whether it is in sync.
+    pub in_sync: bool,
+    /// Whether its broker runs.
+    pub is_up: bool,
+}
+
+/// A member of a group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Share {
+    /// Its client.
+    pub name: Arc<str>,
+    /// Its partitions, by number.
+    pub partitions: Vec<i32>,
+}
+
+/// A broker, as the controller hears it.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Beat {
+    /// Its id.
+    pub broker: i32,
+    /// The word for it, if it is out of service.
+    pub out: Option<&'static str>,
+    /// How much of its time-out is over, where a heartbeat is missing: 0 to 1.
+    pub silent: Option<f64>,
+}
+
+/// How many rows a picture has at most.
+const ROWS: usize = 3;
+
+/// How many records a tape shows, and how many where their offsets are written on them.
+const ROOM: i64 = 10;
+
+const NUMBERED: i64 = 7;
+
+/// The picture of a kind at a moment; none where there is nothing to draw.
+pub(super) fn figure(kind: Picture, moment: &Moment) -> Option<Figure> {
+    let figure = match kind {
+        Picture::Partitions => Figure::Tapes(partitions(moment)?),
+        Picture::Replicas => Figure::Tapes(replicas(moment)?),
+        Picture::Records | Picture::Epochs => Figure::Tapes(log(moment)?),
+        Picture::Lag => Figure::Tapes(reads(moment, moment.continues().or_else(|| moment.reads())?)?),
+        Picture::Position => Figure::Tapes(reads(moment, moment.reads()?)?),
+        Picture::InSync => Figure::InSync(in_sync(moment)?),
+        Picture::Group => Figure::Group(group(moment)?),
+        Picture::Heartbeats => Figure::Heartbeats(heartbeats(moment)),
+    };
+    let is_empty = match &figure {
+        Figure::Tapes(all) => all.tapes.iter().all(|tape| tape.cells.is_empty()),
+        Figure::InSync(all) => all.is_empty(),
+        Figure::Group(all) => all.is_empty(),
+        Figure::Heartbeats(all) => all.is_empty(),
+    };
+    (!is_empty).then_some(figure)
+}
+
+fn tape(label: String, replica: &ReplicaView, leads: bool, first: i64) -> Tape {
+    let cells = replica.tail.iter().filter(|cell| cell.offset >= first).cloned().collect();
+    Tape { label, leads, first, end: replica.leo, water: replica.hw.min(replica.leo), cells }
+}
+
+/// The leader's log.
+fn log(moment: &Moment) -> Option<Tapes> {
+    let log = moment.log()?;
+    let first = (log.leo - NUMBERED).max(0);
+    Some(Tapes { tapes: vec![tape(String::new(), log, true, first)], room: NUMBERED, water: false, flag: None })
+}
+
+/// The partitions of a topic, each by its leader's log.
+fn partitions(moment: &Moment) -> Option<Tapes> {
+    let topic = &moment.partition()?.topic;
+    let scene = moment.scene;
+    let all = scene.partitions.keys().filter(|tp| tp.topic == *topic).take(ROWS);
+    let one = |tp: &TopicPartition| {
+        let (_, log) = scene.leader_replica(tp)?;
+        Some(tape(format!("P{}", tp.partition), log, true, (log.leo - ROOM).max(0)))
+    };
+    Some(Tapes { tapes: all.filter_map(one).collect(), room: ROOM, water: false, flag: None })
+}
+
+/// The replicas of a partition, the leader first, so that the same offsets stand below each other.
+fn replicas(moment: &Moment) -> Option<Tapes> {
+    let (scene, tp) = (moment.scene, moment.partition()?);
+    let view = scene.partitions.get(tp)?;
+    let (leader, log) = scene.leader_replica(tp)?;
+    let first = (log.leo - ROOM).max(0);
+    let others = view.replicas.iter().copied().filter(|id| *id != leader);
+    let one = |id: i32| {
+        let replica = scene.replicas.get(&(tp.clone(), id))?;
+        Some(tape(format!("B{id}"), replica, scene.standing(tp, id) == Standing::Leads, first))
+    };
+    let tapes = [leader].into_iter().chain(others).take(ROWS).filter_map(one).collect();
+    Some(Tapes { tapes, room: ROOM, water: true, flag: None })
+}
+
+/// A log with the place where somebody goes on reading.
+fn reads(moment: &Moment, (name, tp, at): (&Arc<str>, &TopicPartition, i64)) -> Option<Tapes> {
+    let (_, log) = moment.scene.leader_replica(tp)?;
+    let first = (log.leo - ROOM).max(0);
+    let flag = Flag { name: name.clone(), tp: tp.clone(), at, left: (log.hw - at).max(0) };
+    Some(Tapes { tapes: vec![tape(String::new(), log, true, first)], room: ROOM, water: false, flag: Some(flag) })
+}
+
+fn in_sync(moment: &Moment) -> Option<Vec<Copy>> {
+    let view = moment.scene.partitions.get(moment.partition()?)?;
+    let copy = |id: &i32| Copy {
+        broker: *id,
+        leads: view.leader == Some(*id),
+        in_sync: view.isr.contains(id),
+        is_up: moment.scene.broker_process(*id).is_up(),
+    };
+    Some(view.replicas.iter().take(6).map(copy).collect())
+}
+
+fn group(moment: &Moment) -> Option<Vec<Share>> {
+    let (_, group) = moment.group()?;
+    let share = |member: &MemberInfo| Share {
+        name: member.client.clone(),
+        partitions: member.assigned.iter().map(|tp| tp.partition).take(6).collect(),
+    };
+    Some(group.members.iter().take(ROWS).map(share).collect())
+}
+
+fn heartbeats(moment: &Moment) -> Vec<Beat> {
+    let scene = moment.scene;
+    let waits = waits(scene, SimTime(moment.now as u64));
+    let silent = |id: i32| {
+        let wait = waits.iter().find(|wait| wait.kind == WaitKind::BrokerSilent { broker: id } && wait.overdue)?;
+        wait.fraction(moment.now)
+    };
+    // Those that are silent are seen first.
+    let worst = |id: &i32| silent(*id).is_some() || scene.broker_process(*id) != Process::Running;
+    let (bad, good): (Vec<i32>, Vec<i32>) = scene.brokers.keys().copied().partition(worst);
+    let mut shown: Vec<i32> = bad.into_iter().chain(good).take(ROWS + 1).collect();
+    shown.order();
+    let word = if scene.ensemble.is_some() { "gone" } else { "fenced" };
+    let out = |id: &i32| scene.brokers[id].fenced.then_some(word);
+    shown.iter().map(|id| Beat { broker: *id, out: out(id), silent: silent(*id) }).collect()
+}

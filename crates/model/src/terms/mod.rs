@@ -1,0 +1,262 @@
+//! Kafka's terms, for the cards that explain them: what each means, how it is in the cluster that runs, and the setting
+//! behind it.
+//!
+//! The texts are data, in `terms.txt`, which says what its lines mean. Nothing here knows a page: [`with_terms`] says where
+//! the terms of a text are, and a [`Term`] has what its card shows.
+
+mod figure;
+mod place;
+#[cfg(test)]
+mod tests;
+mod values;
+
+pub use figure::{Beat, Copy, Figure, Flag, Share, Tape, Tapes};
+pub use place::{Placed, beside};
+pub use values::Moment;
+
+use crate::base::SortedMap;
+use crate::forms::Owner;
+use crate::scene::Scene;
+use std::sync::LazyLock;
+
+/// A term.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Term<'a> {
+    /// Its name.
+    pub name: &'a str,
+    /// Its short form, such as `ISR`.
+    pub short: Option<&'a str>,
+    /// Other words that mean it.
+    pub also: Vec<&'a str>,
+    /// The law that it explains, by its short name.
+    pub law: Option<&'a str>,
+    /// What it is, in one sentence.
+    pub text: &'a str,
+    /// The picture on its card.
+    pub figure: Option<Picture>,
+    /// How it is now; `{…}` stands for a value.
+    pub now: &'a str,
+    /// The setting that matters most for it.
+    pub setting: Option<(Holder, &'a str)>,
+    /// What the setting does, or why there is none.
+    pub effect: &'a str,
+}
+
+/// Who has a setting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Holder {
+    /// A topic.
+    Topic,
+    /// A broker.
+    Broker,
+    /// A producer.
+    Producer,
+    /// A consumer.
+    Consumer,
+}
+
+/// A kind of picture on a card.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Picture {
+    /// The partitions of a topic with their last records.
+    Partitions,
+    /// The last records of a partition, with their offsets.
+    Records,
+    /// The replicas of a partition, and the high watermark.
+    Replicas,
+    /// Where a new leader's records begin.
+    Epochs,
+    /// Which replicas are in sync.
+    InSync,
+    /// Where a group continues, and how much is left.
+    Lag,
+    /// Where a consumer reads, and how much is left.
+    Position,
+    /// Who in a group has which partitions.
+    Group,
+    /// When each broker was last heard of.
+    Heartbeats,
+}
+
+const PICTURES: [(&str, Picture); 9] = [
+    ("partitions", Picture::Partitions),
+    ("records", Picture::Records),
+    ("replicas", Picture::Replicas),
+    ("epochs", Picture::Epochs),
+    ("in-sync", Picture::InSync),
+    ("lag", Picture::Lag),
+    ("position", Picture::Position),
+    ("group", Picture::Group),
+    ("heartbeats", Picture::Heartbeats),
+];
+
+const HOLDERS: [(&str, Holder); 4] = [
+    ("topic", Holder::Topic),
+    ("broker", Holder::Broker),
+    ("producer", Holder::Producer),
+    ("consumer", Holder::Consumer),
+];
+
+impl<'a> Term<'a> {
+    /// Everything that it is called.
+    pub fn names(&self) -> impl Iterator<Item = &'a str> {
+        [self.name].into_iter().chain(self.short).chain(self.also.iter().copied())
+    }
+
+    /// Takes in a line of its entry.
+    fn take(&mut self, line: &'a str) -> Result<(), String> {
+        let (name, value) = line.split_once(':').ok_or_else(|| format!("`{line}`: `name: value` belongs here"))?;
+        let value = value.trim();
+        if value.is_empty() {
+            return Err(format!("`{name}` has no value"));
+        }
+        let find = |what: &str| PICTURES.iter().find(|(of, _)| *of == what).map(|(_, it)| *it);
+        match name {
+            "term" => self.name = value,
+            "short" => self.short = Some(value),
+            "also" => self.also = value.split(',').map(str::trim).collect(),
+            "law" => self.law = Some(value),
+            "text" => self.text = value,
+            "figure" => self.figure = Some(find(value).ok_or_else(|| format!("there is no figure `{value}`"))?),
+            "now" => self.now = value,
+            "setting" => self.setting = Some(setting(value).ok_or_else(|| format!("`{value}` is no setting"))?),
+            "effect" => self.effect = value,
+            _ => return Err(format!("`{name}` means nothing here")),
+        }
+        Ok(())
+    }
+}
+
+fn setting(value: &str) -> Option<(Holder, &str)> {
+    let (holder, name) = value.split_once(' ')?;
+    Some((HOLDERS.iter().find(|(of, _)| *of == holder)?.1, name))
+}
+
+/// Reads terms.
+///
+/// # Errors
+/// What is wrong, and with which term.
+pub(super) fn parse(text: &str) -> Result<Vec<Term<'_>>, String> {
+    let mut all: Vec<Term<'_>> = Vec::new();
+    let mut open = false;
+    for line in text.lines().map(str::trim).filter(|line| !line.starts_with('#')) {
+        if line.is_empty() {
+            open = false;
+            continue;
+        }
+        if !std::mem::replace(&mut open, true) {
+            all.push(Term::default());
+        }
+        let of = all.last_mut().expect("one was pushed");
+        of.take(line).map_err(|wrong| format!("{}: {wrong}", of.name))?;
+    }
+    let is_whole = |term: &Term| [term.name, term.text, term.now, term.effect].iter().all(|part| !part.is_empty());
+    match all.iter().find(|term| !is_whole(term)) {
+        Some(term) => Err(format!("`{}` needs `term`, `text`, `now` and `effect`", term.name)),
+        None => Ok(all),
+    }
+}
+
+/// The terms, and where each of their names leads.
+struct Known {
+    all: Vec<Term<'static>>,
+    by_name: SortedMap<String, usize>,
+}
+
+static KNOWN: LazyLock<Known> = LazyLock::new(|| {
+    let all = parse(include_str!("terms.txt")).expect("a test reads it");
+    let names = all.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
+    Known { by_name: names.collect(), all }
+});
+
+static WITH_ZOOKEEPER: LazyLock<Vec<Term<'static>>> =
+    LazyLock::new(|| parse(include_str!("zookeeper.txt")).expect("a test reads it"));
+
+impl Term<'static> {
+    /// The term as it holds in a scene: some mean something else in ZooKeeper mode.
+    pub fn in_scene(&'static self, scene: &Scene) -> &'static Self {
+        let other = scene.ensemble.as_ref().and_then(|_| WITH_ZOOKEEPER.iter().find(|it| it.name == self.name));
+        other.unwrap_or(self)
+    }
+}
+
+/// All terms, in the order in which they are best read.
+pub fn terms() -> &'static [Term<'static>] {
+    &KNOWN.all
+}
+
+/// The term that a word or two mean, in the singular or plural.
+pub fn term(name: &str) -> Option<&'static Term<'static>> {
+    let name = name.to_lowercase();
+    let singular = name.strip_suffix('s');
+    let at = KNOWN.by_name.get(&name).or_else(|| KNOWN.by_name.get(singular?))?;
+    Some(&KNOWN.all[*at])
+}
+
+/// The term that explains a law.
+pub fn term_of_law(law: &str) -> Option<&'static Term<'static>> {
+    KNOWN.all.iter().find(|term| term.law == Some(law))
+}
+
+/// How many words the longest name of a term has.
+const WORDS: usize = 5;
+
+/// A text in pieces, each with the term that it is, if it is one. A term is told apart where it comes first.
+pub fn with_terms(text: &str) -> Vec<(&str, Option<&'static Term<'static>>)> {
+    let words = words(text);
+    let (mut out, mut from, mut n) = (Vec::new(), 0, 0);
+    while let Some((start, _)) = words.get(n).copied() {
+        let found = (1..=WORDS.min(words.len() - n)).rev().find_map(|count| {
+            let end = words[n + count - 1].1;
+            // Words that belong together have one space between them.
+            let apart = words[n..n + count].windows(2).any(|pair| &text[pair[0].1..pair[1].0] != " ");
+            // A part of a path, such as /brokers/ids, is no term.
+            let found = if apart || text[..start].ends_with('/') { None } else { term(&text[start..end]) }?;
+            Some((count, end, found))
+        });
+        let is_new = |term: &Term| out.iter().all(|(_, of): &(&str, Option<&Term>)| *of != Some(term));
+        match found {
+            Some((count, end, term)) => {
+                if is_new(term) {
+                    out.extend((start > from).then(|| (&text[from..start], None)));
+                    out.push((&text[start..end], Some(term)));
+                    from = end;
+                }
+                n += count;
+            }
+            None => n += 1,
+        }
+    }
+    out.extend((from < text.len()).then(|| (&text[from..], None)));
+    out
+}
+
+/// Where the words of a text are. Dots and dashes are parts of a word, but not at its end.
+fn words(text: &str) -> Vec<(usize, usize)> {
+    let inside = |c: char| c.is_alphanumeric() || matches!(c, '_' | '.' | '-' | '=');
+    let (mut out, mut from) = (Vec::new(), None);
+    for (at, c) in text.char_indices().chain([(text.len(), ' ')]) {
+        match from {
+            None if inside(c) => from = Some(at),
+            Some(start) if !inside(c) => {
+                let word = text[start..at].trim_end_matches(['.', '-', '=']);
+                out.extend((!word.is_empty()).then(|| (start, start + word.len())));
+                from = None;
+            }
+            _ => {}
+        }
+    }
+    out
+}
+
+impl Holder {
+    /// Whose setting a card shows at a moment: of what is selected, or else of the first that there is.
+    pub fn owner(self, moment: &Moment) -> Owner {
+        match self {
+            Self::Topic => Owner::Topic(moment.partition().map(|tp| tp.topic.clone()).unwrap_or_default()),
+            Self::Broker => moment.broker().map_or(Owner::Brokers, Owner::Broker),
+            Self::Producer => Owner::Producer(moment.producer().map(|(name, _)| name.clone()).unwrap_or_default()),
+            Self::Consumer => Owner::Consumer(moment.consumer().map(|(name, _)| name.clone()).unwrap_or_default()),
+        }
+    }
+}

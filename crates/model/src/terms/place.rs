@@ -1,0 +1,38 @@
+//! Where a card stands: beside its term, covering neither it nor what it speaks of.
+
+use crate::stage::Rect;
+
+/// A card's place.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Placed {
+    /// Its left edge.
+    pub x: f64,
+    /// Its upper edge.
+    pub y: f64,
+    /// The line that joins it to its term: both ends.
+    pub line: Option<[(f64, f64); 2]>,
+}
+
+/// How far a card is from what it must not cover, and from the window's edges.
+const GAP: f64 = 14.0;
+
+/// Where a card of this size stands in a window of that size: below the term, above it or beside it, whichever has room;
+/// `around` is what the term speaks of.
+pub fn beside(term: Rect, around: Rect, (w, h): (f64, f64), (width, height): (f64, f64)) -> Placed {
+    let within = |at: f64, size: f64, room: f64| at.min(room - size - GAP).max(GAP);
+    let (x, y) = (within(term.x - 24.0, w, width), within(term.y - 24.0, h, height));
+    let below = |of: Rect| (of.bottom() + GAP + h <= height).then_some((x, of.bottom() + GAP));
+    let above = |of: Rect| (of.y - GAP - h >= 0.0).then_some((x, of.y - GAP - h));
+    let right = |of: Rect| (of.right() + GAP + w <= width).then_some((of.right() + GAP, y));
+    let left = |of: Rect| (of.x - GAP - w >= 0.0).then_some((of.x - GAP - w, y));
+    let free = |of: Rect| below(of).or_else(|| right(of)).or_else(|| left(of)).or_else(|| above(of));
+    // Without room beside all of it, the term itself stays free.
+    let (x, y) = free(around).or_else(|| free(term)).unwrap_or((x, within(term.bottom() + GAP, h, height)));
+    let card = Rect::new(x, y, w, h);
+    let from = (term.center(), term.middle());
+    let to = (from.0.clamp(card.x, card.right()), from.1.clamp(card.y, card.bottom()));
+    let edge = |to: f64, at: f64, size: f64| at + (to - at).clamp(-size / 2.0, size / 2.0);
+    let from = (edge(to.0, from.0, term.w), edge(to.1, from.1, term.h));
+    let is_apart = (to.0 - from.0).abs().max((to.1 - from.1).abs()) > 2.0;
+    Placed { x, y, line: is_apart.then_some([from, to]) }
+}

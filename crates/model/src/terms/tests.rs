@@ -1,0 +1,169 @@
+use super::*;
+use crate::base::{Rng, SortedSet};
+use crate::scene::{GroupState, LawView, Scene, fixture};
+use crate::stage::Selection;
+
+fn scene() -> Scene {
+    let mut scene = fixture::two_faults();
+    let law =
+        |term: &Term| Some(LawView { name: term.law?.into(), title: term.name.into(), holds: true, detail: None });
+    scene.laws = terms().iter().filter_map(law).collect();
+    scene.groups.values_mut().for_each(|group| group.state = GroupState::Stable);
+    scene
+}
+
+#[test]
+fn every_text_is_short_and_plain() {
+    assert!(terms().len() > 50);
+    for term in terms() {
+        let name = term.name;
+        for text in [term.text, term.effect] {
+            assert!(
+                text.ends_with('.') && text.starts_with(|c: char| !c.is_ascii_lowercase() || text.starts_with("all:")),
+                "{name}: {text}"
+            );
+        }
+        assert_eq!(term.text.trim_end_matches('.').matches(". ").count(), 0, "{name}: one sentence");
+        let words = |text: &str| text.split_whitespace().count();
+        assert!(words(term.text) <= 20 && words(term.effect) <= 20 && words(term.now) <= 20, "{name} says too much");
+        assert!(term.now.ends_with('.') || term.law.is_some(), "{name}: {}", term.now);
+        if term.setting.is_none() {
+            assert!(term.effect.starts_with("No setting"), "{name}: {}", term.effect);
+        }
+    }
+}
+
+#[test]
+fn every_name_leads_to_its_own_term() {
+    let mut names = SortedSet::new();
+    for it in terms() {
+        for name in it.names() {
+            assert!(names.insert(name.to_lowercase()), "{name} means two things");
+            assert_eq!(term(name), Some(it), "{name}");
+            assert_eq!(term(&format!("{name}s")), Some(it), "many {name}s");
+            let found: Vec<_> = with_terms(name).into_iter().filter_map(|(_, of)| of).collect();
+            assert_eq!(found, [it], "{name}, in a text");
+        }
+    }
+    assert_eq!(term("watermelon"), None);
+}
+
+#[test]
+fn every_card_tells_how_it_is_now() {
+    let scene = scene();
+    let moment = Moment { scene: &scene, now: 12.8e6, messages: 3, selected: None };
+    for term in terms() {
+        assert!(term.now(&moment).is_some(), "{}: {}", term.name, term.now);
+        assert!(term.figure.is_none() || term.figure(&moment).is_some(), "{} has no picture", term.name);
+    }
+    let say = |name: &str| term(name).and_then(|term| term.now(&moment)).unwrap_or_default();
+    assert_eq!(say("HW"), "In orders-0 the line is at 46. Not readable yet: 4 records.");
+    assert_eq!(say("ISR"), "In sync in orders-0: broker 1.");
+    assert_eq!(say("fenced"), "Fenced now: broker 2.");
+    assert_eq!(say("One owner per generation"), "It has held since the start.");
+    let selected = Selection::Partition(crate::base::TopicPartition::new("orders", 1));
+    let moment = Moment { selected: Some(&selected), ..moment };
+    assert_eq!(
+        term("ISR").and_then(|term| term.now(&moment)).as_deref(),
+        Some("In sync in orders-1: brokers 3 and 1.")
+    );
+}
+
+#[test]
+fn a_setting_is_explained_with_its_value() {
+    let says = |name: &str, value| term(name).and_then(|term| term.effect(value)).unwrap_or_default();
+    assert_eq!(says("fenced", Some("9000")), "A broker that is silent for 9 s is fenced.");
+    assert_eq!(says("rebalance", Some("300000")), "A member that asks for no records for 5 minutes has to leave.");
+    assert_eq!(says("lag", Some("500")), "A consumer gets at most 500 at a time.");
+    assert_eq!(says("fenced", None), "", "not known yet");
+    assert_eq!(says("offset", None), "Where a consumer without a committed offset starts.");
+}
+
+#[test]
+fn an_empty_cluster_has_cards_too() {
+    let scene = Scene::default();
+    let moment = Moment { scene: &scene, now: 0.0, messages: 0, selected: None };
+    assert_eq!(term("leader").and_then(|term| term.now(&moment)), None);
+    assert_eq!(term("broker").and_then(|term| term.now(&moment)).as_deref(), Some("Running now: 0 of 0 brokers."));
+    assert!(terms().iter().all(|term| term.figure(&moment).is_none()));
+}
+
+#[test]
+fn a_text_is_told_apart_into_its_terms() {
+    let found = |text: &'static str| {
+        let pieces = with_terms(text);
+        assert_eq!(pieces.iter().map(|(piece, _)| *piece).collect::<String>(), text);
+        pieces.into_iter().filter_map(|(piece, of)| of.map(|of| (piece, of.name))).collect::<Vec<_>>()
+    };
+    assert_eq!(found("Leader epoch"), [("Leader epoch", "Leader epoch")]);
+    assert_eq!(
+        found("Broker 1 leads alone: the high watermark waits for min.insync.replicas."),
+        [
+            ("Broker", "Broker"),
+            ("high watermark", "High watermark"),
+            ("min.insync.replicas", "Minimum in-sync replicas")
+        ]
+    );
+    assert_eq!(found("The leader is the leader."), [("leader", "Leader")], "once");
+    assert_eq!(found("Nothing to explain, naïve Größe"), []);
+}
+
+#[test]
+fn what_is_wrong_with_an_entry_is_said() {
+    assert_eq!(parse("term: A\nwords: B"), Err("A: `words` means nothing here".into()));
+    assert_eq!(parse("term: A\ntext: B."), Err("`A` needs `term`, `text`, `now` and `effect`".into()));
+    assert_eq!(parse("term: A\nsetting: pump speed"), Err("A: `pump speed` is no setting".into()));
+    assert_eq!(parse("# nothing\n\n"), Ok(vec![]));
+}
+
+#[test]
+fn any_text_is_read() {
+    const PIECES: [&str; 16] = [
+        "term: ",
+        "text: ",
+        "now: ",
+        "{",
+        "}",
+        "\n",
+        "\n\n",
+        "in-sync replicas",
+        "HW",
+        "s",
+        ".",
+        " ",
+        "é",
+        "-",
+        "setting: topic x",
+        "…",
+    ];
+    let mut rng = Rng::stream(7, "terms");
+    for _ in 0..4_000 {
+        let text: String = (0..rng.below(14)).map(|_| PIECES[rng.below(PIECES.len() as u64) as usize]).collect();
+        // Both give an answer for any text, and lose none of it.
+        if let Ok(terms) = parse(&text) {
+            assert!(terms.iter().all(|term| !term.name.is_empty()), "{text}");
+        }
+        assert_eq!(with_terms(&text).iter().map(|(piece, _)| *piece).collect::<String>(), text);
+    }
+}
+
+#[test]
+fn a_card_covers_neither_its_term_nor_what_that_speaks_of() {
+    use crate::stage::Rect;
+    let (card, window) = ((348.0, 320.0), (1280.0, 720.0));
+    let mut rng = Rng::stream(7, "cards");
+    for _ in 0..2_000 {
+        let (x, y) = (rng.below(1_180) as f64, rng.below(690) as f64);
+        let term = Rect::new(x, y, 80.0, 20.0);
+        let placed = beside(term, term.grown(10.0), card, window);
+        let place = Rect::new(placed.x, placed.y, card.0, card.1);
+        assert!(!place.overlaps(&term), "{term:?} {placed:?}");
+        assert!(
+            place.x >= 0.0 && place.right() <= window.0 && place.y >= 0.0 && place.bottom() <= window.1,
+            "{placed:?}"
+        );
+    }
+    // A column as high as the stage: the card stands beside it.
+    let placed = beside(Rect::new(500.0, 100.0, 40.0, 14.0), Rect::new(420.0, 90.0, 200.0, 560.0), card, window);
+    assert_eq!((placed.x, placed.line.is_some()), (634.0, true));
+}

@@ -1,0 +1,362 @@
+//! What stands in a card for `{…}`: values of the cluster that runs.
+
+use super::{Term, figure};
+use crate::base::{SimTime, TopicPartition};
+use crate::scene::{ConsumerView, GroupView, PartitionView, ProducerView, ReplicaView, Scene, WaitKind, waits};
+use crate::stage::{Selection, group_word};
+use crate::text::list;
+use std::sync::Arc;
+
+/// A moment of a cluster, and what somebody looks at.
+#[derive(Clone, Copy, Debug)]
+pub struct Moment<'a> {
+    /// The cluster.
+    pub scene: &'a Scene,
+    /// When it is, in microseconds.
+    pub now: f64,
+    /// How many messages are on their way.
+    pub messages: usize,
+    /// What is looked at. Where there is more than one of something, a card speaks of this one.
+    pub selected: Option<&'a Selection>,
+}
+
+impl Term<'_> {
+    /// How it is at a moment, in a sentence; none where the cluster has nothing of the kind.
+    pub fn now(&self, moment: &Moment) -> Option<String> {
+        let (mut out, mut rest) = (String::new(), self.now);
+        while let Some((before, after)) = rest.split_once('{') {
+            let (name, after) = after.split_once('}')?;
+            out.push_str(before);
+            out.push_str(&if name == "law" { moment.law(self.law?)? } else { moment.value(name)? });
+            rest = after;
+        }
+        Some(out + rest)
+    }
+
+    /// What its setting does, with the value that this has; none while that is not known.
+    pub fn effect(&self, value: Option<&str>) -> Option<String> {
+        let name = self.setting.map_or("", |(_, name)| name);
+        match value {
+            Some(value) => Some(self.effect.replace("{value}", &in_words(name, value))),
+            None => (!self.effect.contains("{value}")).then(|| self.effect.to_owned()),
+        }
+    }
+
+    /// Its picture at a moment.
+    pub fn figure(&self, moment: &Moment) -> Option<figure::Figure> {
+        figure::figure(self.figure?, moment)
+    }
+}
+
+/// A setting's value as one says it: `9000` milliseconds are `9 s`.
+fn in_words(name: &str, value: &str) -> String {
+    let Ok(number) = value.parse::<f64>() else { return value.to_owned() };
+    match name.rsplit('.').next() {
+        Some("ms") if number >= 120_000.0 => format!("{} minutes", number / 60_000.0),
+        Some("ms") if number >= 1_000.0 => format!("{} s", number / 1_000.0),
+        Some("ms") => format!("{value} ms"),
+        Some("bytes" | "size") => format!("{value} bytes"),
+        _ => value.to_owned(),
+    }
+}
+
+/// So many of something.
+fn count(n: i64, what: &str) -> String {
+    match n {
+        0 => format!("no {what}s"),
+        1 => format!("1 {what}"),
+        _ => format!("{n} {what}s"),
+    }
+}
+
+/// `broker 1`, `brokers 1, 2 and 3`, or `none`.
+fn brokers(ids: &[i32]) -> String {
+    match ids {
+        [] => "none".into(),
+        [one] => format!("broker {one}"),
+        _ => format!("brokers {}", list(ids)),
+    }
+}
+
+impl<'a> Moment<'a> {
+    /// The partition that is looked at, or the first that somebody made.
+    pub fn partition(&self) -> Option<&'a TopicPartition> {
+        let partitions = &self.scene.partitions;
+        let selected = self.selected.and_then(Selection::partition).filter(|tp| partitions.contains_key(tp));
+        let own = || partitions.keys().find(|tp| !crate::scene::is_system_topic(&tp.topic));
+        selected.or_else(own).or_else(|| partitions.keys().next())
+    }
+
+    /// The broker that is looked at, or the partition's leader, or the first.
+    pub fn broker(&self) -> Option<i32> {
+        let selected = match self.selected {
+            Some(Selection::Broker(id) | Selection::Replica(_, id)) => Some(*id),
+            _ => None,
+        };
+        let leader = || self.view().and_then(|view| view.leader);
+        selected.or_else(leader).or_else(|| self.scene.brokers.keys().next().copied())
+    }
+
+    fn client(&self) -> Option<u32> {
+        match self.selected {
+            Some(Selection::Client(host)) => Some(*host),
+            _ => None,
+        }
+    }
+
+    /// The producer that is looked at, or the first.
+    pub fn producer(&self) -> Option<(&'a Arc<str>, &'a ProducerView)> {
+        let all = &self.scene.producers;
+        all.iter().find(|(_, producer)| Some(producer.host) == self.client()).or_else(|| all.iter().next())
+    }
+
+    /// The consumer that is looked at, or one of the group that is, or the first that is in a group, or the first.
+    pub fn consumer(&self) -> Option<(&'a Arc<str>, &'a ConsumerView)> {
+        let all = &self.scene.consumers;
+        let in_group = |consumer: &ConsumerView| match (self.selected, &consumer.group) {
+            (Some(Selection::Group(id)), Some(group)) => id == group,
+            _ => false,
+        };
+        let selected = all.iter().find(|(_, consumer)| Some(consumer.host) == self.client() || in_group(consumer));
+        let member = || all.iter().find(|(_, consumer)| consumer.group.is_some());
+        selected.or_else(member).or_else(|| all.iter().next())
+    }
+
+    /// The group that is looked at, or the one of the consumer that is, or the first.
+    pub fn group(&self) -> Option<(&'a Arc<str>, &'a GroupView)> {
+        let all = &self.scene.groups;
+        let own = self.consumer().filter(|(_, consumer)| Some(consumer.host) == self.client());
+        let wanted = match self.selected {
+            Some(Selection::Group(id)) => Some(id),
+            _ => own.and_then(|(_, consumer)| consumer.group.as_ref()),
+        };
+        all.iter().find(|(id, _)| Some(*id) == wanted).or_else(|| all.iter().next())
+    }
+
+    fn view(&self) -> Option<&'a PartitionView> {
+        self.scene.partitions.get(self.partition()?)
+    }
+
+    /// The log of the partition's leader.
+    pub(super) fn log(&self) -> Option<&'a ReplicaView> {
+        self.scene.leader_replica(self.partition()?).map(|(_, replica)| replica)
+    }
+
+    /// Where the group continues in the partition that a card shows.
+    pub(super) fn continues(&self) -> Option<(&'a Arc<str>, &'a TopicPartition, i64)> {
+        let (tp, offset) = self.committed()?;
+        Some((self.group()?.0, tp, offset))
+    }
+
+    /// Where the consumer reads: in the partition that is looked at, or its first.
+    pub(super) fn reads(&self) -> Option<(&'a Arc<str>, &'a TopicPartition, i64)> {
+        let (name, consumer) = self.consumer()?;
+        let selected = consumer.positions.iter().find(|(tp, _)| Some(tp) == self.partition());
+        selected.or_else(|| consumer.positions.first()).map(|(tp, offset)| (name, tp, *offset))
+    }
+
+    /// The partition whose committed offset a card shows: the one that is looked at, or the group's first.
+    fn committed(&self) -> Option<(&'a TopicPartition, i64)> {
+        let (_, group) = self.group()?;
+        let selected = group.committed.iter().find(|(tp, _)| Some(tp) == self.partition());
+        selected.or_else(|| group.committed.first()).map(|(tp, offset)| (tp, *offset))
+    }
+
+    fn law(&self, name: &str) -> Option<String> {
+        let law = self.scene.laws.iter().find(|law| law.name == name)?;
+        Some(match (&law.detail, law.holds) {
+            (_, true) => "It has held since the start.".into(),
+            (Some(detail), _) => format!("It is broken: {detail}"),
+            (None, _) => "It is broken.".into(),
+        })
+    }
+
+    fn value(&self, name: &str) -> Option<String> {
+        self.of_nodes(name)
+            .or_else(|| self.of_zookeeper(name))
+            .or_else(|| self.of_logs(name))
+            .or_else(|| self.of_clients(name))
+    }
+
+    /// Values of ZooKeeper, each a sentence without its full stop.
+    fn of_zookeeper(&self, name: &str) -> Option<String> {
+        let scene = self.scene;
+        let Some(it) = &scene.ensemble else {
+            let is_known = matches!(name, "zookeeper" | "znodes" | "zookeeper session" | "zookeeper watches");
+            return is_known.then(|| "This cluster has no ZooKeeper".into());
+        };
+        Some(match name {
+            "zookeeper" => format!("This cluster has {}", count(it.servers.len() as i64, "ZooKeeper server")),
+            "znodes" => format!("ZooKeeper has {}", count(scene.znodes.len() as i64, "znode")),
+            "zookeeper controller" => {
+                it.controller.map_or("Nobody has /controller".into(), |id| format!("Broker {id} has /controller"))
+            }
+            "zookeeper session" => {
+                let id = self.broker()?;
+                match scene.brokers.get(&id)?.session.map(|it| (it.until.0 as f64 - self.now).max(0.0) / 1e6) {
+                    Some(left) => format!("Without another ping, that of broker {id} ends in {left:.0} s"),
+                    None => format!("No session of broker {id} is running out"),
+                }
+            }
+            "zookeeper watches" => {
+                format!(
+                    "Watching /controller: {}",
+                    count(it.watches.get("/controller").map_or(0, Vec::len) as i64, "broker")
+                )
+            }
+            _ => return None,
+        })
+    }
+
+    /// Values of brokers and controllers.
+    fn of_nodes(&self, name: &str) -> Option<String> {
+        let scene = self.scene;
+        let running = |ids: &mut dyn Iterator<Item = bool>| ids.filter(|up| *up).count().to_string();
+        let all = |n: usize, what: &str| if n == 1 { format!("1 {what}") } else { format!("{n} {what}s") };
+        let view = || scene.brokers.get(&self.broker()?);
+        let of = |keep: &dyn Fn(i32) -> bool| {
+            brokers(&scene.brokers.keys().copied().filter(|id| keep(*id)).collect::<Vec<_>>())
+        };
+        Some(match name {
+            "brokers" => all(scene.brokers.len(), "broker"),
+            "schemas" => match &scene.registry {
+                Some(registry) => format!("The registry has {}", count(registry.latest().count() as i64, "subject")),
+                None => "This cluster has no registry".into(),
+            },
+            "running brokers" => running(&mut scene.brokers.keys().map(|id| scene.broker_process(*id).is_up())),
+            "brokers in service" => running(&mut scene.brokers.values().map(|view| !view.fenced)),
+            "controllers" => all(scene.controllers.len(), "controller"),
+            "running controllers" => {
+                running(&mut scene.controllers.keys().map(|id| scene.controller_process(*id).is_up()))
+            }
+            "active controller" => format!("Controller {}", scene.quorum.active?),
+            "clusters" => match &scene.clusters {
+                Some(clusters) => format!("There are two clusters, {} and {}", clusters.names[0], clusters.names[1]),
+                None => "There is one cluster".into(),
+            },
+            "quorum epoch" => scene.quorum.epoch.to_string(),
+            "metadata end" => format!("offset {}", scene.quorum.hw),
+            "fenced brokers" => of(&|id| scene.brokers[&id].fenced),
+            "silent brokers" => {
+                let waits = waits(scene, SimTime(self.now as u64));
+                of(&|id| waits.iter().any(|wait| wait.kind == WaitKind::BrokerSilent { broker: id } && wait.overdue))
+            }
+            "broker" => format!("Broker {}", self.broker()?),
+            "rack" => view()?.rack.as_ref().map_or("no rack".into(), |rack| format!("rack {rack}")),
+            "listener" => view()?.listener.clone(),
+            "broker epoch" => view()?.epoch?.to_string(),
+            "messages" => count(self.messages as i64, "message"),
+            _ => return None,
+        })
+    }
+
+    /// Values of topics, partitions and their replicas.
+    fn of_logs(&self, name: &str) -> Option<String> {
+        let (scene, tp) = (self.scene, self.partition()?);
+        let topic = scene.topics.get(&tp.topic)?;
+        let view = self.view()?;
+        Some(match name {
+            "topic" => tp.topic.to_string(),
+            "partitions" => count(topic.partitions.into(), "partition"),
+            "copies" => {
+                if topic.replication_factor == 1 {
+                    "1 copy".into()
+                } else {
+                    format!("{} copies", topic.replication_factor)
+                }
+            }
+            "partition" => tp.to_string(),
+            "replicas" => brokers(&view.replicas),
+            "leader" => format!("Broker {}", view.leader?),
+            "followers" => {
+                brokers(&view.replicas.iter().copied().filter(|id| Some(*id) != view.leader).collect::<Vec<_>>())
+            }
+            "in-sync replicas" => brokers(&view.isr),
+            "minimum in sync" => scene.min_isr(tp).to_string(),
+            "number in sync" => view.isr.len().to_string(),
+            "eligible replicas" => brokers(&view.elr),
+            "under-replicated" => {
+                let mut behind = scene.partitions.iter().filter(|(_, of)| of.isr.len() < of.copies());
+                match (behind.next(), behind.count()) {
+                    (None, _) => "none".into(),
+                    (Some((first, _)), 0) => first.to_string(),
+                    (Some((first, _)), more) => format!("{first} and {more} more"),
+                }
+            }
+            "leader epoch" => view.leader_epoch.to_string(),
+            "partition epoch" => view.partition_epoch.to_string(),
+            "last election" => {
+                view.election.map_or("none yet".into(), |last| format!("at {:.1} s", last.at.0 as f64 / 1e6))
+            }
+            "last cut" => {
+                let last =
+                    scene.cuts.iter().filter(|((of, _), _)| of == tp).map(|(_, cut)| cut).max_by_key(|cut| cut.at);
+                last.map_or("none yet".into(), |cut| {
+                    format!("{} from offset {}", count(cut.to - cut.from, "record"), cut.from)
+                })
+            }
+            "lost records" => {
+                let law = scene.laws.iter().find(|law| law.name == "acked-lost")?;
+                let detail = law.detail.as_deref().unwrap_or("some").trim_end_matches('.');
+                if law.holds { "none".into() } else { detail.to_owned() }
+            }
+            _ => return self.of_log(name),
+        })
+    }
+
+    /// Values of the leader's log.
+    fn of_log(&self, name: &str) -> Option<String> {
+        let log = self.log()?;
+        Some(match name {
+            "records" => count(log.leo - log.start, "record"),
+            "last offset" => log.tail.last()?.offset.to_string(),
+            "last key" => log.tail.last()?.key.as_ref().map_or("no key".into(), |key| format!("the key {key}")),
+            "high watermark" => log.hw.to_string(),
+            "stable offset" => log.lso.to_string(),
+            "held records" => count(log.hw - log.lso, "record"),
+            "open records" => count((log.leo - log.hw).max(0), "record"),
+            "committed records" => count((log.hw - log.start).max(0), "committed record"),
+            "log end" => log.leo.to_string(),
+            "log start" => log.start.to_string(),
+            _ => return None,
+        })
+    }
+
+    /// Values of producers, consumers and groups.
+    fn of_clients(&self, name: &str) -> Option<String> {
+        let records = |n: u64| count(n as i64, "record");
+        Some(match name {
+            "producer" => self.producer()?.0.to_string(),
+            "acknowledged records" => records(self.producer()?.1.acked),
+            "pending records" => records(self.producer()?.1.pending),
+            "failed records" => records(self.producer()?.1.failed),
+            "consumer" => self.consumer()?.0.to_string(),
+            "delivered records" => records(self.consumer()?.1.delivered),
+            "position" => {
+                let (_, tp, offset) = self.reads()?;
+                format!("offset {offset} of {tp}")
+            }
+            _ => return self.of_group(name),
+        })
+    }
+
+    fn of_group(&self, name: &str) -> Option<String> {
+        let (id, group) = self.group()?;
+        Some(match name {
+            "group" => id.to_string(),
+            "members" => count(group.members.len() as i64, "member"),
+            "static members" => {
+                let named = group.members.iter().filter(|member| member.instance.is_some()).count();
+                count(named as i64, "static member")
+            }
+            "group state" => group_word(group.state).into(),
+            "generation" => group.generation.to_string(),
+            "assignor" => group.protocol.as_ref()?.to_string(),
+            "coordinator" => format!("Broker {}", group.coordinator?),
+            "committed offset" => self.committed()?.1.to_string(),
+            "group partition" => self.committed()?.0.to_string(),
+            "lag" => count(self.scene.group_lag(group), "record"),
+            _ => return None,
+        })
+    }
+}

@@ -1,0 +1,61 @@
+//! Helpers for writing sentences and command lines.
+
+use crate::base::SimDuration;
+
+/// `1, 2 and 3`.
+pub fn list(ids: &[i32]) -> String {
+    match ids {
+        [] => "none".into(),
+        [one] => one.to_string(),
+        [rest @ .., last] => {
+            let rest: Vec<String> = rest.iter().map(ToString::to_string).collect();
+            format!("{} and {last}", rest.join(", "))
+        }
+    }
+}
+
+/// A text as a sentence begins with it.
+pub fn capital(text: &str) -> String {
+    if let Some(rest) = text.strip_prefix("zookeeper ") {
+        return format!("ZooKeeper {rest}");
+    }
+    let mut chars = text.chars();
+    chars.next().map_or(String::new(), |first| first.to_uppercase().chain(chars).collect())
+}
+
+/// A number with its noun: `1 record`, `3 records`.
+pub fn count(n: i64, what: &str) -> String {
+    if n == 1 { format!("1 {what}") } else { format!("{n} {what}s") }
+}
+
+/// A span as one says it: `9 s`, `9.4 s`, `300 ms`.
+pub fn long(span: SimDuration) -> String {
+    let tenths = (span.0 + 50_000) / 100_000;
+    match tenths {
+        0..10 => format!("{} ms", span.as_millis()),
+        _ if tenths.is_multiple_of(10) || tenths >= 1_000 => format!("{} s", tenths / 10),
+        _ => format!("{}.{} s", tenths / 10, tenths % 10),
+    }
+}
+
+/// A word of a line, in quotes.
+pub(crate) fn in_quotes(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+}
+
+/// A word of a line, in quotes if it needs them.
+pub fn quoted(text: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_.:,/=+%[]".contains(c);
+    if text.chars().all(plain) { text.to_owned() } else { in_quotes(text) }
+}
+
+/// Bytes as text in quotes, or where they are none, in hexadecimal digits.
+pub fn text(bytes: &[u8]) -> String {
+    match std::str::from_utf8(bytes) {
+        Ok(text) if !text.chars().any(|c| c.is_control() && !c.is_whitespace()) => format!("{text:?}"),
+        _ => {
+            let shown: String = bytes.iter().take(32).map(|byte| format!("{byte:02x}")).collect();
+            if bytes.len() > 32 { format!("0x{shown}… ({} bytes)", bytes.len()) } else { format!("0x{shown}") }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The facts behind a mark. Captions and comparisons use these, and never read a mark's text.
+
+use crate::base::TopicPartition;
+use crate::base::reports::SegmentDeletion;
+use serde::{Deserialize, Serialize};
+
+/// What a mark says beyond its kind and its subject.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MarkDetail {
+    /// Nothing more.
+    #[default]
+    None,
+    /// A command that injects a fault.
+    Fault {
+        /// Whether it only slows something down.
+        slows: bool,
+        /// The broker that it names last.
+        broker: Option<i32>,
+    },
+    /// A producer's transaction is over.
+    TransactionEnded {
+        /// The producer's name.
+        producer: String,
+        /// Whether it was committed rather than aborted.
+        committed: bool,
+    },
+    /// The producer with this name was fenced.
+    ProducerFenced(String),
+    /// Compaction kept some of a replica's records.
+    Compacted {
+        /// How many it kept.
+        kept: u64,
+        /// How many there were.
+        of: u64,
+    },
+    /// Retention deleted this many segments.
+    SegmentsDeleted(u32, SegmentDeletion),
+    /// A client deleted the records before this offset.
+    RecordsDeleted(i64),
+    /// A follower truncated its log.
+    Truncated {
+        /// The old log end offset.
+        from: i64,
+        /// The new one.
+        to: i64,
+    },
+    /// The registry or client with this name registered or rejected a schema.
+    Schema(String, SchemaEvent),
+    /// A broker can't start while its old ZooKeeper session lasts.
+    OldSession,
+    /// A process halted with this message.
+    Halted(String),
+    /// A guarantee was broken.
+    Broken {
+        /// The guarantee's title.
+        guarantee: String,
+        /// What happened.
+        what: String,
+    },
+}
+
+/// Something that happened to a schema.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SchemaEvent {
+    /// The registry stored a new version.
+    Registered {
+        /// The subject.
+        subject: String,
+        /// The version.
+        version: i32,
+        /// The schema's ID.
+        id: i32,
+    },
+    /// The registry rejected a schema.
+    Rejected {
+        /// The subject.
+        subject: String,
+        /// The version that it's incompatible with.
+        version: i32,
+        /// The subject's compatibility level.
+        level: String,
+        /// The registry's message.
+        reason: String,
+    },
+    /// A consumer couldn't deserialize the record at this offset, and failed with this message.
+    Unreadable(TopicPartition, i64, String),
+}
+
+impl SchemaEvent {
+    /// What `who` did, and a second sentence with the details. Neither ends with a period.
+    pub fn sentences(&self, who: &str) -> (String, String) {
+        match self {
+            Self::Registered { subject, version, id } => (
+                format!("{who} keeps version {version} of {subject}"),
+                format!("Records in this schema begin with its id, {id}"),
+            ),
+            Self::Rejected { subject, version, level, reason } => (
+                format!("{who} refuses a schema for {subject}"),
+                format!("It is not {level} compatible with version {version}: {reason}"),
+            ),
+            Self::Unreadable(partition, offset, reason) => {
+                (format!("{who} cannot read offset {offset} of {partition}"), reason.trim_end_matches('!').to_owned())
+            }
+        }
+    }
+}

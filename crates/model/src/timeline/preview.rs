@@ -1,0 +1,59 @@
+//! Where a story from the gallery starts, and the small timeline on its card.
+
+use super::chronicle::{Chronicle, Mark};
+use super::lanes::{Timeline, timeline};
+use crate::base::{SimDuration, SimTime};
+use crate::scene::Scene;
+
+/// A cluster that is left alone for so long has been set up.
+const QUIET: SimDuration = SimDuration::from_secs(2);
+
+/// How long before its first event a story begins.
+const LEAD: SimDuration = SimDuration::from_millis(500);
+
+/// The width for which a picture's marks are put together.
+const WIDTH: f64 = 320.0;
+
+/// The most lanes of a picture.
+const LANES: usize = 3;
+
+/// When a story begins: just before the first thing that is done to a cluster that has been set up.
+pub fn beginning(marks: &[Mark]) -> Option<SimTime> {
+    let mut last = None;
+    for at in marks.iter().filter(|mark| mark.kind.is_command()).map(|mark| mark.at) {
+        if last.replace(at).is_some_and(|last| at.since(last) >= QUIET) {
+            return Some(SimTime(at.0 - LEAD.0));
+        }
+    }
+    None
+}
+
+/// The picture of a story that ends at `end`: its timeline from its beginning on, with the lanes in which most happens.
+pub fn picture(chronicle: &Chronicle, scene: &Scene, end: SimTime) -> Timeline {
+    let whole = end.0 as f64;
+    let begin = beginning(chronicle.marks()).map_or(0.0, |at| at.0 as f64 / whole);
+    // A thousandth of its width is less than anybody sees.
+    let place = |x: f64| ((x - begin).max(0.0) / (1.0 - begin) * 1e3).round() / 1e3;
+    let Timeline { mut marks, mut lanes, mut members, .. } = timeline(chronicle, scene, whole, WIDTH / (1.0 - begin));
+    marks.retain(|mark| mark.x >= begin);
+    for mark in &mut marks {
+        (mark.x, mark.at) = (place(mark.x), SimTime::ZERO);
+        mark.text.clear();
+    }
+    for span in lanes.iter_mut().flat_map(|lane| &mut lane.spans) {
+        (span.from, span.to) = (place(span.from), place(span.to));
+    }
+    for span in members.iter_mut().flat_map(|lane| &mut lane.spans) {
+        (span.from, span.to) = (place(span.from), place(span.to));
+    }
+    lanes.iter_mut().for_each(|lane| lane.spans.retain(|span| span.to > span.from));
+    members.iter_mut().for_each(|lane| lane.spans.retain(|span| span.to > span.from));
+    members.retain(|lane| !lane.spans.is_empty());
+    // A lane in which nothing changes says nothing beside others.
+    if lanes.iter().any(|lane| lane.spans.len() > 1) || !members.is_empty() {
+        lanes.retain(|lane| lane.spans.len() > 1);
+    }
+    lanes.truncate(LANES);
+    members.truncate(LANES + 1 - lanes.len());
+    Timeline { marks, lanes, members, ..Timeline::default() }
+}

@@ -1,0 +1,106 @@
+//! When records were acknowledged, partition by partition.
+
+use crate::base::{EventId, SimDuration, SimTime, SortedMap, TopicPartition};
+use serde::{Deserialize, Serialize};
+
+/// Records of a partition that were acknowledged.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Write {
+    /// The event; of several the first.
+    pub id: EventId,
+    /// When.
+    pub at: SimTime,
+    /// The host of their producer.
+    pub producer: u32,
+    /// How many.
+    pub records: u32,
+}
+
+/// Acknowledgements within so long are kept as one.
+const CLOSE: SimDuration = SimDuration::from_millis(100);
+
+/// How many are kept of each partition: the last ones.
+const KEPT: usize = 6_000;
+
+/// How many of them tell how often somebody writes.
+const LAST: usize = 6;
+
+/// All writes of a history, but for those to Kafka's own topics and those of which no producer hears.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Writes(SortedMap<TopicPartition, Vec<Write>>);
+
+impl Writes {
+    /// Takes one in.
+    pub fn add(&mut self, partition: TopicPartition, write: Write) {
+        let all = self.0.entry(partition).or_default();
+        let is_close = |last: &&mut Write| last.producer == write.producer && write.at.since(last.at) < CLOSE;
+        if let Some(last) = all.last_mut().filter(is_close) {
+            last.records += write.records;
+            return;
+        }
+        if all.len() == KEPT {
+            all.drain(..KEPT / 4);
+        }
+        all.push(write);
+    }
+
+    /// Those of a partition, in order.
+    pub fn of(&self, partition: &TopicPartition) -> &[Write] {
+        self.0.get(partition).map_or(&[], Vec::as_slice)
+    }
+
+    /// The partitions that were written to, with their writes.
+    pub fn iter(&self) -> impl Iterator<Item = (&TopicPartition, &[Write])> {
+        self.0.iter().map(|(partition, all)| (partition, all.as_slice()))
+    }
+
+    /// Takes those from an event on out, and gives them.
+    pub fn cut(&mut self, from: EventId) -> Vec<(TopicPartition, Write)> {
+        let mut out = Vec::new();
+        for (partition, all) in self.0.iter_mut() {
+            let at = all.partition_point(|write| write.id < from);
+            out.extend(all.split_off(at).into_iter().map(|write| (partition.clone(), write)));
+        }
+        self.0.retain(|_, all| !all.is_empty());
+        out
+    }
+
+    /// The last write before a moment, and the longest time that lately passed between two; none where too few are known to
+    /// tell.
+    pub fn rhythm(&self, partition: &TopicPartition, before: SimTime) -> Option<(SimTime, SimDuration)> {
+        let all = self.of(partition);
+        let end = all.partition_point(|write| write.at < before);
+        let last = &all[end.saturating_sub(LAST)..end];
+        let longest = last.windows(2).map(|pair| pair[1].at.since(pair[0].at)).max()?;
+        Some((last.last()?.at, longest))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn write(id: u64, ms: u64) -> Write {
+        Write { id: EventId(id), at: SimTime(ms * 1_000), producer: 3, records: 1 }
+    }
+
+    #[test]
+    fn writes_that_are_close_are_one_and_what_is_cut_comes_back() {
+        let tp = TopicPartition::new("orders", 0);
+        let mut writes = Writes::default();
+        for (id, ms) in [(1, 0), (2, 60), (3, 500), (4, 1_300), (5, 9_000)] {
+            writes.add(tp.clone(), write(id, ms));
+        }
+        assert_eq!(
+            writes.of(&tp).iter().map(|w| (w.id.0, w.records)).collect::<Vec<_>>(),
+            [(1, 2), (3, 1), (4, 1), (5, 1)]
+        );
+        assert_eq!(writes.rhythm(&tp, SimTime(9_000_000)), Some((SimTime(1_300_000), SimDuration::from_millis(800))));
+        assert_eq!(writes.rhythm(&tp, SimTime(400_000)), None);
+        let whole = writes.clone();
+        let later = writes.cut(EventId(4));
+        assert_eq!((writes.of(&tp).len(), later.len()), (2, 2));
+        later.into_iter().for_each(|(tp, write)| writes.add(tp, write));
+        assert_eq!(writes, whole);
+    }
+}

@@ -1,0 +1,99 @@
+//! Typed views of the `reason` strings in facts.
+//!
+//! A fact's `reason` is part of the trace hash, and saved sessions store that hash. So these strings are frozen: changing one
+//! makes old saves replay differently. Code that needs to know a reason uses the types here, and writes its own sentence.
+
+/// Why a member is out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Removal {
+    /// It left, or an operator sent it away (LeaveGroup).
+    Left,
+    /// Its session ran out: no heartbeat came for `session.timeout.ms`.
+    SessionExpired,
+    /// It did not join the next generation before the rebalance timeout.
+    DidNotJoin,
+    /// It did not ask for its assignment before the rebalance timeout.
+    DidNotSync,
+    /// It did not give up the partitions that it was to before the rebalance timeout.
+    DidNotRevoke,
+}
+
+impl Removal {
+    /// The `reason` of a `Fact::MemberRemoved`.
+    pub fn frozen(self) -> &'static str {
+        match self {
+            Self::Left => "it left",
+            Self::SessionExpired => "its session ran out",
+            Self::DidNotJoin => "it did not join the next generation in time",
+            Self::DidNotSync => "it did not ask for its assignment in time",
+            Self::DidNotRevoke => "it did not give up its partitions in time",
+        }
+    }
+
+    /// The inverse of [`Self::frozen`].
+    pub fn of(reason: &str) -> Option<Self> {
+        let all = [Self::Left, Self::SessionExpired, Self::DidNotJoin, Self::DidNotSync, Self::DidNotRevoke];
+        all.into_iter().find(|removal| removal.frozen() == reason)
+    }
+}
+
+/// What the Java consumer sends when it leaves because `max.poll.interval.ms` has passed.
+pub const POLL_TIMEOUT: &str = "consumer poll timeout has expired.";
+/// What it sends when it rejoins because the partitions of its topics have changed.
+pub const METADATA_CHANGED: &str = "cached metadata has changed";
+/// What it sends when it rejoins with other topics.
+pub const SUBSCRIPTION_CHANGED: &str = "subscription has changed";
+
+/// Why a group rebalances, apart from members that join or leave.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rebalance {
+    /// The group's leader saw that the partitions had changed.
+    MetadataChanged,
+    /// A member subscribed to other topics.
+    SubscriptionChanged,
+    /// The group has more members than `group.max.size`.
+    OverCapacity,
+    /// The group goes back to the classic protocol.
+    Downgrade,
+}
+
+impl Rebalance {
+    /// Reads the `reason` of a `Fact::GroupRebalancing`, which is the message in the coordinator's log.
+    pub fn of(reason: &str) -> Option<Self> {
+        Some(match reason {
+            _ if reason.starts_with("Downgrade group") => Self::Downgrade,
+            _ if reason.contains(METADATA_CHANGED) => Self::MetadataChanged,
+            _ if reason.contains(SUBSCRIPTION_CHANGED) => Self::SubscriptionChanged,
+            _ if reason.contains("over capacity") => Self::OverCapacity,
+            _ => return None,
+        })
+    }
+}
+
+/// Why a server's process halted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Halt {
+    /// The broker's znode still belongs to its previous ZooKeeper session.
+    OldSession,
+    /// A log directory has failed.
+    LogDir,
+}
+
+impl Halt {
+    /// The `reason` of the `Fact::FatalFault` for [`Self::OldSession`].
+    pub fn old_session(path: &str, session: impl std::fmt::LowerHex) -> String {
+        format!(
+            "NodeExistsException: {path} still belongs to session {session:#x}. The broker can start when that session has \
+             expired"
+        )
+    }
+
+    /// Reads the `reason` of a `Fact::FatalFault`.
+    pub fn of(reason: &str) -> Option<Self> {
+        Some(match reason {
+            _ if reason.starts_with("NodeExistsException") => Self::OldSession,
+            _ if reason.contains("log dir") => Self::LogDir,
+            _ => return None,
+        })
+    }
+}

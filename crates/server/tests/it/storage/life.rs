@@ -1,0 +1,354 @@
+//! Random lives of a log beside a plain list of batches: appends, truncations, rolls, flushes, checkpoints, time, and
+//! every way to stop; after each step the log is what the list says and its parts agree with each other.
+
+use crate::storage::transactions::data;
+use crate::storage::{Batch, disk, facts, log, log_mut};
+use std::collections::BTreeMap;
+use terrarium_base::{Rng, SimTime};
+use terrarium_protocol::wire::{control, records};
+use terrarium_server::storage::{Checkpoint, Disk, Log, LogConfig, ReadLimit};
+
+/// What the list knows of a batch.
+#[derive(Clone, Debug, PartialEq)]
+struct Known {
+    base_offset: i64,
+    last_offset: i64,
+    crc: u32,
+    epoch: i32,
+}
+
+struct Life {
+    rng: Rng,
+    now: SimTime,
+    disk: Disk,
+    batches: Vec<Known>,
+    end: i64,
+    epoch: i32,
+    sequences: BTreeMap<i64, i32>,
+}
+
+impl Life {
+    fn new(seed: u64) -> Self {
+        let mut rng = Rng::stream(seed, "life of a log");
+        let config = LogConfig {
+            segment_bytes: 300 + rng.below(2_000) as usize,
+            segment_ms: 500 + rng.below(20_000) as i64,
+            index_interval_bytes: rng.below(600) as usize,
+            segment_index_bytes: 48 + 12 * rng.below(20) as usize,
+            retention_ms: if rng.below(2) == 0 { 60_000 } else { -1 },
+            retention_bytes: if rng.below(2) == 0 { 4_000 } else { -1 },
+            flush_messages: if rng.below(4) == 0 { 7 } else { i64::MAX },
+            ..LogConfig::default()
+        };
+        let disk = disk(config);
+        Self { rng, now: SimTime::ZERO, disk, batches: Vec::new(), end: 0, epoch: 0, sequences: BTreeMap::new() }
+    }
+
+    fn chance(&mut self, percent: u64) -> bool {
+        self.rng.below(100) < percent
+    }
+
+    fn step(&mut self) -> &'static str {
+        self.now = SimTime(self.now.0 + self.rng.below(4_000_000));
+        self.disk.set_clock(self.now);
+        match self.rng.below(100) {
+            0..=49 => self.append(),
+            50..=64 => self.transaction(),
+            65..=69 => self.truncate(),
+            70..=74 => {
+                self.epoch += 1;
+                log_mut(&mut self.disk).begin_leader_epoch(self.epoch);
+                "new epoch"
+            }
+            75..=77 => {
+                log_mut(&mut self.disk).roll(0);
+                "roll"
+            }
+            78..=79 => {
+                log_mut(&mut self.disk).flush();
+                "flush"
+            }
+            80..=85 => {
+                let end = self.end;
+                let (high_watermark, upto) = (log(&self.disk).high_watermark(), self.rng.below(end as u64 + 1) as i64);
+                log_mut(&mut self.disk).advance_high_watermark(high_watermark.max(upto));
+                "high watermark"
+            }
+            86..=87 => {
+                let upto = self.rng.below(log(&self.disk).high_watermark() as u64 + 1) as i64;
+                assert!(log_mut(&mut self.disk).advance_log_start(upto));
+                "log start"
+            }
+            88..=89 => self.delete_old_segments(),
+            90..=92 => {
+                let file = Checkpoint::ALL[self.rng.below(3) as usize];
+                self.disk.write_checkpoint(file);
+                "checkpoint"
+            }
+            _ => self.stop(),
+        }
+    }
+
+    fn append(&mut self) -> &'static str {
+        let count = 1 + self.rng.below(4) as usize;
+        let around = 1_000 + (self.now.0 / 1_000) as i64;
+        let timestamps = (0..count).map(|_| around - self.rng.below(300) as i64).collect();
+        let producer = if self.chance(60) {
+            let id = self.rng.below(3) as i64;
+            let sequence = self.sequences.entry(id).or_insert(0);
+            let first = *sequence;
+            *sequence += count as i32;
+            Some((id, 0, first))
+        } else {
+            None
+        };
+        let batch = Batch { timestamps, value_size: self.rng.below(60) as usize, producer };
+        let epoch = self.epoch;
+        let (base, crc) = if self.chance(30) {
+            // As a follower, with a gap now and then, as a compacted log has them.
+            let base = self.end + if self.chance(20) { self.rng.below(50) as i64 } else { 0 };
+            let bytes = records::stamp(&batch.bytes(), base, epoch);
+            let done = log_mut(&mut self.disk).append_as_follower(&bytes, epoch).unwrap().unwrap();
+            assert_eq!((done.first_offset, done.left_out), (base, 0));
+            (base, records::header(&bytes).unwrap().crc)
+        } else {
+            let info = batch.append_to(log_mut(&mut self.disk), epoch);
+            assert_eq!(info.base_offset, self.end);
+            (info.base_offset, info.crc)
+        };
+        let last_offset = base + count as i64 - 1;
+        self.batches.push(Known { base_offset: base, last_offset, crc, epoch });
+        self.end = last_offset + 1;
+        "append"
+    }
+
+    /// A producer writes in a transaction, or its transaction ends.
+    fn transaction(&mut self) -> &'static str {
+        let producer_id = 10 + self.rng.below(3) as i64;
+        let (batch, step) = match self.rng.below(3) {
+            0 => (control::end_transaction(0, (producer_id, 0), false, 0), "abort"),
+            1 => (control::end_transaction(0, (producer_id, 0), true, 0), "commit"),
+            _ => (data(producer_id, 1 + self.rng.below(3) as usize, 0), "transaction"),
+        };
+        let (base_offset, epoch) = (self.end, self.epoch);
+        let bytes = records::stamp(&batch, base_offset, epoch);
+        log_mut(&mut self.disk).append_as_follower(&bytes, epoch).unwrap().unwrap();
+        let header = records::header(&bytes).unwrap();
+        self.batches.push(Known { base_offset, last_offset: header.last_offset(), crc: header.crc, epoch });
+        self.end = header.next_offset();
+        step
+    }
+
+    fn truncate(&mut self) -> &'static str {
+        let back = self.rng.below(12) as i64;
+        let to = (self.end - back).max(0);
+        let tp = crate::storage::tp();
+        assert_eq!(self.disk.truncate_to(&tp, to), to < self.end);
+        if to < self.end {
+            self.batches.retain(|batch| batch.last_offset < to);
+            self.end = to;
+            self.forget_sequences();
+        }
+        "truncate"
+    }
+
+    /// Producers go on from what the log still knows of them.
+    fn forget_sequences(&mut self) {
+        for (id, sequence) in &mut self.sequences {
+            let known = log(&self.disk).producers().get(*id);
+            *sequence = known.map_or(0, |known| known.last_sequence() + 1);
+        }
+    }
+
+    fn delete_old_segments(&mut self) -> &'static str {
+        let before = log(&self.disk).log_start_offset();
+        let deleted = self.disk.delete_old_segments(1_000 + (self.now.0 / 1_000) as i64, |_| true);
+        if let Some((_, last)) = deleted.last() {
+            self.batches.retain(|batch| batch.last_offset >= last.to);
+            assert_eq!(log(&self.disk).log_start_offset(), last.to.max(before));
+        }
+        self.end = log(&self.disk).log_end_offset();
+        "old segments"
+    }
+
+    fn stop(&mut self) -> &'static str {
+        let (safe, start) = (log(&self.disk).recovery_point(), log(&self.disk).log_start_offset());
+        let how = self.rng.below(3);
+        let epoch = self.rng.below(100) as i64;
+        match how {
+            0 => self.disk.crash(),
+            1 => self.disk.lose_power_by_chance(&mut self.rng),
+            _ => {
+                self.disk.shut_down(epoch);
+            }
+        }
+        let found = self.disk.recover();
+        assert_eq!(found.clean_shutdown, (how == 2).then_some(epoch));
+        let found = found.logs[0].1;
+        let end = log(&self.disk).log_end_offset();
+        if how == 1 {
+            let flushed = self.batches.iter().rfind(|batch| batch.last_offset < safe);
+            assert!(flushed.is_none_or(|batch| batch.last_offset < end), "what was flushed is there: {end} {safe}");
+            // What lay before the log's start was not flushed, and some of it may be read again.
+            let log = log(&self.disk);
+            let is_held = |batch: &Known| log.batch_at(batch.base_offset).is_some_and(|held| held.crc == batch.crc);
+            self.batches.retain(|batch| batch.last_offset < end && (batch.last_offset >= start || is_held(batch)));
+        } else {
+            assert_eq!((end, found.truncated_bytes), (log(&self.disk).segments().last().unwrap().next_offset(), 0));
+            let written = self.batches.last().map_or(0, |batch| batch.last_offset + 1);
+            assert!(end >= written, "nothing is lost: {end} {written}");
+        }
+        if self.batches.last().is_some_and(|batch| batch.last_offset < log(&self.disk).log_start_offset()) {
+            // The log's start, as its file has it, lies beyond all that is left: the log begins anew there.
+            self.batches.retain(|_| log(&self.disk).size() > 0);
+        }
+        // After a truncation inside a batch, or a roll behind a gap, the end is what the files say.
+        self.end = end;
+        let mut again = self.disk.clone();
+        if how == 2 {
+            // A clean start takes the indexes as they are, with an entry for each time that the segment was closed.
+            again.recover();
+        }
+        let once = facts(log(&again));
+        again.recover();
+        assert_eq!(facts(log(&again)), once, "recovery changes nothing the second time");
+        self.forget_sequences();
+        if log(&self.disk).checkpointed().recovery_point > Some(end) {
+            // As Kafka's, the file goes on to claim what is gone until it is written next. A power loss in that time could
+            // leave a hole, which is not looked for here.
+            self.disk.write_checkpoint(Checkpoint::RecoveryPoint);
+        }
+        ["crash", "power loss", "clean shutdown"][how as usize]
+    }
+
+    fn check(&mut self) {
+        let log = log(&self.disk);
+        let known = |batch: &terrarium_server::storage::StoredBatch| Known {
+            base_offset: batch.base_offset,
+            last_offset: batch.last_offset,
+            crc: batch.crc,
+            epoch: batch.leader_epoch,
+        };
+        assert_eq!(log.batches_from(0).map(known).collect::<Vec<_>>(), self.batches);
+        assert_eq!(log.log_end_offset(), self.end);
+        assert!((0..=self.end).contains(&log.high_watermark()) && (0..=self.end).contains(&log.recovery_point()));
+        let start = log.log_start_offset();
+        assert!((0..=log.high_watermark()).contains(&start));
+        let limit = ReadLimit { upto_offset: self.end, max_bytes: usize::MAX, at_least_one: false };
+        // A read ends with its segment.
+        let (mut at, mut read) = (start, 0);
+        while let Some(last) = log.read(at, limit).and_then(|bytes| {
+            read += bytes.len();
+            records::split(bytes).expect("whole batches").pop()
+        }) {
+            at = last.0.next_offset();
+        }
+        assert_eq!(read, log.bytes_between(start, self.end, usize::MAX));
+        check_epochs(log, &self.batches);
+        check_indexes(log);
+        check_producers(log, &self.sequences);
+        check_transactions(log);
+    }
+}
+
+/// Each batch's epoch is the one that the cache has for its offsets, and the cache goes forward in both.
+fn check_epochs(log: &Log, batches: &[Known]) {
+    // A log start that was not in its file when the process died goes back; the epochs before it are gone even so.
+    let start = log.epochs().entries().first().map_or(0, |first| first.start_offset).max(log.log_start_offset());
+    for batch in batches.iter().filter(|batch| batch.last_offset >= start) {
+        let first = batch.base_offset.max(start);
+        assert_eq!(log.epochs().epoch_at(first), Some(batch.epoch), "{batch:?} {:?}", log.epochs());
+        assert_eq!(log.epochs().epoch_at(batch.last_offset), Some(batch.epoch));
+    }
+    let forward =
+        log.epochs().entries().windows(2).all(|w| w[0].epoch < w[1].epoch && w[0].start_offset < w[1].start_offset);
+    assert!(forward, "{:?}", log.epochs());
+}
+
+/// Every index entry points at a batch that is there, and segments follow on each other.
+fn check_indexes(log: &Log) {
+    let mut next = 0;
+    for segment in log.segments() {
+        assert!(segment.base_offset() >= next && segment.torn().is_empty());
+        next = segment.next_offset();
+        let base = segment.base_offset();
+        for entry in segment.offset_index().entries() {
+            let batch = segment.batches().get(segment.index_of(base + i64::from(entry.relative_offset))).unwrap();
+            assert_eq!((batch.last_offset - base, batch.position), (i64::from(entry.relative_offset), entry.position));
+        }
+        for entry in segment.time_index().entries() {
+            let at = segment.index_of(base + i64::from(entry.relative_offset));
+            let before = segment.batches().iter().take(at).map(|batch| batch.max_timestamp_ms).max().unwrap_or(-1);
+            assert_eq!(segment.batches().get(at).unwrap().max_timestamp_ms, entry.timestamp_ms);
+            assert!(before < entry.timestamp_ms, "the first batch that is as young");
+        }
+        let youngest = segment.batches().iter().map(|batch| batch.max_timestamp_ms).max().unwrap_or(-1);
+        assert_eq!(segment.max_timestamp_ms(), youngest);
+        let positions = segment.batches().iter().try_fold(0, |at, b| (b.position as usize == at).then_some(b.end()));
+        assert_eq!(positions, Some(segment.size()));
+    }
+}
+
+/// The log knows of each producer what lies in it: its last batch, and up to four before.
+fn check_producers(log: &Log, sequences: &BTreeMap<i64, i32>) {
+    for id in sequences.keys() {
+        let own = |batch: &&terrarium_server::storage::StoredBatch| {
+            records::header(&batch.bytes).is_ok_and(|header| header.producer_id == *id)
+        };
+        let last = log.batches_newest_first().find(own).map(|batch| batch.last_offset);
+        let known = log.producers().get(*id).and_then(|known| known.batches.last()).map(|batch| batch.last_offset);
+        // What lies before the log's start may have been forgotten, and may be known though it is gone.
+        let is_old = |offset: Option<i64>| offset.is_none_or(|offset| offset < log.log_start_offset());
+        assert!(known == last || is_old(known) && is_old(last), "producer {id}: {known:?}, in the log {last:?}");
+    }
+}
+
+/// The last stable offset and the indexes of aborted transactions are what the batches say, one after the other.
+fn check_transactions(log: &Log) {
+    let (stable, high_watermark) = (log.last_stable_offset(), log.high_watermark());
+    assert!((log.log_start_offset()..=high_watermark).contains(&stable));
+    if log.log_start_offset() > 0 {
+        // Transactions that began before the log does may have been forgotten.
+        return;
+    }
+    let (mut open, mut unstable, mut aborted) = (BTreeMap::new(), Vec::new(), Vec::new());
+    for batch in log.batches_from(0) {
+        let header = records::header(&batch.bytes).unwrap();
+        if !header.is_transactional() {
+            continue;
+        }
+        if !header.is_control() {
+            open.entry(header.producer_id).or_insert(batch.base_offset);
+        } else if let Some(first) = open.remove(&header.producer_id) {
+            unstable.extend((batch.base_offset >= high_watermark).then_some(first));
+            let next = open.values().min().copied().unwrap_or(batch.base_offset + 1);
+            let (_, record) = records::decode(&batch.bytes).unwrap().remove(0);
+            if let Ok(control::Control::EndTransaction { is_commit: false, .. }) = control::read(&record) {
+                aborted.push((header.producer_id, first, batch.base_offset, next));
+            }
+        }
+    }
+    // As in Kafka, a log that was read again from a snapshot knows no more of transactions that had ended before it.
+    let before = |first: Option<i64>| first.map_or(high_watermark, |first| first.min(high_watermark));
+    let undecided = open.values().min().copied();
+    let all = before(unstable.into_iter().chain(undecided).min())..=before(undecided);
+    assert!(all.contains(&stable), "{stable} is not in {all:?}");
+    assert_eq!(crate::storage::transactions::aborted(log), aborted);
+}
+
+#[test]
+fn a_log_is_what_a_plain_list_says_whatever_happens() {
+    let mut steps = BTreeMap::new();
+    for seed in 0..150 {
+        let mut life = Life::new(seed);
+        let mut history = Vec::new();
+        for _ in 0..150 {
+            history.push(life.step());
+            let checked = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| life.check()));
+            assert!(checked.is_ok(), "seed {seed}: {:?}", &history[history.len().saturating_sub(8)..]);
+        }
+        history.into_iter().for_each(|step| *steps.entry(step).or_insert(0) += 1);
+    }
+    assert_eq!(steps.len(), 15, "every kind of step happened: {steps:?}");
+    assert!(steps.values().all(|count| *count > 100), "{steps:?}");
+}

@@ -1,0 +1,61 @@
+//! Loading a save with all its branches.
+
+use super::Branches;
+use super::track::Track;
+use crate::history::{Replay, Replayed};
+use crate::session::{Branch, LoadError, Tree};
+use std::collections::VecDeque;
+
+/// Replays one branch after the other, in slices.
+#[derive(Debug)]
+pub struct BranchesLoader {
+    left: VecDeque<(Branch, Replay)>,
+    tracks: Vec<Track>,
+    open: u32,
+    next: u32,
+    permille: u16,
+}
+
+impl BranchesLoader {
+    /// Begins to load a save.
+    ///
+    /// # Errors
+    /// When the bytes are no save that this version reads.
+    pub fn new(save: &[u8]) -> Result<Self, LoadError> {
+        let Tree { branches, next } = Tree::of(save)?;
+        let open = branches.iter().find(|(_, own)| own.is_none()).map_or(0, |(branch, _)| branch.id);
+        let mut left = VecDeque::new();
+        for (branch, own) in branches {
+            left.push_back((branch, Replay::new(own.as_deref().unwrap_or(save))?));
+        }
+        Ok(Self { left, tracks: Vec::new(), open, next, permille: 0 })
+    }
+
+    /// How much is done, in thousandths.
+    pub fn permille(&self) -> u16 {
+        self.permille
+    }
+
+    /// Replays for at most `turns` turns; the branches once all are there, each at its end.
+    ///
+    /// # Errors
+    /// When the save turns out to be damaged.
+    ///
+    /// # Panics
+    /// When it has given the branches already.
+    pub fn go_on(&mut self, turns: u64) -> Result<Option<Branches>, LoadError> {
+        let (done, all) = (self.tracks.len(), self.tracks.len() + self.left.len());
+        let (branch, replay) = self.left.front_mut().expect("a loader is not used after its end");
+        match replay.go_on(turns)? {
+            Replayed::Part(part) => self.permille = ((done * 1_000 + usize::from(part)) / all) as u16,
+            Replayed::Whole(watched) => {
+                self.tracks.push(Track { branch: branch.clone(), ..Track::new(*watched) });
+                self.left.pop_front();
+            }
+        }
+        Ok(self.left.is_empty().then(|| {
+            let tracks = std::mem::take(&mut self.tracks);
+            Branches { tracks, open: self.open, next: self.next, undone: Vec::new(), rerun: None }
+        }))
+    }
+}

@@ -1,0 +1,267 @@
+//! A session as a tree of histories. Acting in the past starts a branch, and what came later stays in its parent.
+//!
+//! Each branch has a [`Watch`] of its own, which begins as a copy of its parent's. So opening a branch costs one seek.
+
+mod loading;
+mod track;
+mod what_if;
+
+pub use loading::BranchesLoader;
+pub use track::Track;
+pub(crate) use what_if::aftermath;
+
+use crate::base::SimTime;
+use crate::history::Watch;
+use crate::queries::check_line;
+use crate::script::{Error, Reply};
+use crate::session::{Branch, Fork, Tree};
+use terrarium_model::compare::{BranchEdit, BranchList, BranchView, WhatIf};
+use terrarium_model::playback::{Frame, Goal, Sought, Undoable};
+use terrarium_model::scene::Delta;
+use terrarium_model::timeline::Chapter;
+use what_if::Rerun;
+
+/// How many characters a name has at most.
+const LONGEST_NAME: usize = 40;
+
+/// See the module.
+#[derive(Debug)]
+pub struct Branches {
+    /// By number.
+    tracks: Vec<Track>,
+    open: u32,
+    next: u32,
+    undone: Vec<Undone>,
+    /// The what-if that is being computed, or why the last one cannot be.
+    rerun: Option<Result<Rerun, String>>,
+}
+
+/// A branch that undo took back.
+#[derive(Debug)]
+struct Undone {
+    track: Track,
+    /// Its children, as they were before they went to its parent.
+    children: Vec<Branch>,
+    /// The branch that was open afterwards, and how many of its own commands were undone then.
+    after: (u32, usize),
+}
+
+impl Branches {
+    /// A session with one branch.
+    pub fn new(watched: (Watch, Chapter)) -> Self {
+        Self { tracks: vec![Track::new(watched)], open: 0, next: 1, undone: Vec::new(), rerun: None }
+    }
+
+    /// The branch with a number.
+    pub fn get(&self, id: u32) -> Option<&Track> {
+        self.tracks.iter().find(|track| track.branch.id == id)
+    }
+
+    fn get_mut(&mut self, id: u32) -> Option<&mut Track> {
+        self.tracks.iter_mut().find(|track| track.branch.id == id)
+    }
+
+    /// The branch that is open.
+    pub fn open(&self) -> &Track {
+        self.get(self.open).expect("the open branch is never removed")
+    }
+
+    /// The branch that is open, to let its time pass.
+    pub fn open_mut(&mut self) -> &mut Track {
+        self.get_mut(self.open).expect("the open branch is never removed")
+    }
+
+    /// All branches, the oldest first.
+    pub fn all(&self) -> &[Track] {
+        &self.tracks
+    }
+
+    /// The branches, as the page lists them.
+    pub fn list(&self) -> BranchList {
+        let all = self.tracks.iter().map(|it| BranchView { branch: it.branch.clone(), end: it.end() }).collect();
+        BranchList { all, open: self.open, refused: self.rerun.as_ref().and_then(|it| it.as_ref().err().cloned()) }
+    }
+
+    /// All branches as a save, which opens where the open one stands.
+    pub fn to_save(&self) -> Vec<u8> {
+        let saved = |it: &Track| (it.branch.clone(), (it.branch.id != self.open).then(|| it.watch.whole().to_save()));
+        let tree = Tree { branches: self.tracks.iter().map(saved).collect(), next: self.next };
+        let watch = &self.open().watch;
+        watch.whole().to_save_with(Some(watch.position().at), tree)
+    }
+
+    /// Does what somebody types. In the past it is refused unless it may `branch`. Then the new branch is open, and the number
+    /// of events that it shares with its parent is given.
+    ///
+    /// # Errors
+    /// Why it cannot be done. A refused command starts no branch.
+    pub fn command(&mut self, line: &str, branch: bool) -> Result<(Reply, Option<Frame>, Option<u64>), Error> {
+        let changes = check_line(line).changes;
+        if !(branch && changes && self.open().watch.tip().is_some()) {
+            let done = self.open_mut().command(line, false)?;
+            if changes {
+                self.undone.clear();
+            }
+            return Ok(done);
+        }
+        let mut track = self.open().clone();
+        let done = track.command(line, true)?;
+        let (at, commands) = (track.end(), track.watch.whole().log().len() as u32);
+        track.branch.fork = Some(Fork { parent: self.open, at, line: line.to_owned(), setting: None, commands });
+        self.open = self.add(track);
+        Ok(done)
+    }
+
+    /// Takes in a new branch, and gives its number.
+    fn add(&mut self, mut track: Track) -> u32 {
+        let id = self.next;
+        (track.branch.id, track.branch.name) = (id, self.free_name("what if", id));
+        self.next += 1;
+        self.undone.clear();
+        self.tracks.push(track);
+        id
+    }
+
+    /// The name, with a number behind it if another branch than `id` has it.
+    fn free_name(&self, name: &str, id: u32) -> String {
+        let is_free = |name: &String| self.tracks.iter().all(|it| it.branch.id == id || it.branch.name != *name);
+        let numbered = (2..=self.tracks.len() + 1).map(|n| format!("{name} {n}"));
+        [name.to_owned()].into_iter().chain(numbered).find(is_free).expect("there are more names than branches")
+    }
+
+    /// Renames or removes a branch.
+    pub fn edit(&mut self, edit: &BranchEdit) {
+        match edit {
+            BranchEdit::Rename(id, name) if !name.trim().is_empty() => {
+                let name = self.free_name(&name.trim().chars().take(LONGEST_NAME).collect::<String>(), *id);
+                if let Some(track) = self.get_mut(*id) {
+                    track.branch.name = name;
+                }
+            }
+            BranchEdit::Remove(id) if *id != self.open => {
+                // What redo would bring back may be its child.
+                self.undone.clear();
+                self.remove(*id);
+            }
+            BranchEdit::Rename(..) | BranchEdit::Remove(_) => {}
+        }
+    }
+
+    /// Takes a branch out, unless it is the first. Its children go to its parent.
+    fn remove(&mut self, id: u32) -> Option<Undone> {
+        let Fork { parent, at, .. } = self.get(id)?.branch.fork.clone()?;
+        let track = self.tracks.remove(self.tracks.partition_point(|it| it.branch.id < id));
+        let mut children = Vec::new();
+        for branch in self.tracks.iter_mut().map(|it| &mut it.branch) {
+            if let Some(fork) = branch.fork.clone().filter(|fork| fork.parent == id) {
+                children.push(branch.clone());
+                branch.fork = Some(Fork { parent, at: fork.at.min(at), ..fork });
+            }
+        }
+        Some(Undone { track, children, after: (self.open, self.open().undone.len()) })
+    }
+
+    /// The fork of the open branch, if undo takes the whole branch back.
+    fn fork_to_undo(&self) -> Option<&Fork> {
+        let Track { branch, watch, .. } = self.open();
+        branch.fork.as_ref().filter(|fork| watch.session().log().len() <= fork.commands as usize)
+    }
+
+    /// The branch that redo brings back, if that is what it does.
+    fn branch_to_redo(&self) -> Option<&Branch> {
+        let last = self.undone.last().filter(|last| last.after == (self.open, self.open().undone.len()));
+        last.map(|last| &last.track.branch)
+    }
+
+    /// What can be undone, and done again.
+    pub fn undoable(&self) -> Undoable {
+        let Undoable { undo, redo } = self.open().watch.undoable();
+        let words = |branch: &Branch| format!("the branch “{}”", branch.name);
+        Undoable {
+            undo: self.fork_to_undo().map(|_| words(&self.open().branch)).or(undo),
+            redo: self.branch_to_redo().map(words).or(redo),
+        }
+    }
+
+    /// Prepares a what-if of the open branch. Seeking [`Goal::WhatIf`] computes it.
+    pub fn what_if(&mut self, what: &WhatIf) {
+        self.rerun = Some(Rerun::new(self.open(), what));
+    }
+
+    /// Begins to go to another moment or branch; `false` when there is none such.
+    pub fn seek(&mut self, goal: Goal) -> bool {
+        if goal != Goal::WhatIf {
+            self.rerun = None;
+        }
+        match goal {
+            Goal::WhatIf => self.rerun.is_some(),
+            Goal::Branch(id) => self.get(id).is_some(),
+            Goal::Undo if self.fork_to_undo().is_some() => true,
+            Goal::Redo if self.branch_to_redo().is_some() => true,
+            _ => {
+                self.open_mut().watch.seek(goal);
+                self.open().watch.is_seeking()
+            }
+        }
+    }
+
+    /// Goes on for about `turns` turns; the other moment when it is reached.
+    pub fn seek_on(&mut self, goal: Goal, turns: u64) -> Option<Sought> {
+        match goal {
+            Goal::WhatIf => self.rerun_on(turns),
+            Goal::Branch(id) => Some(self.switch(id, self.open().watch.position().at)),
+            Goal::Undo if self.fork_to_undo().is_some() => {
+                let (id, fork) = (self.open, self.fork_to_undo()?.clone());
+                let sought = self.switch(fork.parent, fork.at);
+                let undone = self.remove(id);
+                self.undone.extend(undone);
+                Some(sought)
+            }
+            Goal::Redo if self.branch_to_redo().is_some() => self.undone.pop().map(|it| self.bring_back(it)),
+            _ => self.open_mut().seek_on(goal, turns),
+        }
+    }
+
+    fn bring_back(&mut self, Undone { mut track, children, .. }: Undone) -> Sought {
+        let (id, at) = (track.branch.id, track.watch.position().at);
+        track.branch.name = self.free_name(&track.branch.name, id);
+        self.tracks.insert(self.tracks.partition_point(|it| it.branch.id < id), track);
+        for child in children {
+            if let Some(track) = self.get_mut(child.id) {
+                track.branch.fork = child.fork;
+            }
+        }
+        self.switch(id, at)
+    }
+
+    fn rerun_on(&mut self, turns: u64) -> Option<Sought> {
+        match self.rerun.take()?.and_then(|mut rerun| Ok((rerun.go_on(turns)?, rerun))) {
+            Ok((false, rerun)) => {
+                self.rerun = Some(Ok(rerun));
+                None
+            }
+            Ok((true, rerun)) => {
+                let (track, at) = rerun.finish();
+                let id = self.add(track);
+                Some(self.switch(id, at))
+            }
+            Err(refusal) => {
+                self.rerun = Some(Err(refusal));
+                Some(self.open().stay())
+            }
+        }
+    }
+
+    /// Opens a branch at a moment, or at its end if that is earlier.
+    fn switch(&mut self, id: u32, at: SimTime) -> Sought {
+        let before = &self.open().watch;
+        let (scene, title) = (before.scene().clone(), before.session().title().map(str::to_owned));
+        self.open = id;
+        let track = self.open_mut();
+        title.iter().for_each(|title| track.watch.rename(title));
+        let mut sought = track.go(at);
+        sought.frame.delta = Delta::between(&scene, track.watch.scene());
+        sought.branch = Some((track.chronicle.whole(), track.undone.clone()));
+        sought
+    }
+}

@@ -1,0 +1,94 @@
+//! "What if …?": one change at a moment, and then the same later commands again.
+
+use super::track::Track;
+use crate::base::{SimDuration, SimTime};
+use crate::queries::{check_line, setting_in_force};
+use crate::script::{Origin, Said};
+use crate::session::{ChangedSetting, Fork, Typed};
+use std::collections::VecDeque;
+use terrarium_model::compare::WhatIf;
+
+/// How long a change is followed at least: by default Kafka misses a broker after 9 s, and a consumer after 45 s.
+pub(crate) fn aftermath(line: &str) -> SimDuration {
+    SimDuration::from_secs(if line.contains(" consumer ") { 60 } else { 20 })
+}
+
+/// A what-if while it is computed.
+#[derive(Debug)]
+pub(super) struct Rerun {
+    track: Track,
+    fork: Fork,
+    /// Whose output tells that the change has failed.
+    change: Origin,
+    later: VecDeque<Typed>,
+    end: SimTime,
+    /// The line of the script at which the parent stopped, if it did.
+    stopped: Option<u32>,
+}
+
+impl Rerun {
+    /// Makes the change in a copy of `parent`.
+    pub(super) fn new(parent: &Track, what: &WhatIf) -> Result<Self, String> {
+        let verdict = check_line(&what.line);
+        if !verdict.changes {
+            return Err(verdict.wrong.unwrap_or_else(|| "this command changes nothing in the cluster".into()));
+        }
+        let mut track = parent.clone();
+        track.go(what.at);
+        let (session, whole) = (track.watch.session(), parent.watch.whole());
+        let (at, before) = (session.world().now(), session.log().len());
+        let setting = what.setting.clone().map(|(owner, name, value)| {
+            let old = setting_in_force(session.world(), &owner, &name);
+            ChangedSetting { name, values: [old.as_deref().unwrap_or("no value").to_owned(), value] }
+        });
+        if let Some(same) = setting.as_ref().filter(|it| it.values[0] == it.values[1]) {
+            return Err(format!("{} is {} already at this moment", same.name, same.values[0]));
+        }
+        track.command(&what.line, true).map_err(|error| error.message)?;
+        Ok(Self {
+            track,
+            fork: Fork { parent: parent.branch.id, at, line: what.line.clone(), setting, commands: 0 },
+            change: Origin::Typed(before as u32),
+            later: whole.log().iter().skip(before).filter(|typed| typed.refused.is_none()).cloned().collect(),
+            end: parent.end().max(at + aftermath(&what.line)),
+            stopped: whole.stopped().map(|error| error.line),
+        })
+    }
+
+    /// Goes on for about `turns` turns; whether the branch is whole.
+    pub(super) fn go_on(&mut self, turns: u64) -> Result<bool, String> {
+        let until = self.track.watch.position().steps.saturating_add(turns);
+        while self.track.watch.position().steps < until {
+            // The change may make a line of the script impossible. The lines after it still belong to the story.
+            while self.track.watch.session().stopped().is_some_and(|error| Some(error.line) != self.stopped) {
+                self.track.watch.skip_refused_line();
+            }
+            if self.track.leap(self.later.front().map_or(self.end, |typed| typed.at)) {
+                let Some(typed) = self.later.pop_front() else { return self.failure().map_or(Ok(true), Err) };
+                // The log keeps a refusal, and a comparison tells of it.
+                let _ = self.track.command(&typed.line, false);
+            }
+        }
+        self.failure().map_or(Ok(false), Err)
+    }
+
+    /// Why the change has failed. A tool knows that only when the cluster has answered.
+    fn failure(&self) -> Option<String> {
+        let outputs = self.track.watch.session().outputs();
+        outputs.iter().filter(|output| output.origin == self.change).find_map(|output| match &output.said {
+            Said::Tool(tool) if !matches!(tool.exit, 0 | 130) => {
+                // Java tells it several times over, and the cause last.
+                tool.said().rsplit("Exception: ").next().map(|cause| cause.trim().to_owned())
+            }
+            Said::Refused(message) => Some(message.clone()),
+            _ => None,
+        })
+    }
+
+    /// The branch, and the moment of its change.
+    pub(super) fn finish(mut self) -> (Track, SimTime) {
+        let (at, commands) = (self.fork.at, self.track.watch.whole().log().len() as u32);
+        self.track.branch.fork = Some(Fork { commands, ..self.fork });
+        (self.track, at)
+    }
+}

@@ -1,0 +1,184 @@
+//! The differences of two histories, in order of time.
+//!
+//! Each history becomes a list of events in short words. Two events with the same words at about the same time cancel out.
+//! What is left are the differences, and those of one moment are one row.
+
+use crate::base::{SimTime, Sort};
+use crate::branches::Track;
+use crate::script::Said;
+use terrarium_model::compare::{Contrast, outages};
+use terrarium_model::stage::Selection;
+use terrarium_model::timeline::MarkDetail;
+use terrarium_model::timeline::{Mark, MarkKind};
+
+/// The same event within so many microseconds is no difference: any change shifts the network's jitter.
+const SAME: u64 = 1_000_000;
+
+/// Differences within so many microseconds are one row.
+const ONE_ROW: u64 = 400_000;
+
+#[derive(Clone)]
+struct Event {
+    side: usize,
+    at: SimTime,
+    kind: MarkKind,
+    about: Option<Selection>,
+    text: String,
+}
+
+/// The differences of two histories that stand at their ends, from `fork` on.
+pub(super) fn between(tracks: &[Track; 2], fork: SimTime) -> Vec<Contrast> {
+    let [left, mut right] = [0, 1].map(|side| events(&tracks[side], side, fork));
+    let (mut shared, mut own) = (Vec::new(), Vec::new());
+    for event in left {
+        match right.iter().position(|it| it.at.0.abs_diff(event.at.0) <= SAME && it.text == event.text) {
+            Some(same) => shared.push(right.remove(same)),
+            None => own.push(event),
+        }
+    }
+    own.append(&mut right);
+    own.order_by_key(|event| event.at);
+    let (mut rows, mut rest) = (Vec::new(), &own[..]);
+    while let Some(first) = rest.first() {
+        // What somebody did is not hidden behind what came of it.
+        let belongs = |it: &&Event| it.at.0 - first.at.0 <= ONE_ROW && it.kind.is_command() == first.kind.is_command();
+        let (row, later) = rest.split_at(rest.iter().take_while(belongs).count());
+        rows.push(contrast(row, &own, &shared, tracks));
+        rest = later;
+    }
+    rows
+}
+
+fn contrast(row: &[Event], all: &[Event], shared: &[Event], tracks: &[Track; 2]) -> Contrast {
+    let gravest = row.iter().rev().max_by_key(|it| weight(it.kind)).expect("a row has an event");
+    let at = row[row.len() - 1].at;
+    let side = |side: usize| {
+        let own = row.iter().rev().filter(|it| it.side == side);
+        match (own.clone().max_by_key(|it| weight(it.kind)), own.count()) {
+            (Some(event), 1) => event.text.clone(),
+            (Some(event), n) => format!("{} (and {} more)", event.text, n - 1),
+            (None, _) => {
+                let same =
+                    all.iter().filter(|it| it.side == side && it.text == gravest.text && it.kind != MarkKind::Resumed);
+                match same.min_by_key(|it| it.at.0.abs_diff(at.0)) {
+                    Some(it) => format!(
+                        "The same, {:.1} s {}",
+                        it.at.0.abs_diff(at.0) as f64 / 1e6,
+                        if it.at < at { "earlier" } else { "later" }
+                    ),
+                    None => meanwhile(&tracks[side], gravest),
+                }
+            }
+        }
+    };
+    let just = shared.iter().filter(|it| it.at <= at && at.0 - it.at.0 <= SAME && !gravest.kind.is_command());
+    let both = just.max_by_key(|it| it.kind).map(|it| it.text.clone()).unwrap_or_default();
+    Contrast { at, both, sides: shortened([0, 1].map(side)), kind: gravest.kind, about: gravest.about.clone() }
+}
+
+/// Two long commands without the words with which both begin, but for the verb and its object.
+fn shortened(sides: [String; 2]) -> [String; 2] {
+    let words = sides.each_ref().map(|text| text.split(' ').collect::<Vec<_>>());
+    let same = words[0].iter().zip(&words[1]).take_while(|(left, right)| left == right && !left.ends_with('`')).count();
+    if same < 5 || !sides[0].starts_with('`') {
+        return sides;
+    }
+    words.map(|all| format!("{} … {}", all[..2].join(" "), all[same..].join(" ")))
+}
+
+/// Which event speaks for its row. A fencing tells less than the election that follows from it, and a new controller as much.
+fn weight(kind: MarkKind) -> MarkKind {
+    match kind {
+        MarkKind::Fenced => MarkKind::IsrShrinks,
+        MarkKind::Controller => MarkKind::Election,
+        _ => kind,
+    }
+}
+
+/// How it is in `track` when `event` happens on the other side.
+fn meanwhile(track: &Track, event: &Event) -> String {
+    let Event { at, kind, .. } = *event;
+    let tp = event.about.as_ref().and_then(Selection::partition);
+    match (kind, tp) {
+        _ if at > track.end() => "This run is over".into(),
+        (MarkKind::Election | MarkKind::UncleanElection | MarkKind::NoLeader, Some(tp)) => {
+            let leader = track.chronicle.leaderships(tp).iter().rfind(|it| it.at <= at).and_then(|it| it.leader);
+            leader.map_or_else(|| format!("Nobody leads `{tp}`"), |id| format!("Broker {id} is still the leader"))
+        }
+        (MarkKind::Resumed, Some(tp)) => {
+            let stopped = outages(&track.chronicle, track.watch.scene(), tp, track.end());
+            if stopped.iter().any(|(from, to)| (*from..=*to).contains(&at)) {
+                return "Still no writes".into();
+            }
+            let goes_on = track.chronicle.writes().of(tp).iter().any(|it| it.at >= at);
+            if goes_on { "Writes go on" } else { "No writes" }.into()
+        }
+        (MarkKind::Cut, _) => "Nothing is cut off".into(),
+        (MarkKind::Broken, _) if track.watch.session().world().laws_hold() => "All laws hold".into(),
+        _ => String::new(),
+    }
+}
+
+fn events(track: &Track, side: usize, fork: SimTime) -> Vec<Event> {
+    let (session, scene) = (track.watch.session(), track.watch.scene());
+    let mut all = Vec::new();
+    let mut add = |at, kind, about, text| all.extend((at >= fork).then_some(Event { side, at, kind, about, text }));
+    for mark in track.chronicle.marks().iter().filter(|mark| !mark.is_internal()) {
+        add(mark.at, mark.kind, mark.about.clone(), words(mark, track));
+    }
+    for tp in scene.partitions.keys() {
+        for (from, _) in outages(&track.chronicle, scene, tp, track.end()) {
+            add(from, MarkKind::Resumed, Some(Selection::Partition(tp.clone())), format!("Writes to `{tp}` stop"));
+        }
+    }
+    let typed = session.log().iter().filter(|it| it.refused.is_some()).map(|it| (it.at, &*it.line));
+    let scripted = session.outputs().iter().filter(|it| matches!(it.said, Said::Refused(_)));
+    for (at, line) in typed.chain(scripted.map(|it| (it.time, &*it.text))) {
+        add(at, MarkKind::Command, None, format!("`{line}` is refused"));
+    }
+    all
+}
+
+/// A mark in short words, without the figures that differ by chance.
+fn words(mark: &Mark, track: &Track) -> String {
+    let leader = |tp| track.chronicle.leaderships(tp).iter().find(|it| it.id == mark.id).and_then(|it| it.leader);
+    match (mark.kind, &mark.about) {
+        (kind, _) if kind.is_command() => {
+            let fork = track.branch.fork.as_ref().filter(|fork| fork.line == mark.text);
+            format!("`{}`", fork.map_or_else(|| mark.text.clone(), |fork| fork.change()))
+        }
+        (MarkKind::Fenced, Some(Selection::Broker(id))) if track.watch.scene().ensemble.is_some() => {
+            format!("The session of broker {id} ends")
+        }
+        (MarkKind::Fenced, Some(Selection::Broker(id))) => format!("Broker {id} is fenced"),
+        (MarkKind::Controller, _) => "Another controller takes over".into(),
+        (MarkKind::Unfenced, Some(Selection::Broker(id))) => format!("Broker {id} is in service"),
+        (MarkKind::Election | MarkKind::UncleanElection | MarkKind::NoLeader, Some(Selection::Partition(tp))) => {
+            let how = if mark.kind == MarkKind::UncleanElection { " (unclean)" } else { "" };
+            leader(tp).map_or_else(|| format!("Nobody can lead `{tp}`"), |id| format!("Broker {id} leads `{tp}`{how}"))
+        }
+        (MarkKind::IsrShrinks, Some(Selection::Partition(tp))) => format!("The ISR of `{tp}` shrinks"),
+        (MarkKind::IsrGrows, Some(Selection::Partition(tp))) => format!("The ISR of `{tp}` grows"),
+        (MarkKind::Resumed, Some(Selection::Partition(tp))) => format!("Writes to `{tp}` work again"),
+        (MarkKind::Rebalance, Some(Selection::Group(id))) => format!("`{id}` rebalances"),
+        (MarkKind::Assigned, Some(Selection::Group(id))) => {
+            let own = track.chronicle.assignments_of(id).iter().filter(|it| it.id == mark.id);
+            let members = own.flat_map(|it| it.assigned.iter().flatten());
+            let shares: Vec<_> =
+                members.map(|(name, partitions)| format!("{} to `{name}`", partitions.len())).collect();
+            if shares.is_empty() {
+                format!("`{id}` is empty")
+            } else {
+                format!("`{id}` assigns partitions: {}", shares.join(", "))
+            }
+        }
+        (_, Some(Selection::Replica(tp, id))) if let MarkDetail::Truncated { from, to } = mark.detail => {
+            format!("Broker {id} cuts {tp} back from {from} to {to}")
+        }
+        _ => match &mark.detail {
+            MarkDetail::Broken { guarantee, .. } => format!("Broken law: {guarantee}"),
+            MarkDetail::Schema(who, event) => event.sentences(who).0,
+            _ => mark.text.trim_end_matches('.').to_owned(),
+        },
+    }
+}

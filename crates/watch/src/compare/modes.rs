@@ -1,0 +1,247 @@
+//! One session in ZooKeeper mode and in KRaft.
+//!
+//! One side is the session itself. The other is its script with the other kind of cluster, where every command waits for the
+//! moment at which the session did it: so both crash at the same moment, however long each needs to start or to recover.
+//! A ZooKeeper server takes the place of a controller, and the other way round.
+
+use crate::base::{SimDuration, SimTime};
+use crate::branches::Track;
+use crate::history::{Unwatched, Watch};
+use crate::queries::check_line;
+use crate::script::{Line, Statement};
+use crate::session::Session;
+use crate::sim::{ClusterSpec, Controllers, FIRST_CONTROLLER_ID};
+use std::collections::VecDeque;
+use terrarium_model::compare::{Comparison, Side};
+use terrarium_model::scene::is_system_topic;
+use terrarium_model::stage::Selection;
+use terrarium_model::text::long;
+use terrarium_model::timeline::MarkDetail;
+use terrarium_model::timeline::{Mark, MarkKind};
+
+/// The sides' names, and how a sentence refers to them.
+const NAMES: [&str; 2] = ["ZooKeeper", "KRaft"];
+
+pub(super) const IN_SENTENCE: [&str; 2] = ["with ZooKeeper", "with KRaft"];
+
+/// How long the last fault is followed at least: a session ends up to 20 s after a crash.
+const AFTERMATH: SimDuration = SimDuration::from_secs(26);
+
+/// How long a session without a fault runs on before both sides get one.
+const CALM: SimDuration = SimDuration::from_secs(2);
+
+/// The commands that each side still gets.
+#[derive(Debug)]
+pub(super) struct Modes {
+    later: [VecDeque<(SimTime, String)>; 2],
+    /// The line at which the script of each side has stopped for good.
+    stopped: [Option<u32>; 2],
+}
+
+impl Modes {
+    /// Both sides of a branch, ZooKeeper mode first, with what is known of them before they have run.
+    pub(super) fn of(branch: &Track) -> Result<(Self, [Track; 2], Comparison), String> {
+        let mut own = branch.clone();
+        own.go(own.end());
+        let session = own.watch.session();
+        let spec = session.world().spec();
+        if spec.second.is_some() || own.watch.scene().hosts.values().any(|host| host.program.is_some()) {
+            return Err(
+                "A session with two clusters, or with a program of the code lab, cannot change its mode.".into()
+            );
+        }
+        let other = Session::start(&other_script(&own), session.seed())
+            .map_err(|error| format!("This session cannot run in the other mode: {}.", error.message))?;
+        let typed = session.log().iter().filter(|it| it.refused.is_none() && check_line(&it.line).changes);
+        let mut later = [VecDeque::new(), typed.map(|it| (it.at, other_nodes(&it.line, spec))).collect()];
+        let mut faults: Vec<SimTime> = faults(&own).map(|mark| mark.at).collect();
+        if faults.is_empty() {
+            let crash = (own.end() + CALM, first_crash(&own).ok_or("This session has no broker that could crash.")?);
+            faults.push(crash.0);
+            later.iter_mut().for_each(|later| later.push_back(crash.clone()));
+        }
+        let (fork, end) = (faults[0], own.end().max(faults[faults.len() - 1] + AFTERMATH));
+        let mut stopped = [session.stopped().map(|error| error.line), None];
+        let has_zookeeper = own.watch.scene().ensemble.is_some();
+        let mut history = Unwatched::default();
+        history.take_in(&other, Vec::new());
+        let mut tracks = [own, Track::new(Watch::after(other, history))];
+        if !has_zookeeper {
+            tracks.reverse();
+            later.reverse();
+            stopped.reverse();
+        }
+        let sides = NAMES.map(|name| Side { name: name.into(), end, ..Side::default() });
+        let from = SimTime(fork.0.saturating_sub(super::BEFORE));
+        Ok((Self { later, stopped }, tracks, Comparison { sides, from, fork, end, ..Comparison::default() }))
+    }
+
+    /// Runs a little further; whether both sides have come to `end`.
+    pub(super) fn go_on(&mut self, tracks: &mut [Track; 2], end: SimTime) -> bool {
+        for ((track, later), stopped) in tracks.iter_mut().zip(&mut self.later).zip(self.stopped) {
+            // What one mode refuses is told among the differences, and the rest still happens.
+            while track.watch.session().stopped().is_some_and(|error| Some(error.line) != stopped) {
+                track.watch.skip_refused_line();
+            }
+            if !track.leap(later.front().map_or(end, |(at, _)| *at)) {
+                return false;
+            }
+            if let Some((_, line)) = later.pop_front() {
+                // The log keeps a refusal.
+                let _ = track.command(&line, false);
+                return false;
+            }
+        }
+        true
+    }
+}
+
+fn faults(track: &Track) -> impl Iterator<Item = &Mark> {
+    // A slow node or link is how a scenario is set up more often than what it is about.
+    let is_fault = |mark: &&Mark| {
+        matches!(mark.kind, MarkKind::Crash | MarkKind::Fault)
+            && !matches!(mark.detail, MarkDetail::Fault { slows: true, .. })
+    };
+    track.chronicle.marks().iter().filter(is_fault)
+}
+
+/// The crash that a session gets in which nothing has failed: of a leader, if there is one.
+fn first_crash(track: &Track) -> Option<String> {
+    let scene = track.watch.scene();
+    match scene.partitions.keys().find(|tp| !is_system_topic(&tp.topic)) {
+        Some(tp) => Some(format!("crash leader({tp})")),
+        None => scene.brokers.keys().next_back().map(|id| format!("crash broker {id}")),
+    }
+}
+
+/// The script of a branch for the other mode.
+fn other_script(track: &Track) -> String {
+    let session = track.watch.session();
+    let (spec, lines) = (session.world().spec(), &session.script().lines);
+    let source: Vec<&str> = session.source().lines().collect();
+    let mut done = track.chronicle.marks().iter().filter(|mark| mark.kind.is_command());
+    let flags = lines.iter().find_map(|line| line.text.strip_prefix("cluster"));
+    let (mut out, mut waits) = (other_cluster(flags.unwrap_or_default(), spec), String::new());
+    for (n, line) in lines.iter().enumerate().take(session.next_line()) {
+        // With its standard input, if it has any.
+        let until = lines.get(n + 1).map_or(source.len(), |next| next.at.line as usize - 1);
+        let whole = source.get(line.at.line as usize - 1..until).unwrap_or_default().join("\n") + "\n";
+        match &line.kind {
+            Statement::SetUp { .. } if line.text.starts_with("broker") => out += &whole,
+            Statement::Run(_) | Statement::RunUntil { .. } => waits += &whole,
+            kind if acts(kind) => {
+                let mut rest = done.clone();
+                if let Some(mark) = rest.find(|mark| mark.text == *line.text) {
+                    waits = format!("run until time() >= {}us within 24h\n", mark.at.0);
+                    done = rest;
+                }
+                out += &std::mem::take(&mut waits);
+                out += &other_nodes(&whole, spec);
+            }
+            _ => {}
+        }
+    }
+    out
+}
+
+/// Whether a line does something to the world. What the script expects holds for one mode only.
+fn acts(kind: &Statement) -> bool {
+    use crate::script::Statement::{Allow, At, Change, Fault, Front, Input, Shell, Tool};
+    matches!(kind, Change(_) | Tool(_) | Shell(_) | Input(_) | Front(_) | Fault(_) | At { .. } | Allow(_))
+}
+
+/// The line `cluster` with these flags, for the other mode.
+fn other_cluster(flags: &str, spec: &ClusterSpec) -> String {
+    let (mut out, mut words) = ("cluster".to_owned(), flags.split(' '));
+    while let Some(word) = words.next() {
+        let (name, value) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
+        if !matches!(name, "--controllers" | "--zookeeper" | "--quorum") {
+            out += &format!(" {word}");
+        } else if value.is_none() {
+            words.find(|word| !word.is_empty());
+        }
+    }
+    match spec.controllers {
+        Controllers::ZooKeeper(servers) => format!("{out} --controllers {servers}\n"),
+        _ => format!("{out} --zookeeper {}\n", (spec.voters().len() | 1).min(5)),
+    }
+}
+
+/// A command with the nodes of the other mode in it.
+fn other_nodes(line: &str, spec: &ClusterSpec) -> String {
+    let is_fault = |kind: &Statement| matches!(kind, Statement::Fault(_) | Statement::At { .. });
+    if !Line::parse(line.lines().next().unwrap_or_default()).is_ok_and(|line| is_fault(&line.kind)) {
+        return line.to_owned();
+    }
+    let mut words: Vec<String> = line.lines().next().unwrap_or_default().split_whitespace().map(Into::into).collect();
+    for n in 1..words.len() {
+        let Ok(id) = words[n].parse::<i32>() else { continue };
+        let (kind, id) = match (&*words[n - 1], spec.controllers) {
+            ("zookeeper", _) => ("controller", id.saturating_add(FIRST_CONTROLLER_ID - 1)),
+            ("controller", Controllers::Separate(_)) => ("zookeeper", id.saturating_sub(FIRST_CONTROLLER_ID - 1)),
+            ("controller", _) => ("broker", id),
+            _ => continue,
+        };
+        (words[n - 1], words[n]) = (kind.into(), id.to_string());
+    }
+    words.join(" ").replace("zookeeper-leader()", "controller()") + if line.ends_with('\n') { "\n" } else { "" }
+}
+
+/// What a cluster does about a fault, the most telling first: its kind of mark, its label, and its words in a sentence.
+const REACTIONS: [(MarkKind, &str, &str); 3] = [
+    (MarkKind::Controller, "new controller after", "a new controller took over"),
+    (MarkKind::Election, "new leader after", "a new leader took over"),
+    (MarkKind::Fenced, "out of service after", "a broker was taken out of service"),
+];
+
+/// Puts in front of all else how long each side took to react, if both did the same about the same fault.
+pub(super) fn tell(tracks: &[Track; 2], it: &mut Comparison) {
+    let both = |(kind, label, clause)| {
+        let ((fault, left), (other, right)) = (reaction(&tracks[0], kind)?, reaction(&tracks[1], kind)?);
+        let [nth, other_nth] = [(0, fault), (1, other)].map(|(n, it)| faults(&tracks[n]).position(|mark| mark == it));
+        (nth == other_nth).then_some((label, clause, fault, [left, right]))
+    };
+    if let Some((label, clause, fault, spans)) = REACTIONS.into_iter().find_map(both) {
+        // There one side has reacted, and the other still waits.
+        it.start = (fault.at + spans[0].min(spans[1]) + SimDuration::from_secs(1)).min(it.end);
+        let [left, right] = spans.map(|span| long(span).replace(' ', "\u{a0}"));
+        let sentence = format!(
+            "In this run, {clause} {left} after `{}` with ZooKeeper and {right} after it with KRaft.",
+            fault.text
+        );
+        it.detail = std::mem::replace(&mut it.sentence, sentence);
+        for (side, value) in it.sides.iter_mut().zip([left, right]) {
+            (side.change, side.value) = (label.into(), value);
+        }
+    }
+    // A broker that never came back loses nothing: that is no merit of ZooKeeper's.
+    let stays_down = |mark: &Mark| match mark.about {
+        Some(Selection::Broker(id)) if mark.detail == MarkDetail::OldSession => {
+            (!tracks[0].watch.scene().broker_process(id).is_up()).then_some(id)
+        }
+        _ => None,
+    };
+    if let Some(id) = tracks[0].chronicle.marks().iter().find_map(stays_down) {
+        it.detail = format!(
+            "With ZooKeeper, broker {id} starts while its old session lasts, and stays down. So the two end differently."
+        );
+        it.sides.iter_mut().for_each(|side| side.result = None);
+    }
+}
+
+/// The first mark of a kind that follows a fault: the last fault before it that hit the broker that it is about, or else
+/// the last fault; and the time between the two.
+fn reaction(track: &Track, kind: MarkKind) -> Option<(&Mark, SimDuration)> {
+    let first = faults(track).next()?;
+    let mut marks = track.chronicle.marks().iter();
+    let mark = marks.find(|mark| mark.kind == kind && mark.id > first.id && !mark.is_internal())?;
+    let before = || faults(track).filter(|fault| fault.id < mark.id);
+    let hit = match &mark.about {
+        Some(Selection::Broker(id)) => before()
+            .filter(|fault| matches!(fault.detail, MarkDetail::Fault { broker, .. } if broker == Some(*id)))
+            .last(),
+        _ => None,
+    };
+    let fault = hit.or_else(|| before().last())?;
+    Some((fault, mark.at.since(fault.at)))
+}

@@ -1,0 +1,58 @@
+//! What was done in a session, and when: the commands in its trace, whether a script, `at` or a person gave them.
+
+use crate::base::{HostId, SimTime};
+use crate::script::{Line, Statement};
+use crate::session::Session;
+use crate::sim::{TraceEvent, TraceKind};
+use crate::tools::{Invocation, ToolInput};
+
+/// Turns between two looks at the trace.
+const SLICE: u64 = 4_096;
+
+/// A command that took effect.
+pub(super) struct Done {
+    pub(crate) at: SimTime,
+    pub(crate) text: String,
+    /// The tool that it started, with its files and all that it read.
+    pub(crate) tool: Option<(HostId, Invocation)>,
+    /// When that tool ended.
+    pub(crate) ended: Option<SimTime>,
+}
+
+pub(super) fn of(whole: &Session) -> Vec<Done> {
+    let mut session = Session::start(whole.source(), whole.seed()).expect("it has run before");
+    session.follow(whole);
+    let (mut all, mut arrived) = (Vec::new(), false);
+    while !arrived {
+        arrived = session.advance_within(whole.world().now(), SLICE);
+        for event in session.take_trace() {
+            take(&mut all, event, &session);
+        }
+    }
+    all
+}
+
+fn take(all: &mut Vec<Done>, event: TraceEvent, session: &Session) {
+    match (event.kind, event.host) {
+        (TraceKind::Commanded { line }, _) => match Line::parse(&line).map(|line| line.kind) {
+            Ok(Statement::Input(ToolInput::Line(typed))) => {
+                let mut tools = all.iter_mut().filter_map(|done| done.tool.as_mut());
+                if let Some((_, tool)) = tools.rfind(|(_, tool)| tool.reads_input()) {
+                    *tool.stdin.get_or_insert_default() += &format!("{typed}\n");
+                }
+            }
+            Ok(Statement::Input(_)) => {}
+            _ => all.push(Done { at: event.at, text: line, tool: None, ended: None }),
+        },
+        (TraceKind::Started { .. }, Some(host)) => {
+            if let (Some(tool), Some(done)) = (session.world().tool_invocation(host), all.last_mut()) {
+                done.tool.get_or_insert((host, tool.clone()));
+            }
+        }
+        (TraceKind::Exited, Some(host)) => {
+            let done = all.iter_mut().rfind(|done| done.tool.as_ref().is_some_and(|(its, _)| *its == host));
+            done.into_iter().for_each(|done| done.ended = Some(event.at));
+        }
+        _ => {}
+    }
+}

@@ -1,0 +1,156 @@
+//! A session as a test against the gateway.
+//!
+//! What was done before the first fault is the gateway's script. The rest the test gives as commands, one by one, so that
+//! an application that it has started lives through them. The commands go to the gateway's standard input, which needs no
+//! library in any language.
+
+use super::{comment, left_out};
+use crate::base::Json;
+use crate::lesson::Recorded;
+use crate::script::{Fault, Line, Said, Statement};
+use crate::session::Session;
+use crate::sim::Command;
+use terrarium_model::link::Format;
+
+/// A command of the session, and why it is left out, if it is.
+struct Step {
+    text: String,
+    kind: Option<Statement>,
+    left_out: Option<&'static str>,
+}
+
+pub(super) fn files(session: &Session, language: Format) -> [(&'static str, String); 2] {
+    let steps = steps(session);
+    let first_fault = steps.iter().position(|step| matches!(step.kind, Some(Statement::Fault(_))));
+    let (before, after) = steps.split_at(first_fault.unwrap_or(steps.len()));
+    let mut script = comment(
+        "#",
+        "The cluster of a Kafka Terrarium session before its first fault: `terrarium gateway cluster.terra`.",
+    );
+    if session.outside().next().is_some() {
+        script += &comment("#", "Not exported: what real clients sent through the gateway.");
+    }
+    script.extend(
+        before
+            .iter()
+            .map(|step| step.left_out.map_or(format!("{}\n", step.text), |why| left_out("#", &step.text, why))),
+    );
+    let (name, template, indent, mark, call) = match language {
+        Format::Python => {
+            ("test_session.py", include_str!("templates/test_session.py.txt"), "            ", "#", "command(@)")
+        }
+        Format::Java => {
+            ("SessionTest.java", include_str!("templates/SessionTest.java.txt"), "            ", "//", "command(@);")
+        }
+        Format::Go => ("session_test.go", include_str!("templates/session_test.go.txt"), "\t", "//", "command(@)"),
+        _ => ("session.test.mjs", include_str!("templates/session.test.mjs.txt"), "  ", "//", "await command(@);"),
+    };
+    let mark = format!("{indent}{mark}");
+    let line = |text: &str| format!("{indent}{}\n", call.replace('@', &Json::from(text).to_string()));
+    let mut commands = String::new();
+    let expects_error =
+        |index: usize| after.get(index).is_some_and(|it| matches!(it.kind, Some(Statement::ExpectError(_))));
+    for (index, step) in after.iter().enumerate() {
+        let fails =
+            (expects_error(index) || expects_error(index + 1)).then_some("a test's commands must not be refused");
+        commands += &match step.left_out.or(fails).or_else(|| why_not_typed(step.kind.as_ref()?)) {
+            // Java reads `\u` in a comment, too.
+            Some(why) => left_out(&mark, &step.text.replace("\\u", "\\ u"), why),
+            None => line(&step.text),
+        };
+    }
+    if !session.world().laws_hold() {
+        commands +=
+            &comment(&mark, "In the session a promise of Kafka's was broken, so this test fails until that is mended.");
+    }
+    commands += &line("expect laws hold");
+    let test = template.replace("@SEED@", &session.seed().to_string()).replace("@COMMANDS@\n", &commands);
+    [(name, test), ("cluster.terra", script)]
+}
+
+/// Why a command of a script cannot be given to a gateway that runs, if it cannot.
+fn why_not_typed(kind: &Statement) -> Option<&'static str> {
+    match kind {
+        Statement::ExpectOutput(_) | Statement::ExpectOutputMatches(_) => {
+            Some("a tool's output is in the answer to its command")
+        }
+        Statement::Tool(tool) if tool.reads_input() && tool.stdin.is_none() => Some("it would wait for a keyboard"),
+        Statement::Tool(tool) if tool.tool.ends_with("-consumer") => {
+            let ends =
+                tool.args.iter().any(|word| word.starts_with("--max-messages") || word.starts_with("--timeout-ms"));
+            (!ends).then_some("it would run until Ctrl+C")
+        }
+        _ => None,
+    }
+}
+
+/// The session as one script. That runs once, to see what of it fails now that typed commands are its lines.
+fn steps(session: &Session) -> Vec<Step> {
+    let mut steps: Vec<Step> = Vec::new();
+    let mut lines = Recorded::with_checks(session).lines;
+    // Where a script names no network, the gateway takes a faster one than the session had.
+    if !session.script().stated.network {
+        match lines.iter_mut().find_map(|line| Some((line.trim_start().strip_prefix("cluster")?.to_owned(), line))) {
+            Some((rest, line)) => *line = format!("cluster --network teaching{rest}"),
+            None => lines.insert(0, "cluster --network teaching".into()),
+        }
+    }
+    if !session.script().spec.has_listeners() {
+        lines.iter_mut().for_each(|line| *line = at_any_port(line));
+    }
+    let mut is_running = false;
+    for text in lines {
+        let kind = Line::parse(&text).ok().map(|line| line.kind);
+        let left_out =
+            match kind.as_ref().map(|kind| if let Statement::At { then, .. } = kind { &then.kind } else { kind }) {
+                Some(Statement::Change(Command::Broker(_))) if is_running => {
+                    Some("a gateway has no port for a broker that joins")
+                }
+                Some(Statement::Fault(Fault::Drop(_) | Fault::Delay(..))) => {
+                    Some("messages have other numbers in each run")
+                }
+                Some(Statement::Break(_)) => Some("a test does not stop"),
+                _ => None,
+            };
+        is_running |= !matches!(kind, None | Some(Statement::Change(Command::Broker(_) | Command::Controller(_))));
+        steps.push(Step { text, kind, left_out });
+    }
+    // Each run leaves out at least one more line, or is the last.
+    while leave_out_what_fails(&mut steps, session.seed()) {}
+    steps
+}
+
+/// A line that finds the brokers at whatever ports the gateway gets. For a tool, a container's name stands for the cluster.
+fn at_any_port(line: &str) -> String {
+    let pattern = |text: &str| regex_lite::Regex::new(text).expect("the pattern is right");
+    if line.contains("kafka-") {
+        let servers =
+            pattern(r#"(--bootstrap-server[ =]+|bootstrap\.servers=)["']?(localhost|127\.0\.0\.1):[\w.,:-]+["']?"#);
+        return servers.replace_all(line, "${1}kafka:9092").into_owned();
+    }
+    pattern(r" --(producer|consumer)-property[ =]bootstrap\.servers=\S+").replace_all(line, "").into_owned()
+}
+
+/// Runs the steps as a script, and marks those that fail. Whether it stopped before its end.
+fn leave_out_what_fails(steps: &mut [Step], seed: u64) -> bool {
+    let (mut script, mut first_lines) = (String::new(), Vec::new());
+    for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.left_out.is_none()) {
+        first_lines.push((script.lines().count() as u32 + 1, index));
+        script += &format!("{}\n", step.text);
+    }
+    let mut mark = |line: u32, why: &'static str| {
+        let found = first_lines.iter().rfind(|(first, _)| *first <= line);
+        found.map(|(_, index)| steps[*index].left_out = Some(why)).is_some()
+    };
+    let mut session = match Session::start(&script, seed) {
+        Ok(session) => session,
+        Err(error) => return mark(error.line, "a script cannot have it"),
+    };
+    while !session.run_lines(4_096) {
+        session.take_trace();
+    }
+    for output in session.outputs().iter().filter(|output| matches!(output.said, Said::Failed(_))) {
+        mark(output.at.line, "it does not hold when the session is done again");
+    }
+    session.stopped().is_some_and(|error| mark(error.line, "it is refused when the session is done again"))
+}

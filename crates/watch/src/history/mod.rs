@@ -1,0 +1,9 @@
+//! A session that is being watched: it advances in frames, and can go back in time.
+
+mod judging;
+mod playback;
+mod watch;
+
+pub use judging::Judging;
+pub use playback::Playback;
+pub use watch::{Replay, Replayed, Unwatched, Watch};

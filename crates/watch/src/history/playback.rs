@@ -1,0 +1,89 @@
+//! A session and its picture in one thread: what the page and its worker do together, without a browser, for measurements and
+//! tests. Its worker is always quick enough.
+
+use super::watch::Watch;
+use crate::base::SimTime;
+use crate::script::Error;
+use crate::session::Session;
+use terrarium_model::playback::{Goal, Player};
+
+/// The time between two frames of a screen, in milliseconds.
+const FRAME_MS: f64 = 1_000.0 / 60.0;
+
+/// See the module.
+#[derive(Clone, Debug)]
+pub struct Playback {
+    watch: Watch,
+    player: Player,
+}
+
+impl Playback {
+    /// Begins to play where a script ends.
+    ///
+    /// # Errors
+    /// What is wrong with the script.
+    pub fn open(script: &str, seed: u64) -> Result<Self, Error> {
+        let (watch, history) = Watch::start(Session::start(script, seed)?);
+        let hop = watch.session().world().spec().network.typical_hop();
+        let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
+        player.recall(watch.recent(), history);
+        player.play();
+        Ok(Self { watch, player })
+    }
+
+    /// The picture.
+    pub fn player(&self) -> &Player {
+        &self.player
+    }
+
+    /// The picture, to choose how it runs.
+    pub fn player_mut(&mut self) -> &mut Player {
+        &mut self.player
+    }
+
+    /// Shows the next frame.
+    pub fn frame(&mut self) {
+        let Some(to) = self.player.tick(FRAME_MS) else { return };
+        self.watch.begin_stretch();
+        let (mut frames, mut arrived) = (Vec::new(), false);
+        while !arrived {
+            let (frame, there) = self.watch.go_on(to);
+            frames.extend(frame);
+            arrived = there;
+        }
+        self.player.receive(frames, self.watch.position(), self.watch.tip(), true);
+    }
+
+    /// Goes to another moment of history.
+    pub fn go_to(&mut self, at: SimTime) {
+        self.seek(Goal::Time(at));
+    }
+
+    fn seek(&mut self, goal: Goal) {
+        self.player.hold();
+        self.watch.seek(goal);
+        while self.watch.is_seeking() {
+            self.watch.seek_on(1_000).into_iter().for_each(|sought| self.player.jump(sought));
+        }
+    }
+
+    /// Does what somebody types while the picture plays.
+    ///
+    /// # Errors
+    /// Why it cannot be done.
+    pub fn command(&mut self, line: &str) -> Result<(), Error> {
+        self.seek(Goal::Unseen(SimTime(self.player.now() as u64)));
+        let (_, frame, _) = self.watch.command(line, false)?;
+        self.player.receive(frame.into_iter().collect(), self.watch.position(), self.watch.tip(), true);
+        Ok(())
+    }
+
+    /// Plays until something is seen, for at most so many seconds. Gives how many it took.
+    pub fn seconds_until(&mut self, most: f64, seen: impl Fn(&Player) -> bool) -> f64 {
+        let begun = self.player.played_ms();
+        while !seen(&self.player) && self.player.played_ms() < begun + most * 1e3 {
+            self.frame();
+        }
+        (self.player.played_ms() - begun) / 1e3
+    }
+}

@@ -1,0 +1,223 @@
+//! Watching a session, and going back and forth in it.
+
+use super::*;
+use crate::base::SortedMap;
+use terrarium_model::link::Question;
+use terrarium_model::playback::Player;
+
+const STORY: &str = "\
+cluster --brokers 3 --controllers 1 --network teaching
+kafka-topics.sh --create --topic orders --partitions 2 --replication-factor 3 --config min.insync.replicas=2
+producer p1 --topic orders --rate 20/s --keys uniform:7 --producer-property acks=all
+consumer c1 --topic orders --consumer-property auto.offset.reset=earliest
+run 2s
+";
+
+fn start() -> Watch {
+    Watch::start(Session::start(STORY, 3).expect("a script")).0
+}
+
+/// Plays on for so many seconds; what was seen at each step.
+fn play(watch: &mut Watch, seconds: f64) -> SortedMap<u64, (Position, Scene)> {
+    let to = watch.session.world().now() + SimDuration((seconds * 1e6) as u64);
+    let mut seen = SortedMap::new();
+    loop {
+        let (frame, arrived) = watch.advance(to);
+        if let Some(frame) = frame {
+            seen.insert(frame.position.steps, (frame.position, watch.scene().clone()));
+        }
+        if arrived {
+            return seen;
+        }
+    }
+}
+
+fn go(watch: &mut Watch, goal: Goal) -> Sought {
+    watch.seek(goal);
+    loop {
+        if let Some(sought) = watch.seek_on(100) {
+            return sought;
+        }
+    }
+}
+
+fn type_line(watch: &mut Watch, line: &str) {
+    watch.command(line, false).expect("it can be done");
+}
+
+#[test]
+fn every_moment_is_found_again_and_the_same_history_follows() {
+    let mut watch = start();
+    let mut seen = play(&mut watch, 3.0);
+    type_line(&mut watch, "crash broker 2");
+    seen.extend(play(&mut watch, 14.0));
+    type_line(&mut watch, "start broker 2");
+    seen.extend(play(&mut watch, 3.0));
+    let end = watch.position();
+    let mut picture = Player::new(watch.scene().clone(), end, watch.session.world().spec().network.typical_hop());
+    for (steps, (position, scene)) in seen.iter().step_by(97) {
+        let sought = go(&mut watch, Goal::Steps(*steps));
+        assert_eq!((watch.position(), watch.tip(), sought.tip), (*position, Some(end), Some(end)));
+        picture.jump(sought);
+        // The ghosts of cut records, and how far a process that is gone had come, are known only to whoever saw it.
+        let same = |scene: &Scene| {
+            let mut same = Scene { cuts: SortedMap::new(), ..scene.clone() };
+            for (id, broker) in same.brokers.iter_mut() {
+                if !scene.broker_process(*id).is_up() {
+                    (broker.metadata_offset, broker.phase) = Default::default();
+                }
+            }
+            same
+        };
+        assert_eq!(same(watch.scene()), same(scene), "{steps}");
+        assert_eq!(same(picture.scene()), same(scene), "{steps}");
+    }
+    go(&mut watch, Goal::Time(SimTime(4_000_000)));
+    assert_eq!(watch.session.world().now(), SimTime(4_000_000));
+    assert!(watch.session.is_following());
+    assert_eq!(watch.whole().log().len(), 2, "a save has it all");
+    play(&mut watch, (end.at.0 - 4_000_000) as f64 / 1e6);
+    assert_eq!((watch.position(), watch.tip()), (end, None));
+    assert_eq!(go(&mut watch, Goal::Time(SimTime(u64::MAX))).tip, None, "there is nothing behind the end");
+}
+
+#[test]
+fn the_past_is_changed_only_when_that_is_asked_for() {
+    let mut watch = start();
+    play(&mut watch, 1.0);
+    type_line(&mut watch, "crash broker 2");
+    play(&mut watch, 12.0);
+    let end = watch.position();
+    go(&mut watch, Goal::Time(SimTime(end.at.0 - 12_500_000)));
+    let here = watch.position();
+    let refused = watch.command("crash broker 3", false).expect_err("it is the past");
+    assert!(refused.message.contains("the past"), "{}", refused.message);
+    let (reply, ..) = watch.command("show time()", false).expect("looking changes nothing");
+    assert!(matches!(reply, Reply::Said(_)));
+    assert_eq!((watch.position(), watch.tip()), (here, Some(end)));
+    let (_, _, left) = watch.command("crash broker 3", true).expect("it was asked for");
+    assert_eq!((left, watch.tip()), (Some(here.events), None));
+    play(&mut watch, 13.0);
+    let lines: Vec<&str> = watch.session.log().iter().map(|typed| typed.line.as_str()).collect();
+    assert_eq!(lines, ["crash broker 3"]);
+    assert!(watch.scene().broker_process(2).is_up() && !watch.scene().broker_process(3).is_up());
+}
+
+#[test]
+fn a_command_is_undone_as_if_it_had_never_been_given_and_done_again() {
+    let mut watch = start();
+    play(&mut watch, 1.0);
+    let before = watch.position();
+    type_line(&mut watch, "crash broker 2");
+    play(&mut watch, 1.0);
+    let end = watch.position();
+    assert_eq!(watch.undoable(), Undoable { undo: Some("crash broker 2".into()), redo: None });
+    let sought = go(&mut watch, Goal::Undo);
+    assert_eq!((sought.undone, watch.position(), watch.tip()), (Some(before.events), before, None));
+    assert_eq!(watch.undoable(), Undoable { undo: None, redo: Some("crash broker 2".into()) });
+    watch.seek(Goal::Undo);
+    assert!(!watch.is_seeking(), "nothing is left to undo");
+    go(&mut watch, Goal::Redo);
+    assert_eq!(watch.position(), end);
+    go(&mut watch, Goal::Undo);
+    play(&mut watch, 1.0);
+    assert!(watch.scene().broker_process(2).is_up());
+    type_line(&mut watch, "crash broker 3");
+    assert_eq!(watch.undoable().redo, None, "another history has no way back");
+}
+
+#[test]
+fn what_nobody_saw_is_no_history_but_what_was_known_stays() {
+    let mut watch = start();
+    let from = watch.session.world().now();
+    watch.begin_stretch();
+    play(&mut watch, 1.0);
+    let half = SimTime(from.0 + 500_000);
+    let sought = go(&mut watch, Goal::Unseen(half));
+    assert_eq!((sought.tip, watch.tip(), watch.session.world().now()), (None, None, half));
+    type_line(&mut watch, "crash broker 2");
+    let known = watch.position();
+    go(&mut watch, Goal::Time(from));
+    watch.begin_stretch();
+    play(&mut watch, 1.0);
+    assert_eq!(watch.tip(), None, "computed beyond its end");
+    go(&mut watch, Goal::Unseen(SimTime(from.0 + 100_000)));
+    assert!(watch.tip().is_some_and(|tip| tip.steps >= known.steps), "the command is still to come");
+    assert_eq!(watch.whole().log().len(), 1);
+}
+
+#[test]
+fn a_loaded_session_knows_its_whole_history() {
+    let (mut watch, begun) = Watch::start(Session::start(STORY, 3).expect("a script"));
+    play(&mut watch, 1.0);
+    type_line(&mut watch, "crash broker 2");
+    play(&mut watch, 12.0);
+    let mut replay = Replay::new(&watch.whole().to_save()).expect("a save");
+    let (mut loaded, history) = loop {
+        match replay.go_on(500).expect("the same history") {
+            Replayed::Whole(whole) => break *whole,
+            Replayed::Part(permille) => assert!(permille <= 1_000),
+        }
+    };
+    assert_eq!(loaded.position(), watch.position());
+    assert!(history.marks.len() > begun.marks.len() && history.marks.iter().any(|m| m.text == "crash broker 2"));
+    assert!(history.processes.iter().any(|(broker, change)| (*broker, change.up) == (2, false)));
+    go(&mut loaded, Goal::Time(SimTime(1_000_000)));
+    go(&mut watch, Goal::Time(SimTime(1_000_000)));
+    assert_eq!(loaded.position(), watch.position());
+}
+
+#[test]
+fn a_question_about_the_picture_is_answered_from_its_moment() {
+    let mut watch = start();
+    play(&mut watch, 1.0);
+    type_line(&mut watch, "crash broker 2");
+    watch.begin_stretch();
+    let tp = crate::base::TopicPartition::new("orders", 0);
+    let from = terrarium_model::inspector::From::Latest;
+    let question = Question::Records(terrarium_model::inspector::Query { tp, from, filter: String::new() });
+    let moment = |watch: &Watch| watch.session.world().now();
+    let (then, there) = (moment(&watch), watch.answer(&question));
+    play(&mut watch, 0.5);
+    let (later, then_there) = (moment(&watch), watch.answer(&question));
+    play(&mut watch, 14.0);
+    assert_ne!(watch.answer(&question), there);
+    for (at, answer) in [(then, &there), (later, &then_there), (then, &there)] {
+        assert_eq!(watch.answer(&Question::At(at, Box::new(question.clone()))), *answer);
+    }
+    let end = watch.position();
+    assert_eq!(watch.answer(&Question::At(end.at, Box::new(question.clone()))), watch.answer(&question));
+    assert_eq!(watch.position(), end, "asking changes nothing");
+}
+
+#[test]
+fn strides_tell_the_same_history_in_fewer_frames() {
+    let mut steps = start();
+    type_line(&mut steps, "crash broker 2");
+    let mut strides = steps.clone();
+    let to = steps.session.world().now() + SimDuration::from_secs(12);
+    let all = |next: &mut dyn FnMut() -> (Option<Frame>, bool)| {
+        let mut frames = Vec::new();
+        loop {
+            let (frame, arrived) = next();
+            frames.extend(frame);
+            if arrived {
+                return frames;
+            }
+        }
+    };
+    let fine = all(&mut || steps.advance(to));
+    let coarse = all(&mut || strides.stride(to));
+    assert_eq!(steps.position(), strides.position());
+    assert_eq!(steps.scene(), strides.scene());
+    assert!(coarse.len() * 2 < fine.len(), "{} and {}", coarse.len(), fine.len());
+    let marks = |frames: &[Frame]| frames.iter().flat_map(|f| f.chapter.marks.clone()).collect::<Vec<_>>();
+    assert_eq!(marks(&fine), marks(&coarse));
+    let sent = |frames: &[Frame]| frames.iter().flat_map(|f| &f.sent).map(|packet| packet.id).collect::<Vec<_>>();
+    assert_eq!(sent(&fine), sent(&coarse));
+    let news = |frames: &[Frame]| frames.iter().filter_map(|f| Some((f.position.at, f.news?))).collect::<Vec<_>>();
+    let told = |frames: &[Frame]| {
+        news(frames).into_iter().filter(|(_, news)| matches!(news, terrarium_model::playback::News::Mark(_)))
+    };
+    assert!(told(&fine).eq(told(&coarse)), "what changes the story ends a frame");
+}

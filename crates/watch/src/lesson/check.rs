@@ -1,0 +1,299 @@
+//! The rules of a lesson.
+//!
+//! 1. Its script runs without a failure, and exactly one option of the bet holds, on every seed.
+//! 2. Each option that does not hold answers the belief behind it, and holds under its own `with`.
+//! 3. The run takes at most twelve seconds on screen.
+//! 4. A task is not solved at the beginning, and its solution solves it. Each slip ends where it says.
+//! 5. Terms exist, and the texts fit a phone.
+//! 6. All this is so with other names, too: see `names`.
+
+use super::read::{Choice, Lesson, Task};
+use super::rehearse::Rehearsal;
+use super::text::Text;
+use crate::base::{SimDuration, SimTime, nearest};
+use crate::history::Playback;
+use crate::script::{Error, Position, Reply, Said};
+use crate::session::Session;
+use terrarium_model::lesson::{Draft, Found};
+use terrarium_model::presentation::Subject;
+use terrarium_model::terms::{term, terms};
+
+/// What needs no number of seeds to be sure is tried on so many.
+const FEW: u64 = 3;
+
+/// A run takes at most so many seconds on screen.
+const SCREEN: f64 = 12.0;
+
+/// How long a tool may take to answer.
+const PATIENCE: SimDuration = SimDuration::from_secs(120);
+
+/// How many letters each kind of text may have, so that it fits a phone.
+const TITLE: usize = 60;
+
+const QUESTION: usize = 110;
+
+const ANSWER: usize = 46;
+
+const REASON: usize = 90;
+
+const BUTTON: usize = 28;
+
+const PARAGRAPH: usize = 260;
+
+/// Reads a lesson and checks it with the seeds from 1 to `seeds`.
+///
+/// # Errors
+/// All that is wrong with it.
+pub fn check(text: &str, seeds: u64) -> Result<Lesson, Vec<Found>> {
+    let lesson = Lesson::parse(text).map_err(|error| vec![Found { error, seed: None }])?;
+    let mut checking = Checking::new(text, seeds);
+    while checking.go_on() {}
+    if checking.found.is_empty() { Ok(lesson) } else { Err(checking.found) }
+}
+
+/// A check that goes on seed by seed, for whoever cannot wait for all of it.
+pub struct Checking {
+    text: String,
+    seeds: u64,
+    /// How many seeds are done.
+    pub done: u64,
+    /// What is wrong.
+    pub found: Vec<Found>,
+}
+
+impl Checking {
+    /// Begins with all that needs no run.
+    pub fn new(text: &str, seeds: u64) -> Self {
+        let draft = Draft::read(text);
+        let missing = draft.missing().into_iter().map(|(field, message)| Error::new(draft.place_of(field), message));
+        let named = (1..=FEW).filter_map(|seed| Lesson::named(text, seed).ok());
+        let first_wrong = named.map(|lesson| lesson.words()).find(|wrong| !wrong.is_empty()).unwrap_or_default();
+        let found = missing.chain(first_wrong).map(|error| Found { error, seed: None }).collect();
+        Self { text: text.to_owned(), seeds: seeds.max(1), done: 0, found }
+    }
+
+    /// Checks the next seed; whether there is another one.
+    pub fn go_on(&mut self) -> bool {
+        self.done += 1;
+        let seed = self.done;
+        // With its names: so a page shows it.
+        let named = Lesson::named(&self.text, seed);
+        let wrong = named.map_or_else(|error| vec![error], |named| named.check_run(seed, seed <= FEW));
+        // The others would say the same again.
+        let is_over = !wrong.is_empty() || seed >= self.seeds;
+        self.found.extend(wrong.into_iter().map(|error| Found { error, seed: Some(seed) }));
+        !is_over
+    }
+}
+
+impl Lesson {
+    /// What is wrong with its words.
+    fn words(&self) -> Vec<Error> {
+        let start = Position { line: 1, column: 1 };
+        let mut out = Vec::new();
+        let names = self.heading.terms.iter().map(|term| (term, start));
+        for (name, at) in names.chain(self.marks.iter().map(|(term, text)| (term, text.at))) {
+            if term(name).is_none() {
+                let known: Vec<&str> = terms().iter().map(|term| term.name).collect();
+                let near = nearest(name, &known).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
+                out.push(Error::new(at, format!("there is no term `{name}`{near}")));
+            }
+        }
+        let mut fits = |text: &Text, most: usize, what: &str| {
+            let letters = text.plain().chars().count();
+            if letters > most {
+                out.push(Error::new(text.at, format!("{what} of {letters} letters; a phone has room for {most}")));
+            }
+        };
+        fits(&self.question, QUESTION, "a question");
+        fits(&self.deed, BUTTON, "a button");
+        fits(&self.look, QUESTION, "a question");
+        fits(&self.outcome, QUESTION, "an outcome");
+        for choice in &self.choices {
+            fits(&choice.answer, ANSWER, "an answer");
+            fits(&choice.reason, REASON, "a reason");
+            choice.reply.iter().for_each(|text| fits(text, PARAGRAPH, "a paragraph"));
+        }
+        let paragraphs = self.text.iter().chain(&self.watch).chain(&self.explanation);
+        paragraphs.chain(self.marks.iter().map(|(_, text)| text)).for_each(|text| fits(text, PARAGRAPH, "a paragraph"));
+        for task in &self.tasks {
+            fits(&task.goal, QUESTION, "a goal");
+            task.hints.iter().for_each(|hint| fits(hint, PARAGRAPH, "a hint"));
+        }
+        if self.heading.title.chars().count() > TITLE {
+            out.push(Error::new(start, format!("a title longer than {TITLE} letters")));
+        }
+        if self.choices.len() > 4 {
+            out.push(Error::new(self.question.at, format!("{} options; a bet has two to four", self.choices.len())));
+        }
+        out
+    }
+
+    /// What is wrong with it that needs no other run than this one.
+    pub(super) fn look_over(&self, run: &Rehearsal) -> Vec<Error> {
+        let mut out = self.words();
+        out.extend(self.one_holds(&run.session));
+        out.extend(self.tasks.iter().flat_map(|task| task.check_start(&run.session)));
+        out
+    }
+
+    /// What is wrong with its run. `all`: whether the other endings and the tasks are tried, too.
+    fn check_run(&self, seed: u64, all: bool) -> Vec<Error> {
+        let run = match self.rehearse(seed) {
+            Ok(run) => run,
+            Err(error) => return vec![error],
+        };
+        if let Some(failure) = run.failure() {
+            return vec![failure];
+        }
+        let mut out: Vec<Error> = self.one_holds(&run.session).into_iter().collect();
+        let told = match self.told(&run, seed) {
+            Ok(told) => told,
+            Err(error) => {
+                out.push(error);
+                return out;
+            }
+        };
+        if told.causes.is_empty() {
+            out.push(Error::new(self.outcome.at, format!("nothing is known of why {} came so", self.chain)));
+        }
+        if !all || !out.is_empty() {
+            return out;
+        }
+        let others = self.choices.iter().zip(&told.choices).filter(|(_, told)| !told.holds);
+        out.extend(others.filter_map(|(choice, _)| self.check_other(choice, seed).err()));
+        out.extend(self.check_screen(seed, (told.moments.bet, told.moments.end), &told.moments.pauses));
+        out.extend(self.tasks.iter().flat_map(|task| task.check(&run.session)));
+        out
+    }
+
+    /// Exactly one option holds.
+    fn one_holds(&self, session: &Session) -> Option<Error> {
+        let world = session.world();
+        let holding = self.choices.iter().filter(|choice| choice.holds.holds(world)).count();
+        if holding == 1 {
+            return None;
+        }
+        let findings: Vec<String> = self.choices.iter().map(|choice| choice.holds.findings(world)).collect();
+        let what = if holding == 0 { "no option came true".to_owned() } else { format!("{holding} options came true") };
+        let message = format!("{what}, and exactly one must: {}", findings.join("; "));
+        Some(Error::new(self.question.at, message))
+    }
+
+    /// An option that does not hold answers its belief, and holds elsewhere.
+    fn check_other(&self, choice: &Choice, seed: u64) -> Result<(), Error> {
+        let at = choice.answer.at;
+        if choice.reply.is_empty() {
+            return Err(Error::new(
+                at,
+                "this option does not hold, and nothing answers who bet on it; `>` below it does",
+            ));
+        }
+        if choice.elsewhere.is_empty() {
+            let message = "no `with` says where this option would hold; an option that never does is no option";
+            return Err(Error::new(at, message));
+        }
+        let other = self.changed(&choice.elsewhere)?.rehearse(seed)?;
+        if let Some(error) = other.session.stopped() {
+            return Err(Error::new(choice.elsewhere[0].at, format!("the script stops with it: {error}")));
+        }
+        if !choice.holds.holds(other.session.world()) {
+            let findings = choice.holds.findings(other.session.world());
+            let message = format!("the option does not hold with it, either: {findings}");
+            return Err(Error::new(choice.elsewhere[0].at, message));
+        }
+        self.one_holds(&other.session).map_or(Ok(()), |error| Err(Error::new(choice.elsewhere[0].at, error.message)))
+    }
+
+    /// How long the run takes on screen.
+    fn check_screen(&self, seed: u64, (bet, end): (SimTime, SimTime), pauses: &[(SimTime, SimTime)]) -> Option<Error> {
+        let seconds = self.seconds_on_screen(seed, (bet, end), pauses);
+        let message = format!("the run takes {seconds:.1} s on screen; at most {SCREEN} s");
+        (seconds > SCREEN).then(|| Error::new(Position { line: self.act, column: 1 }, message))
+    }
+
+    /// How many seconds of the reader's pass from the bet to the end.
+    fn seconds_on_screen(&self, seed: u64, (bet, end): (SimTime, SimTime), pauses: &[(SimTime, SimTime)]) -> f64 {
+        let mut playback = Playback::open(&self.script, seed).expect("it has run before");
+        playback.go_to(bet);
+        playback.player_mut().let_pass(pauses);
+        playback.player_mut().show_only_records(matches!(self.heading.stage, Subject::Topic(_)));
+        playback.seconds_until(SCREEN * 5.0, |player| player.now() >= end.0 as f64)
+    }
+}
+
+impl Task {
+    /// What is wrong with it before anybody does anything.
+    fn check_start(&self, start: &Session) -> Vec<Error> {
+        let mut out = Vec::new();
+        if self.reached.holds(start.world()) {
+            out.push(Error::new(self.reached.at, "the goal is reached before anybody does anything"));
+        }
+        if self.solution.is_empty() {
+            out.push(Error::new(self.goal.at, "the task has no `solution`"));
+        }
+        out
+    }
+
+    fn check(&self, start: &Session) -> Vec<Error> {
+        let mut out = self.check_start(start);
+        match after(start, &self.solution) {
+            Err(message) => out.push(Error::new(self.goal.at, format!("the solution fails: {message}"))),
+            Ok(end) if !self.reached.holds(end.world()) => {
+                let findings = self.reached.findings(end.world());
+                out.push(Error::new(self.goal.at, format!("the solution does not reach the goal: {findings}")));
+            }
+            Ok(_) => {}
+        }
+        for slip in &self.slips {
+            match after(start, &slip.lines) {
+                Err(message) => out.push(Error::new(slip.ends.at, format!("the slip's lines fail: {message}"))),
+                Ok(end) if !slip.ends.holds(end.world()) || self.reached.holds(end.world()) => {
+                    let findings = slip.ends.findings(end.world());
+                    out.push(Error::new(slip.ends.at, format!("the slip ends elsewhere: {findings}")));
+                }
+                Ok(_) => {}
+            }
+        }
+        out
+    }
+}
+
+/// A session after somebody typed some lines, one after the other.
+fn after(start: &Session, lines: &[String]) -> Result<Session, String> {
+    let mut session = start.clone();
+    for line in lines {
+        match answer(&mut session, line).map_err(|error| format!("`{line}`: {}", error.message))? {
+            Some(Said::Failed(message) | Said::Refused(message)) => return Err(format!("`{line}`: {message}")),
+            Some(Said::Tool(tool)) if tool.exit != 0 => return Err(format!("`{line}`: {}", tool.reason())),
+            _ => {}
+        }
+    }
+    Ok(session)
+}
+
+/// Does a line that somebody types, and lets time pass until it has its answer, if it has one. A tool that goes on until
+/// somebody stops it is stopped.
+///
+/// # Errors
+/// Why it cannot be done.
+pub fn answer(session: &mut Session, line: &str) -> Result<Option<Said>, Error> {
+    let origin = match session.command(line)? {
+        Reply::Done => return Ok(None),
+        Reply::Said(said) => return Ok(Some(said)),
+        Reply::Waits(origin) => origin,
+    };
+    let said = |session: &Session| {
+        session.outputs().iter().find(|output| output.origin == origin).map(|output| output.said.clone())
+    };
+    let wait = |session: &mut Session| {
+        let until = session.world().now() + PATIENCE;
+        while said(session).is_none() && !session.advance_within(until, 1) {}
+        said(session)
+    };
+    if let Some(said) = wait(session) {
+        return Ok(Some(said));
+    }
+    session.command("interrupt")?;
+    Ok(wait(session))
+}

@@ -1,0 +1,152 @@
+//! Where another option would be right: changes of a lesson's script, tried one after the other.
+//!
+//! Every option needs such a change (`with … for …`), and whoever writes a lesson need not know one: the settings that people
+//! get wrong are few, and a command can be left out.
+
+use super::read::{Change, Lesson};
+use super::rehearse::Begun;
+use crate::branches::Track;
+use crate::compare::Pair;
+use crate::history::{Unwatched, Watch};
+use crate::script::Position;
+use terrarium_model::compare::{Comparison, Side};
+use terrarium_model::lesson::{Elsewhere, LEFT_OUT};
+use terrarium_model::scene::Tone;
+
+/// Settings that may be otherwise, as a script has them.
+const OTHERWISE: [(&str, &[&str]); 9] = [
+    ("acks=1", &["acks=all"]),
+    ("acks=0", &["acks=all", "acks=1"]),
+    ("acks=all", &["acks=1", "acks=0"]),
+    ("auto.offset.reset=earliest", &["auto.offset.reset=latest"]),
+    ("auto.offset.reset=latest", &["auto.offset.reset=earliest"]),
+    ("min.insync.replicas=1", &["min.insync.replicas=2"]),
+    ("min.insync.replicas=2", &["min.insync.replicas=1", "min.insync.replicas=3"]),
+    ("--replication-factor 3", &["--replication-factor 1"]),
+    ("--partitions 1", &["--partitions 2"]),
+];
+
+/// What can be said to a client that says nothing of it.
+const MORE: [(&str, &str, &str); 4] = [
+    ("producer ", "acks=", "acks=1"),
+    ("producer ", "acks=", "acks=0"),
+    ("producer ", "delivery.timeout.ms=", "delivery.timeout.ms=8000 --producer-property request.timeout.ms=5000"),
+    ("consumer ", "auto.offset.reset=", "auto.offset.reset=earliest"),
+];
+
+/// A search for such changes.
+pub struct Search {
+    lesson: Lesson,
+    /// What is still to be tried: old and new.
+    left: Vec<(String, String)>,
+    /// How many there were.
+    all: usize,
+    /// What has been found.
+    pub found: Vec<Elsewhere>,
+}
+
+impl Search {
+    /// Begins to search for a lesson.
+    pub fn new(lesson: Lesson) -> Self {
+        let mut left = changes(&lesson);
+        left.reverse();
+        Self { all: left.len(), left, lesson, found: Vec::new() }
+    }
+
+    /// How much is done, in thousandths.
+    pub fn permille(&self) -> u16 {
+        ((self.all - self.left.len()) * 1_000 / self.all.max(1)) as u16
+    }
+
+    /// Tries the next change; whether there was one.
+    pub fn go_on(&mut self) -> bool {
+        let Some((old, new)) = self.left.pop() else { return false };
+        let at = Position { line: 1, column: 1 };
+        let change = Change { at, new: new.clone(), old: old.clone(), says: None };
+        let other = self.lesson.changed(&[change]).and_then(|lesson| lesson.rehearse(1));
+        if let Some(run) = other.ok().filter(|run| run.failure().is_none()) {
+            let world = run.session.world();
+            let options = self.lesson.choices.iter().enumerate();
+            let holding: Vec<usize> = options.filter(|(_, it)| it.holds.holds(world)).map(|(n, _)| n).collect();
+            if let [option] = holding[..] {
+                self.found.push(Elsewhere { option, old, new });
+            }
+        }
+        true
+    }
+}
+
+impl Lesson {
+    /// The lesson's run beside the one in which `option` holds. Each ends where its script does: there the bet is decided.
+    ///
+    /// # Errors
+    /// Why there is no such run, in a sentence.
+    pub fn beside(&self, option: usize, seed: u64) -> Result<Pair, String> {
+        let none = || "This lesson has no cluster in which that answer is right.".to_owned();
+        let choice = self.choices.get(option).filter(|choice| !choice.elsewhere.is_empty()).ok_or_else(none)?;
+        let Begun { told, watched, .. } = self.begin(seed).map_err(|error| error.to_string())?;
+        let mut history = Unwatched::default();
+        let other =
+            self.changed(&choice.elsewhere).and_then(|it| it.run(seed, |run, events| history.take_in(run, events)));
+        let other = other.ok().filter(|run| choice.holds.holds(run.session.world())).ok_or_else(none)?;
+        let tracks = [Track::new(watched), Track::new(Watch::after(other.session, history))];
+        let (bet, held) = (&told.choices[option], told.choices.iter().find(|it| it.holds));
+        let results = [held.map(|it| (it.answer.clone(), Tone::Quiet)), Some((bet.answer.clone(), Tone::Plain))];
+        let sides = [0, 1].map(|n| Side {
+            name: ["lesson", "your bet"][n].into(),
+            change: changed_words(&choice.elsewhere, n),
+            value: String::new(),
+            result: results[n].clone(),
+            end: tracks[n].end(),
+        });
+        let (from, end) = (told.moments.begin.min(other.moments.begin), sides[0].end.max(sides[1].end));
+        let comparison = Comparison {
+            sentence: "In this cluster you would have been right.".into(),
+            detail: bet.elsewhere.clone().unwrap_or_default(),
+            sides,
+            contrasts: Vec::new(),
+            subject: Some(told.stage),
+            producer: None,
+            from,
+            fork: from,
+            start: end,
+            end,
+        };
+        Ok(Pair::of_runs(tracks, comparison))
+    }
+}
+
+/// What the old script (side 0) or the new one has at the places that change. What is only added to needs no words.
+fn changed_words(changes: &[Change], side: usize) -> String {
+    let words = |change: &Change| {
+        let [own, other] = if side == 0 { [&change.old, &change.new] } else { [&change.new, &change.old] };
+        let is_nothing = own == LEFT_OUT || own.starts_with('#') || other.starts_with(&format!("{own} --"));
+        let own = own.strip_prefix(other.as_str()).filter(|more| more.starts_with(" --")).unwrap_or(own);
+        let is_noise = |word: &&str| word.ends_with("-property") || matches!(*word, "--config" | "--set");
+        (!is_nothing).then(|| own.split_whitespace().filter(|word| !is_noise(word)).collect::<Vec<_>>().join(" "))
+    };
+    changes.iter().filter_map(words).collect::<Vec<_>>().join("; ")
+}
+
+/// What can be otherwise in a script, what teaches most first.
+fn changes(lesson: &Lesson) -> Vec<(String, String)> {
+    let mut out: Vec<(String, String)> = Vec::new();
+    let (script, act) = (&lesson.script, lesson.act as usize);
+    for (old, others) in OTHERWISE.iter().filter(|(old, _)| script.contains(old)) {
+        out.extend(others.iter().map(|new| ((*old).to_owned(), (*new).to_owned())));
+    }
+    // Between quotes there can be no quote, and no second line.
+    let lines = || script.lines().enumerate().filter(|(_, line)| !line.contains(['"', '\\']) && !line.contains("<<"));
+    for (verb, known, more) in MORE {
+        let clients = lines().filter(|(_, line)| line.starts_with(verb) && !line.contains(known));
+        out.extend(clients.map(|(_, line)| (line.to_owned(), format!("{line} --{}-property {more}", verb.trim()))));
+    }
+    for (_, line) in lines().filter(|(n, line)| *n >= act && !line.trim().is_empty() && !line.starts_with('#')) {
+        match line.strip_prefix("run ") {
+            Some(_) => out.extend(["run 100ms", "run 60s"].map(|new| (line.to_owned(), new.to_owned()))),
+            None => out.push((line.to_owned(), LEFT_OUT.to_owned())),
+        }
+    }
+    out.retain(|(old, new)| old != new);
+    out
+}

@@ -1,0 +1,179 @@
+//! Making a lesson: the run of a draft, what it offers, and what is still wrong.
+
+use super::offers::offers;
+use super::read::Lesson;
+use super::rehearse::Rehearsal;
+use crate::base::Sort;
+use crate::history::{Unwatched, Watch};
+use terrarium_model::lesson::{Draft, Field, Made, Told, Wrong};
+use terrarium_model::timeline::Chapter;
+
+/// On how many seeds a draft is run to know what is always so.
+const RUNS: u64 = 3;
+
+/// See the module.
+pub struct Making {
+    lesson: Lesson,
+    runs: Vec<Rehearsal>,
+}
+
+impl Making {
+    /// Runs a draft; also gives what is to be watched.
+    ///
+    /// # Errors
+    /// Why it does not run.
+    pub fn run(text: &str) -> Result<(Self, (Watch, Chapter)), Wrong> {
+        let draft = Draft::read(text).filled();
+        let begun = Lesson::parse(&draft.text()).and_then(|lesson| {
+            let mut history = Unwatched::default();
+            let run = lesson.run(1, |session, events| history.take_in(session, events))?;
+            run.failure().map_or(Ok(()), Err)?;
+            let watched = Watch::after(run.session.clone(), history);
+            Ok((Self { lesson, runs: vec![run] }, watched))
+        });
+        begun.map_err(|error| draft.wrong(error, None))
+    }
+
+    /// Whether the script of another text is the same.
+    pub fn is_of(&self, text: &str) -> bool {
+        let other = Lesson::parse(&Draft::read(text).filled().text());
+        other.is_ok_and(|other| commands(&other) == commands(&self.lesson))
+    }
+
+    /// Runs it on one more seed, to know what is always so; whether it did.
+    pub fn run_more(&mut self) -> bool {
+        let seed = self.runs.len() as u64 + 1;
+        let run = (seed <= RUNS).then(|| self.lesson.rehearse(seed));
+        match run {
+            Some(Ok(run)) if run.failure().is_none() => self.runs.push(run),
+            _ => return false,
+        }
+        true
+    }
+
+    /// What there is to know of a text whose script this is; and the lesson as the run has it, if it can be told.
+    pub fn look(&self, text: &str) -> (Made, Option<Told>) {
+        let (draft, run) = (Draft::read(text), &self.runs[0]);
+        let worlds: Vec<_> = self.runs.iter().map(|run| run.session.world()).collect();
+        let filled = draft.filled();
+        let mut made = Made { offers: offers(&run.causes, &worlds), ..Made::default() };
+        let missing = draft.missing().into_iter();
+        made.wrong = missing.map(|(field, message)| Wrong { field: Some(field), message, seed: None }).collect();
+        let lesson = match Lesson::parse(&filled.text()) {
+            Ok(lesson) => lesson,
+            Err(error) => {
+                made.wrong.push(filled.wrong(error, None));
+                return (made, None);
+            }
+        };
+        let holds = lesson.choices.iter().map(|choice| choice.holds.holds(run.session.world()));
+        made.holds = holds.enumerate().map(|(n, holds)| (draft.get(Field::Holds(n)), holds)).collect();
+        made.wrong.extend(draft.unanswered(&made.holds));
+        // What is missing is not wrong, too.
+        let found = lesson.look_over(run).into_iter().map(|error| filled.wrong(error, None));
+        let known: Vec<Option<Field>> = made.wrong.iter().map(|wrong| wrong.field).collect();
+        made.wrong.extend(found.filter(|wrong| wrong.field.is_none() || !known.contains(&wrong.field)));
+        made.wrong.order_by_key(|wrong| wrong.field.map(|field| draft.order_of(field)));
+        match lesson.told(run, 1) {
+            Ok(told) => (made, Some(told)),
+            Err(error) => {
+                made.wrong.push(filled.wrong(error, None));
+                (made, None)
+            }
+        }
+    }
+}
+
+/// The commands of a lesson: where they stand does not matter.
+fn commands(lesson: &Lesson) -> Vec<&str> {
+    lesson.script.lines().filter(|line| !line.is_empty()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::check::check;
+    use super::super::elsewhere::Search;
+    use super::super::recorded::lesson_of;
+    use super::*;
+    use crate::base::SimDuration;
+    use crate::session::Session;
+    use terrarium_model::lesson::Phase;
+
+    const SCRIPT: &str = "> # The leader dies\ncluster --brokers 3 --controllers 1 --network teaching\n\
+        kafka-topics.sh --create --topic orders --replica-assignment 1:2:3\n\
+        producer checkout --topic orders --producer-property acks=1\nrun 2s\n";
+
+    /// A leader dies with an order that Kafka had confirmed.
+    fn session() -> Session {
+        let mut session = Session::start(SCRIPT, 5).expect("a script");
+        session.run_lines(u64::MAX);
+        let typed = [
+            (1, "send checkout key=alice value=tea"),
+            (2, "cut broker 1 broker 2"),
+            (1, "cut broker 1 broker 3"),
+            (1, "send checkout key=bob value=milk"),
+            (2, "crash broker 1"),
+            (15, "start broker 1"),
+        ];
+        for (after, line) in typed {
+            session.advance_to(session.world().now() + SimDuration::from_secs(after));
+            session.command(line).expect("it can be done");
+        }
+        session.advance_to(session.world().now() + SimDuration::from_secs(4));
+        session
+    }
+
+    /// What the page does for somebody who fills in its form.
+    #[test]
+    fn a_session_becomes_a_lesson_that_keeps_every_rule() {
+        let mut draft = Draft::read(&lesson_of(&session(), None).expect("it can be one"));
+        let crash = draft.commands().iter().position(|(_, line)| line == "crash broker 1").expect("it was done");
+        draft.begin(Phase::Act, crash);
+        let (making, _) = Making::run(&draft.text()).expect("it runs");
+        let (made, told) = making.look(&draft.text());
+        assert!(told.is_some());
+        assert!(made.wrong.iter().any(|wrong| wrong.message == "When is B right?"), "{:?}", made.wrong);
+        let fact = |words: &str| {
+            let fact = made.offers.facts.iter().find(|fact| fact.words == words);
+            fact.unwrap_or_else(|| panic!("{words}: {:?}", made.offers.facts)).predicate.clone()
+        };
+        for (field, text) in [
+            (Field::Title, "Can Kafka lose an order?"),
+            (Field::Text, "Three brokers keep the orders. Brokers 2 and 3 cannot reach broker 1."),
+            (Field::Question, "Broker 1 crashes. What happens to the order from bob?"),
+            (Field::Answer(0), "It is lost"),
+            (Field::Reason(0), "Only broker 1 had it."),
+            (Field::Holds(0), &fact("`orders-0` lost a record that Kafka had confirmed")),
+            (Field::Answer(1), "It is safe"),
+            (Field::Reason(1), "Kafka has confirmed it."),
+            (Field::Holds(1), &fact("`orders-0` has every record that Kafka had confirmed")),
+            (Field::Reply(1), "Kafka had confirmed it when only the leader had it."),
+            (Field::Deed, "Crash broker 1"),
+            (Field::Watch, "Broker 1 crashes"),
+            (Field::Look, "What happened to the order?"),
+            (Field::Outcome, "The order is lost"),
+            (Field::Chain, &made.offers.chains[0].1),
+        ] {
+            draft.set(field, text);
+        }
+        let (made, _) = making.look(&draft.text());
+        let missing: Vec<&str> = made.wrong.iter().map(|wrong| &*wrong.message).collect();
+        assert_eq!(missing, ["Where would B be right?"]);
+        let mut search = Search::new(Lesson::parse(&draft.text()).expect("it is one"));
+        while search.go_on() {}
+        let found = search.found.iter().find(|it| it.option == 1).expect("there is a change");
+        draft.set(Field::New(1), &found.new);
+        draft.set(Field::Old(1), &found.old);
+        assert_eq!(making.look(&draft.text()).0.wrong, []);
+        assert!(making.is_of(&draft.text()));
+        let found = check(&draft.text(), 4).err().unwrap_or_default();
+        assert_eq!(draft.found(found), [], "{}", draft.text());
+    }
+
+    #[test]
+    fn a_script_that_does_not_run_leads_to_its_commands() {
+        let text = lesson_of(&session(), None).expect("it can be one").replace("crash broker 1", "crash broker 7");
+        let wrong = Making::run(&text).err().expect("there is no such broker");
+        assert_eq!(wrong.field, Some(Field::Commands), "{wrong:?}");
+    }
+}

@@ -1,0 +1,194 @@
+//! The run of a lesson: it decides the bet and gives its texts their numbers.
+
+use super::read::{Choice, Lesson, Task};
+use super::text::Text;
+use crate::base::{SimDuration, SimTime};
+use crate::history::{Unwatched, Watch};
+use crate::script::{Error, Output, Position, Said, Statement};
+use crate::session::Session;
+use crate::sim::{TraceEvent, World};
+use crate::why::Causes;
+use terrarium_model::lesson::{Moments, Told, ToldChoice, ToldTask, ToldTool};
+use terrarium_model::timeline::Chapter;
+
+/// At most so much of the set-up is seen.
+const SEEN: SimDuration = SimDuration::from_secs(8);
+
+/// A run that takes longer in the cluster's time has no end.
+const LONGEST: SimTime = SimTime(30 * 86_400 * 1_000_000);
+
+/// A lesson that has been run.
+pub(super) struct Rehearsal {
+    /// The session when it was over.
+    pub(crate) session: Session,
+    /// The world at the bet.
+    pub(crate) before: Session,
+    pub(crate) causes: Causes,
+    pub(crate) moments: Moments,
+}
+
+/// A lesson that begins.
+pub struct Begun {
+    /// The lesson as its run has it.
+    pub told: Told,
+    /// The run to be watched, at its end, and its whole history.
+    pub watched: (Watch, Chapter),
+    /// The session at the bet, for who wants to look around first. What is done to it is done to nothing else.
+    pub at_bet: Session,
+}
+
+impl Lesson {
+    /// Runs the lesson once, to be told and to be watched.
+    ///
+    /// # Errors
+    /// What of the lesson does not work with this seed, and where.
+    pub fn begin(&self, seed: u64) -> Result<Begun, Error> {
+        let mut history = Unwatched::default();
+        let run = self.run(seed, |session, events| history.take_in(session, events))?;
+        if let Some(failure) = run.failure() {
+            return Err(failure);
+        }
+        let told = self.told(&run, seed)?;
+        let mut at_bet = run.before;
+        at_bet.end_script();
+        Ok(Begun { told, watched: Watch::after(run.session, history), at_bet })
+    }
+
+    /// The lesson as a run with this seed has it.
+    ///
+    /// # Errors
+    /// What of the lesson does not work with it, and where.
+    pub fn tell(&self, seed: u64) -> Result<Told, Error> {
+        let run = self.rehearse(seed)?;
+        if let Some(failure) = run.failure() {
+            return Err(failure);
+        }
+        self.told(&run, seed)
+    }
+
+    /// Runs the script to its end.
+    pub(super) fn rehearse(&self, seed: u64) -> Result<Rehearsal, Error> {
+        self.run(seed, |_, _| {})
+    }
+
+    /// The same, and `hear` gets what each turn did.
+    pub(super) fn run(&self, seed: u64, mut hear: impl FnMut(&Session, Vec<TraceEvent>)) -> Result<Rehearsal, Error> {
+        let mut session = Session::start(&self.script, seed)?;
+        hear(&session, Vec::new());
+        let lines = session.script().lines.clone();
+        let act = lines.iter().position(|line| line.at.line == self.act).expect("it stands in the script");
+        let (mut causes, mut moments) = (Causes::default(), Moments::default());
+        let (mut before, mut done) = (None, 0);
+        while !session.is_done() && session.stopped().is_none() && session.world().now() < LONGEST {
+            session.advance_within(LONGEST, 1);
+            let events = session.take_trace();
+            events.iter().for_each(|event| causes.hear(event));
+            hear(&session, events);
+            let (now, next) = (session.world().now(), session.next_line());
+            if next == done {
+                continue;
+            }
+            done = next;
+            match lines[next - 1].kind {
+                _ if next == act => moments.begin = now,
+                _ if next == act + 1 => {
+                    (moments.bet, before) = (now, Some(session.clone()));
+                    moments.begin = moments.begin.max(SimTime(now.0.saturating_sub(SEEN.0)));
+                }
+                Statement::Run(span) if next > act + 1 => moments.pauses.push((now, now + span)),
+                _ => {}
+            }
+        }
+        moments.end = session.world().now();
+        let before = before.unwrap_or_else(|| session.clone());
+        Ok(Rehearsal { session, before, causes, moments })
+    }
+
+    /// The lesson as a run of it has it.
+    pub(super) fn told(&self, run: &Rehearsal, seed: u64) -> Result<Told, Error> {
+        let (now, then) = (run.before.world(), run.session.world());
+        let all = |texts: &[Text], world: &World| texts.iter().map(|text| text.tell(world)).collect::<Result<_, _>>();
+        let marks =
+            self.marks.iter().map(|(term, text)| Ok((term.clone(), text.tell(now)?))).collect::<Result<_, _>>()?;
+        let why = run.causes.explain(&self.chain, then);
+        let causes = why.map(|why| why.causes).unwrap_or_default();
+        Ok(Told {
+            id: self.heading.id.clone(),
+            title: self.heading.title.clone(),
+            seed,
+            stage: self.heading.stage.clone(),
+            has_zookeeper: now.spec().has_zookeeper(),
+            text: all(&self.text, now)?,
+            marks,
+            question: self.question.tell(now)?,
+            asks_why: self.asks_why(),
+            choices: self.choices.iter().map(|choice| choice.told(now, then)).collect::<Result<_, _>>()?,
+            deed: self.deed.tell(now)?,
+            watch: all(&self.watch, now)?,
+            tools: run.session.outputs().iter().filter(|output| output.at.line > self.act).filter_map(tool).collect(),
+            look: self.look.tell(then)?,
+            outcome: self.outcome.tell(then)?,
+            figure: self.figure.as_ref().map(|figure| figure.tell(then)).transpose()?,
+            causes,
+            explanation: all(&self.explanation, then)?,
+            tasks: self.tasks.iter().map(|task| task.told(then)).collect::<Result<_, _>>()?,
+            moments: run.moments.clone(),
+        })
+    }
+}
+
+/// What a tool of Kafka's said.
+fn tool(output: &Output) -> Option<ToldTool> {
+    let Said::Tool(tool) = &output.said else { return None };
+    Some(ToldTool { at: output.time, line: output.text.to_string(), said: tool.said().trim().to_owned() })
+}
+
+impl Rehearsal {
+    /// What went wrong in it.
+    pub(super) fn failure(&self) -> Option<Error> {
+        if let Some(error) = self.session.stopped() {
+            return Some(error.clone());
+        }
+        let failed = self.session.outputs().iter().find_map(|output| match &output.said {
+            Said::Failed(message) => Some(Error::new(output.at, message.clone())),
+            _ => None,
+        });
+        let endless = || {
+            let message = "the script has no end within 30 days of the cluster's time";
+            (!self.session.is_done()).then(|| Error::new(Position { line: 1, column: 1 }, message))
+        };
+        failed.or_else(endless)
+    }
+}
+
+impl Choice {
+    fn told(&self, now: &World, then: &World) -> Result<ToldChoice, Error> {
+        let elsewhere = self.elsewhere.iter().find_map(|change| change.says.clone());
+        Ok(ToldChoice {
+            answer: self.answer.tell(now)?,
+            reason: self.reason.tell(now)?,
+            reply: self.reply.iter().map(|text| text.tell(then)).collect::<Result<_, _>>()?,
+            elsewhere,
+            holds_elsewhere: !self.elsewhere.is_empty(),
+            holds: self.holds.holds(then),
+        })
+    }
+}
+
+impl Task {
+    fn told(&self, then: &World) -> Result<ToldTask, Error> {
+        let slip = |slip: &super::read::Slip| {
+            let text = slip.text.iter().map(|text| text.tell(then)).collect::<Result<Vec<_>, _>>()?;
+            Ok((slip.ends.text.clone(), text.join(" ")))
+        };
+        Ok(ToldTask {
+            goal: self.goal.tell(then)?,
+            stage: self.stage.clone(),
+            predicate: self.reached.text.clone(),
+            offers: self.offers.clone(),
+            hints: self.hints.iter().map(|hint| hint.tell(then)).collect::<Result<_, _>>()?,
+            slips: self.slips.iter().map(slip).collect::<Result<_, _>>()?,
+            solution: self.solution.clone(),
+        })
+    }
+}

@@ -1,0 +1,153 @@
+use super::check::{answer, check};
+use super::read::Lesson;
+use super::rehearse::Begun;
+use crate::script::Said;
+use crate::tests::course::{lesson, lessons, text_of};
+use terrarium_model::lesson::SEEDS;
+use terrarium_model::playback::Goal;
+use terrarium_model::presentation::Hall;
+use terrarium_model::timeline::Chronicle;
+
+/// How many seeds the default test tier checks each lesson on.
+const FEW_SEEDS: u64 = 3;
+
+// These are split in halves so that two cores can share them.
+#[test]
+fn even_lessons_keep_their_rules() {
+    check_half(0, FEW_SEEDS);
+}
+
+#[test]
+fn odd_lessons_keep_their_rules() {
+    check_half(1, FEW_SEEDS);
+}
+
+mod full_tier {
+    use super::check_half;
+    use terrarium_model::lesson::SEEDS;
+
+    #[test]
+    fn even_lessons_keep_their_rules_on_every_seed() {
+        check_half(0, SEEDS);
+    }
+
+    #[test]
+    fn odd_lessons_keep_their_rules_on_every_seed() {
+        check_half(1, SEEDS);
+    }
+}
+
+fn check_half(first: usize, seeds: u64) {
+    lessons().iter().skip(first).step_by(2).for_each(|lesson| keeps_its_rules(lesson, seeds));
+}
+
+fn keeps_its_rules(lesson: &Lesson, seeds: u64) {
+    let id = &lesson.heading.id;
+    let found = check(text_of(id).expect("it has a text"), seeds).err().unwrap_or_default();
+    let found: Vec<String> = found.iter().map(|found| format!("{} (seed {:?})", found.error, found.seed)).collect();
+    assert!(found.is_empty(), "lesson {id}:\n{}", found.join("\n"));
+}
+
+#[test]
+fn a_lesson_that_repairs_a_cluster_asks_why_it_is_sick() {
+    let sick = |lesson: &&Lesson| {
+        lesson.heading.module() == Some(12) || ["11.1", "11.2"].contains(&lesson.heading.id.as_str())
+    };
+    let others: Vec<&str> =
+        lessons().iter().filter(|it| sick(it) != it.asks_why()).map(|it| it.heading.id.as_str()).collect();
+    assert!(others.is_empty(), "{others:?}");
+}
+
+#[test]
+fn before_the_bet_only_tools_tell_the_cause() {
+    let lesson = lesson("12.3").expect("it is there");
+    let Begun { told, watched: (mut watch, _), mut at_bet } = lesson.begin(1).expect("it runs");
+    assert_eq!(Ok(&told), lesson.tell(1).as_ref(), "it is one and the same run");
+    assert_eq!(watch.position().at, told.moments.end);
+    assert!(told.tools[0].said.contains("min.insync.replicas=3"), "{:?}", told.tools);
+    watch.seek(Goal::Time(told.moments.bet));
+    while watch.seek_on(1_000).is_none() {}
+    let now = told.moments.bet.0 as f64;
+    let picture = |hall: &Hall| hall.said();
+    let after = picture(&Hall::new(&told.stage, watch.scene(), &[], &[], now));
+    assert!(after.contains("Broker 1: leader, too few copies: no writes"), "{after}");
+    let before = picture(&Hall::from_outside(&told.stage, watch.scene()));
+    assert_eq!(before, "Broker 1. Broker 2. Broker 3. checkout gave up 1 record");
+    // Who looks around has a cluster of their own, in which the run does not begin.
+    let mut ask = |line: &str| answer(&mut at_bet, line).expect("it can be done");
+    assert!(matches!(ask("kafka-topics.sh --describe"), Some(Said::Tool(tool)) if tool.stdout.contains("Isr: 1,2")));
+    assert_eq!(ask("run 300s"), None);
+    assert!(matches!(ask("show failed(checkout)"), Some(Said::Value(value)) if value.to_string() == "1"));
+}
+
+#[test]
+fn a_run_is_a_few_still_pictures_for_who_wants_little_to_move() {
+    let Begun { told, watched: (watch, history), .. } = lesson("6.1").expect("it is there").begin(1).expect("it runs");
+    let mut chronicle = Chronicle::default();
+    chronicle.hear(history);
+    let stills = told.moments.stills(&chronicle);
+    let seconds: Vec<u64> = stills.iter().map(|at| at.since(told.moments.bet).0 / 1_000_000).collect();
+    assert_eq!(seconds.len(), 4, "the crash, half of the wait, the new leader, the write: {seconds:?}");
+    assert!(seconds[0] < 1 && seconds[1] > 2 && seconds[2] > 2 * seconds[1] - 2, "{seconds:?}");
+    assert!(stills[3] > stills[2] && watch.position().at >= stills[3]);
+}
+
+fn error(text: &str) -> String {
+    Lesson::parse(text).expect_err("it is wrong").to_string()
+}
+
+/// A lesson with nothing wrong in it.
+fn good() -> String {
+    text_of("1.1").expect("it is there").to_owned()
+}
+
+#[test]
+fn what_is_wrong_is_said_with_its_line() {
+    assert!(error("").starts_with("1:1: the lesson ends without `lesson`"), "{}", error(""));
+    let text = good().replace("run 60s", "rnu 60s");
+    let line = text.lines().position(|line| line == "rnu 60s").expect("it is there") + 1;
+    assert_eq!(error(&text), format!("{line}:1: unknown command `rnu`; did you mean `run`?"));
+    let text = good().replace("{delivered(billing)}", "{deliverd(billing)}");
+    assert!(error(&text).contains("unknown function `deliverd`; did you mean `delivered`?"), "{}", error(&text));
+    let text = good().replace("--chain received(billing)", "--chain received");
+    assert!(error(&text).contains("`received` is nothing that has causes"), "{}", error(&text));
+    let text = good().replace("act \"", "act ");
+    assert!(error(&text).contains("between quotes"), "{}", error(&text));
+}
+
+#[test]
+fn a_lesson_that_has_become_untrue_is_found() {
+    let wrong = |text: &str| {
+        let found = check(text, 1).expect_err("it is wrong");
+        found.iter().map(|found| found.error.message.clone()).collect::<Vec<_>>().join("\n")
+    };
+    let never = good().replace("--if delivered(billing) = 1", "--if delivered(billing) = 7");
+    assert!(wrong(&never).contains("no option came true, and exactly one must"), "{}", wrong(&never));
+    let straw = good().replace("with \"auto.offset.reset=latest\"", "with \"auto.offset.reset=earliest\"");
+    assert!(wrong(&straw).contains("the option does not hold with it, either"), "{}", wrong(&straw));
+    let solved = good().replace(
+        "task \"`billing` gets a second order\" --if delivered(billing) = 2",
+        "task \"x\" --if delivered(billing) = 1",
+    );
+    assert!(wrong(&solved).contains("the goal is reached before anybody does anything"), "{}", wrong(&solved));
+}
+
+#[test]
+fn any_text_is_read_or_refused() {
+    let mut rng = crate::base::Rng::stream(7, "lessons");
+    let lines: Vec<String> = good().lines().map(str::to_owned).collect();
+    for _ in 0..600 {
+        let mut text = lines.clone();
+        for _ in 0..=rng.below(3) {
+            let at = rng.below(text.len() as u64) as usize;
+            match rng.below(4) {
+                0 => drop(text.remove(at)),
+                1 => text.insert(at, lines[rng.below(lines.len() as u64) as usize].clone()),
+                2 => text[at] = text[at].chars().take(rng.below(40) as usize).collect(),
+                _ => text[at] = text[at].replacen(['"', '{', '<', ' '], "", 1),
+            }
+        }
+        // It must come to an end without a fault, whatever it says.
+        let _ = Lesson::parse(&text.join("\n"));
+    }
+}

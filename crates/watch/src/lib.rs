@@ -1,0 +1,23 @@
+//! Watches a simulated world and turns it into the plain data of the `model` crate.
+//!
+//! This code runs in the worker and in the command line, never on the page's thread. It reads the trace and the machines'
+//! state, and changes a world only through commands.
+
+pub mod branches;
+pub mod compare;
+pub mod export;
+pub mod history;
+pub mod lesson;
+pub mod narrate;
+pub mod observe;
+pub mod queries;
+#[cfg(test)]
+mod tests;
+pub mod why;
+
+use terrarium_base as base;
+use terrarium_clients::client;
+use terrarium_protocol::{machine, wire};
+use terrarium_server::{broker, cluster, quorum, server, storage, zookeeper};
+use terrarium_sim::{check, import, script, session, sim};
+use terrarium_tools::tools;

@@ -1,0 +1,309 @@
+//! Turns events into the marks and spans of the timeline.
+
+use super::Before;
+use super::groups::member_client;
+use super::registry::schema_event;
+use super::{halt_text, name};
+use crate::base::{SimTime, TopicPartition};
+use crate::check::{LOSS_LAW, LawReport};
+use crate::machine::LogStartMove;
+use crate::machine::reasons::Halt;
+use crate::machine::{Assigned, Fact, RegistryFact, TransactionCall, ZooKeeperFact};
+use crate::script::{self, Fault, Named, Node, Statement};
+use crate::sim::{TraceEvent, TraceKind, World};
+use std::sync::Arc;
+use terrarium_model::scene::{BROKERS_ZNODE, Move, PartitionView, Role, Scene, ZnodeChange};
+use terrarium_model::stage::Selection;
+use terrarium_model::timeline::MarkDetail;
+use terrarium_model::timeline::{Assignment, Chapter, Leadership, Line, Mark, MarkKind, ProcessChange, Write};
+
+/// Whether an event may have a place in a chapter.
+pub fn is_marked(event: &TraceEvent) -> bool {
+    match &event.kind {
+        TraceKind::Commanded { .. } | TraceKind::Started { .. } | TraceKind::Exited => true,
+        TraceKind::Fact(Fact::ZooKeeper(fact)) => zookeeper_kind(fact).is_some(),
+        TraceKind::Fact(fact) => matches!(
+            fact,
+            Fact::PartitionChanged { .. }
+                | Fact::BrokerFenced { .. }
+                | Fact::BrokerUnfenced { .. }
+                | Fact::ControllerActive { .. }
+                | Fact::Truncated { .. }
+                | Fact::LogCleaned { .. }
+                | Fact::GroupRebalancing { .. }
+                | Fact::GroupAssigned { .. }
+                | Fact::GroupTargeted { .. }
+                | Fact::GroupEmpty { .. }
+                | Fact::Registry(_)
+                | Fact::FatalFault { .. }
+                | Fact::LogDirFailed { .. }
+                | Fact::TransactionCalled { .. }
+                | Fact::TransactionTimedOut { .. }
+                | Fact::ProducerFenced { .. }
+                | Fact::SegmentsDeleted { .. }
+                | Fact::LogStartMoved { .. }
+        ),
+        _ => false,
+    }
+}
+
+/// Puts an event down; `line` is its sentence, `before` are the partitions that it changes, as they were.
+pub fn mark_event(chapter: &mut Chapter, event: &TraceEvent, line: Option<&Line>, scene: &Scene, before: &Before) {
+    let broker = |host: Option<crate::base::HostId>| match scene.hosts.get(&host?.0)?.role {
+        Role::Broker(id) => Some(id),
+        _ => None,
+    };
+    match &event.kind {
+        TraceKind::Started { .. } | TraceKind::Exited => {
+            let up = matches!(event.kind, TraceKind::Started { .. });
+            let change = ProcessChange { id: event.id, at: event.at, up };
+            chapter.processes.extend(broker(event.host).map(|id| (id, change)));
+        }
+        TraceKind::Fact(fact @ Fact::PartitionChanged { partition, leader, leader_epoch, replicas, .. }) => {
+            let after = changed_partition(fact).expect("it is one");
+            let configured = scene.topics.get(&partition.topic).map_or(1, |t| t.min_isr);
+            let health = after.health(configured.min(replicas.len().max(1) as i32));
+            let leadership = Leadership { id: event.id, at: event.at, leader: *leader, epoch: *leader_epoch, health };
+            chapter.leaderships.push((partition.clone(), leadership));
+        }
+        TraceKind::Fact(Fact::Acknowledged { .. }) => chapter.writes.extend(write_of(event)),
+        TraceKind::Fact(fact) => chapter.assignments.extend(assignment(event, fact)),
+        _ => {}
+    }
+    if let (Some(kind), Some(line)) = (kind(event, before), line) {
+        let text = match &event.kind {
+            TraceKind::Commanded { line } => line.to_string(),
+            _ => line.text.clone(),
+        };
+        let about = about(event, broker(event.host));
+        chapter.marks.push(Mark {
+            id: event.id,
+            at: event.at,
+            kind,
+            text,
+            about,
+            detail: detail(event, scene).unwrap_or_default(),
+        });
+    }
+}
+
+/// Puts a law down that was broken at `at`.
+pub fn mark_breach(chapter: &mut Chapter, law: &LawReport, at: SimTime) {
+    if let Some(breach) = &law.breach {
+        let text = format!("{} is broken: {}", law.title, breach.what);
+        let detail = MarkDetail::Broken { guarantee: law.title.to_string(), what: breach.what.clone() };
+        chapter.marks.push(Mark { id: breach.event, at, kind: MarkKind::Broken, text, about: None, detail });
+    }
+}
+
+/// Adds a mark for a guarantee that just broke in `world`. A mark is written once, while the count of a loss can still
+/// grow, so the mark for a loss gives only its position and its cause.
+pub(crate) fn mark_breach_in(chapter: &mut Chapter, law: &LawReport, world: &World) {
+    let Some(loss) = world.losses().first().filter(|_| law.name == LOSS_LAW && law.breach.is_some()) else {
+        return mark_breach(chapter, law, world.now());
+    };
+    let text = format!("{} is broken: {}", law.title, loss.without_count());
+    let about = Some(Selection::Partition(loss.partition.clone()));
+    let detail = MarkDetail::Broken { guarantee: law.title.to_string(), what: loss.without_count() };
+    chapter.marks.push(Mark { id: loss.event, at: world.now(), kind: MarkKind::Broken, text, about, detail });
+}
+
+/// A partition as a fact has it.
+pub(crate) fn changed_partition(fact: &Fact) -> Option<PartitionView> {
+    let Fact::PartitionChanged { leader, leader_epoch, partition_epoch, replicas, isr, elr, adding, removing, .. } =
+        fact
+    else {
+        return None;
+    };
+    Some(PartitionView {
+        leader: *leader,
+        leader_epoch: *leader_epoch,
+        partition_epoch: *partition_epoch,
+        replicas: replicas.clone(),
+        isr: isr.clone(),
+        elr: elr.clone(),
+        adding: adding.clone(),
+        removing: removing.clone(),
+        ..PartitionView::default()
+    })
+}
+
+fn kind(event: &TraceEvent, before: &Before) -> Option<MarkKind> {
+    Some(match &event.kind {
+        TraceKind::Commanded { line } => command_kind(line),
+        TraceKind::Fact(Fact::BrokerFenced { .. }) => MarkKind::Fenced,
+        TraceKind::Fact(Fact::BrokerUnfenced { .. }) => MarkKind::Unfenced,
+        TraceKind::Fact(Fact::ControllerActive { .. }) => MarkKind::Controller,
+        TraceKind::Fact(Fact::ZooKeeper(fact)) => zookeeper_kind(fact)?,
+        TraceKind::Fact(Fact::Truncated { .. }) => MarkKind::Cut,
+        TraceKind::Fact(Fact::LogCleaned { partition, records: (before, after), .. }) => {
+            // Coordinators' logs are compacted all the time.
+            (after < before && !terrarium_model::scene::is_system_topic(&partition.topic))
+                .then_some(MarkKind::Compacted)?
+        }
+        TraceKind::Fact(Fact::GroupRebalancing { .. }) => MarkKind::Rebalance,
+        TraceKind::Fact(Fact::GroupAssigned { .. } | Fact::GroupTargeted { .. }) => MarkKind::Assigned,
+        TraceKind::Fact(Fact::Registry(fact)) => match fact {
+            RegistryFact::Registered { .. } => MarkKind::Registered,
+            RegistryFact::Refused { .. } | RegistryFact::NotDeserialized { .. } => MarkKind::WrongSchema,
+            // A producer with a workload may fail many times a second.
+            RegistryFact::NotSerialized { .. } | RegistryFact::Loaded { .. } | RegistryFact::LevelSet { .. } => {
+                return None;
+            }
+        },
+        TraceKind::Fact(Fact::FatalFault { .. }) => MarkKind::Halted,
+        TraceKind::Fact(Fact::LogDirFailed { .. }) => MarkKind::LogDirFailed,
+        TraceKind::Fact(Fact::TransactionCalled { call: TransactionCall::SendOffsets, .. }) => return None,
+        TraceKind::Fact(Fact::TransactionCalled { .. }) => MarkKind::Transaction,
+        TraceKind::Fact(Fact::TransactionTimedOut { .. }) => MarkKind::TransactionTimedOut,
+        TraceKind::Fact(Fact::ProducerFenced { .. }) => MarkKind::ProducerFenced,
+        TraceKind::Fact(Fact::SegmentsDeleted { .. } | Fact::LogStartMoved { .. }) => MarkKind::Dropped,
+        TraceKind::Fact(fact @ Fact::PartitionChanged { partition, leader, leader_epoch, isr, recovering, .. }) => {
+            let before = before.get(partition)?;
+            let moved = changed_partition(fact).and_then(|after| after.moved_since(before));
+            match leader {
+                None if before.leader.is_some() => MarkKind::NoLeader,
+                _ if moved == Some(Move::Begins) => MarkKind::Moving,
+                _ if moved.is_some() => MarkKind::Moved,
+                Some(_) if before.leader != *leader && *recovering => MarkKind::UncleanElection,
+                Some(_) if before.leader_epoch != *leader_epoch && before.leader != *leader => MarkKind::Election,
+                _ if isr.len() < before.isr.len() => MarkKind::IsrShrinks,
+                _ if isr.len() > before.isr.len() => MarkKind::IsrGrows,
+                _ => return None,
+            }
+        }
+        _ => return None,
+    })
+}
+
+/// A broker's znode is to ZooKeeper mode what fencing is to KRaft.
+fn zookeeper_kind(fact: &ZooKeeperFact) -> Option<MarkKind> {
+    Some(match (fact, registration(fact)) {
+        (ZooKeeperFact::Elected { .. }, _) => MarkKind::ZooKeeperLeader,
+        (_, Some((_, true))) => MarkKind::Unfenced,
+        (_, Some((_, false))) => MarkKind::Fenced,
+        (_, None) => return None,
+    })
+}
+
+/// What an event happened to; `broker` is the one at which it did.
+fn about(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
+    let TraceKind::Fact(fact) = &event.kind else { return None };
+    Some(match fact {
+        Fact::BrokerFenced { broker } | Fact::BrokerUnfenced { broker } => Selection::Broker(*broker),
+        Fact::PartitionChanged { partition, .. }
+        | Fact::SegmentsDeleted { partition, .. }
+        | Fact::LogStartMoved { partition, .. } => Selection::Partition(partition.clone()),
+        Fact::Truncated { partition, .. } | Fact::LogCleaned { partition, .. } => {
+            Selection::Replica(partition.clone(), broker?)
+        }
+        Fact::GroupRebalancing { group, .. }
+        | Fact::GroupAssigned { group, .. }
+        | Fact::GroupTargeted { group, .. } => Selection::Group(group.clone()),
+        Fact::ZooKeeper(fact) => Selection::Broker(registration(fact)?.0),
+        Fact::FatalFault { .. } | Fact::LogDirFailed { .. } => Selection::Broker(broker?),
+        Fact::TransactionCalled { .. } | Fact::ProducerFenced { .. } | Fact::Registry(_) => {
+            Selection::Client(event.host?.0)
+        }
+        _ => return None,
+    })
+}
+
+/// What a fact tells of what a group's members have.
+fn assignment(event: &TraceEvent, fact: &Fact) -> Option<(Arc<str>, Assignment)> {
+    let (group, assigned) = match fact {
+        Fact::GroupRebalancing { group, .. } => (group, None),
+        Fact::GroupEmpty { group, .. } => (group, Some(Vec::new())),
+        Fact::GroupAssigned { group, assignment, .. } | Fact::GroupTargeted { group, assignment, .. } => {
+            let of = |to: &Assigned| (member_client(&to.member).into(), to.partitions.clone());
+            (group, Some(assignment.iter().map(of).collect()))
+        }
+        _ => return None,
+    };
+    Some((group.clone(), Assignment { id: event.id, at: event.at, assigned }))
+}
+
+/// What kind of thing a command is, by its verb.
+fn command_kind(line: &str) -> MarkKind {
+    match line.split_whitespace().next().unwrap_or_default() {
+        "crash" | "power-loss" => MarkKind::Crash,
+        "start" | "heal" | "resume" | "repair" | "replace" => MarkKind::Repair,
+        "stop" | "pause" | "cut" | "slow" | "reset" | "drop" | "delay" | "skew" | "fail" | "fill" => MarkKind::Fault,
+        _ => MarkKind::Command,
+    }
+}
+
+/// The write that an event tells of.
+pub fn write_of(event: &TraceEvent) -> Option<(TopicPartition, Write)> {
+    let TraceKind::Fact(Fact::Acknowledged { partition, records, acks, .. }) = &event.kind else { return None };
+    let told = *acks != 0 && !terrarium_model::scene::is_system_topic(&partition.topic);
+    let write = Write { id: event.id, at: event.at, producer: event.host?.0, records: *records };
+    told.then(|| (partition.clone(), write))
+}
+
+/// The broker whose znode a fact creates or deletes, and whether the znode is there afterwards.
+pub(crate) fn registration(fact: &ZooKeeperFact) -> Option<(i32, bool)> {
+    znode_changes(fact).filter(|(change, _)| *change != ZnodeChange::Set).find_map(|(change, path)| {
+        let broker = path.strip_prefix(BROKERS_ZNODE)?.strip_prefix('/')?.parse().ok()?;
+        Some((broker, change == ZnodeChange::Created))
+    })
+}
+
+/// What a fact does to which znodes.
+pub(crate) fn znode_changes(fact: &ZooKeeperFact) -> impl Iterator<Item = (ZnodeChange, &str)> {
+    let [changed, created, deleted]: [&[String]; 3] = match fact {
+        ZooKeeperFact::Written { created, changed, deleted, .. } => [changed, created, deleted],
+        ZooKeeperFact::SessionClosed { deleted, .. } | ZooKeeperFact::SessionExpired { deleted, .. } => {
+            [&[], &[], deleted]
+        }
+        _ => [&[], &[], &[]],
+    };
+    let all = [(ZnodeChange::Set, changed), (ZnodeChange::Created, created), (ZnodeChange::Deleted, deleted)];
+    all.into_iter().flat_map(|(change, paths)| paths.iter().map(move |path| (change, path.as_str())))
+}
+
+fn detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
+    let fact = match &event.kind {
+        TraceKind::Commanded { line } => return fault_detail(line),
+        TraceKind::Fact(fact) => fact,
+        _ => return None,
+    };
+    let who = || Some(name(scene, event.host?));
+    Some(match fact {
+        Fact::TransactionCalled { call: call @ (TransactionCall::Commit | TransactionCall::Abort), .. } => {
+            MarkDetail::TransactionEnded { producer: who()?, committed: *call == TransactionCall::Commit }
+        }
+        Fact::ProducerFenced { .. } => MarkDetail::ProducerFenced(who()?),
+        Fact::LogCleaned { records: (of, kept), .. } => MarkDetail::Compacted { kept: *kept, of: *of },
+        Fact::SegmentsDeleted { segments, cause, .. } => MarkDetail::SegmentsDeleted(*segments, *cause),
+        Fact::LogStartMoved { to, cause: LogStartMove::DeleteRecords, .. } => MarkDetail::RecordsDeleted(*to),
+        Fact::Truncated { from, to, .. } => MarkDetail::Truncated { from: *from, to: *to },
+        Fact::Registry(fact) => MarkDetail::Schema(who()?, schema_event(fact)?),
+        Fact::FatalFault { reason } if Halt::of(reason) == Some(Halt::OldSession) => MarkDetail::OldSession,
+        Fact::FatalFault { reason } => MarkDetail::Halted(halt_text(reason).into()),
+        _ => return None,
+    })
+}
+
+fn fault_detail(line: &str) -> Option<MarkDetail> {
+    let Statement::Fault(fault) = script::Line::parse(line).ok()?.kind else { return None };
+    let slows = matches!(fault, Fault::SlowLink { .. } | Fault::SlowDisk(..) | Fault::SlowCpu(..));
+    let broker = match fault_target(&fault) {
+        Some(Named { node: Node::Broker(id), .. }) => Some(*id),
+        _ => None,
+    };
+    Some(MarkDetail::Fault { slows, broker })
+}
+
+/// The node that a fault stops, or the far end of the link that it breaks.
+fn fault_target(fault: &Fault) -> Option<&Named> {
+    match fault {
+        Fault::Crash(node)
+        | Fault::PowerLoss(node)
+        | Fault::Stop(node)
+        | Fault::Pause(node)
+        | Fault::Disk(node, ..) => Some(node),
+        Fault::Cut { to, .. } | Fault::Reset(_, to) => Some(to),
+        _ => None,
+    }
+}

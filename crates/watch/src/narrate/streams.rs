@@ -1,0 +1,54 @@
+//! Sentences about Kafka Streams.
+
+use crate::machine::StreamsFact;
+use crate::sim::StreamsCommand;
+use std::sync::Arc;
+use terrarium_model::scene::records_text;
+use terrarium_model::timeline::Weight;
+
+/// The sentence for what an instance tells.
+pub(crate) fn streams_text(fact: &StreamsFact, who: &str) -> Option<(Weight, String)> {
+    Some(match fact {
+        StreamsFact::State(state) => (Weight::Routine, format!("{who} is {state}.")),
+        StreamsFact::Tasks { active, standby } => {
+            let copies =
+                if standby.is_empty() { String::new() } else { format!(", and is standby for {}", tasks(standby)) };
+            (Weight::Notable, format!("{who} has {}{copies}.", tasks(active)))
+        }
+        StreamsFact::Restored { task, records: 0, .. } => {
+            (Weight::Routine, format!("{who} starts task {task}: it has nothing to restore."))
+        }
+        StreamsFact::Restored { task, changelogs, records } => {
+            let told = changelogs.iter().map(|(tp, from, _)| match from {
+                0 => format!("{tp}, from its beginning"),
+                from => format!("{tp}, from offset {from}, where its own copy ended"),
+            });
+            let (records, from) = (records_text(*records), told.collect::<Vec<_>>().join(", and "));
+            (Weight::Notable, format!("{who} has restored task {task}: it has read {records} of {from}."))
+        }
+        StreamsFact::Committing { .. } => return None,
+        StreamsFact::Migrated { reason } => {
+            let reason = reason.trim_end_matches('.');
+            (Weight::Alarm, format!("{who} drops its tasks and what they have not committed: {reason}."))
+        }
+    })
+}
+
+fn tasks(names: &[Arc<str>]) -> String {
+    match names {
+        [] => "no task".into(),
+        [one] => format!("task {one}"),
+        all => format!("tasks {}", all.join(", ")),
+    }
+}
+
+/// What a command does, behind "You".
+pub(crate) fn command_words(command: &StreamsCommand) -> String {
+    match command {
+        StreamsCommand::Start(config, _) => format!("started {}", config.application),
+        StreamsCommand::Change { application, instances: Some(count), properties } if properties.is_empty() => {
+            format!("scaled {application} to {count} instance{}", if *count == 1 { "" } else { "s" })
+        }
+        StreamsCommand::Change { application, .. } => format!("restarted {application} with other configs"),
+    }
+}

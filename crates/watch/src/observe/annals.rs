@@ -1,0 +1,175 @@
+//! What a world's trace tells and its state does not: how hosts are called, who became leader when, what brokers
+//! believe while others know better.
+
+use crate::base::{EventId, HostId, OrdMap, OrdSet, SimTime, TopicPartition};
+use crate::machine::Fact;
+use crate::queries::GroupNotes;
+use crate::sim::{TraceEvent, TraceKind};
+use crate::why::Causes;
+use std::collections::VecDeque;
+use terrarium_model::scene::Election;
+
+/// See the module. It hears a trace from its start. Copies are cheap: every snapshot of a session has one.
+#[derive(Clone, Debug, Default)]
+pub struct Annals {
+    command: Option<String>,
+    /// Hosts by the order in which they joined, each with the name to call it by: a tool's is that of the command that
+    /// started it.
+    pub(super) started: OrdMap<HostId, String>,
+    /// Who became the active controller last, and since when it is so no more.
+    active: Option<HostId>,
+    pub(super) leaderless_since: Option<SimTime>,
+    /// When each broker was fenced or unfenced last.
+    pub(super) fenced_since: OrdMap<i32, SimTime>,
+    /// The brokers that were taken off the register and have not come back.
+    pub(super) unregistered: OrdSet<i32>,
+    /// The last change of leader of each partition that had one.
+    pub(super) elections: OrdMap<TopicPartition, Election>,
+    /// Who leads each partition, in which epoch.
+    leaders: OrdMap<TopicPartition, (Option<i32>, i32)>,
+    /// What each broker believes: whether it leads, in which epoch.
+    pub(super) beliefs: OrdMap<(TopicPartition, HostId), (bool, i32)>,
+    /// The last truncation of each replica: its event, its time, the first removed offset, and the old log end.
+    pub(super) cuts: OrdMap<(TopicPartition, HostId), (EventId, SimTime, i64, i64)>,
+    /// Where each consumer's position was last set otherwise than by reading on.
+    pub(super) begun: OrdMap<(HostId, TopicPartition), i64>,
+    /// The last batches that leaders wrote, by partition.
+    written: OrdMap<TopicPartition, VecDeque<Batch>>,
+    /// What caused what.
+    pub(crate) causes: Causes,
+    /// What groups' rebalances were made of.
+    pub(crate) rebalances: GroupNotes,
+    /// What has happened in ZooKeeper.
+    pub(super) zookeeper: super::zookeeper::ZooKeeperNotes,
+    /// The last batch that a node saw committed.
+    pub(super) committed: Option<(HostId, i64)>,
+}
+
+/// A batch that a leader wrote.
+#[derive(Clone, Copy, Debug)]
+struct Batch {
+    base: i64,
+    last: i64,
+    /// The event that wrote it.
+    id: EventId,
+}
+
+/// How many batches of each partition are remembered: enough for the records that the page shows.
+const BATCHES: usize = 256;
+
+impl Annals {
+    /// Takes an event in.
+    pub fn hear(&mut self, event: &TraceEvent) {
+        self.causes.hear(event);
+        self.rebalances.hear(event);
+        if let (TraceKind::Exited, Some(host)) = (&event.kind, event.host) {
+            self.zookeeper.ended(host, event.at);
+        }
+        match (&event.kind, event.host) {
+            (TraceKind::Commanded { line }, _) => {
+                let word = line.split_whitespace().next().unwrap_or_default();
+                self.command = Some(word.trim_end_matches(".sh").to_owned());
+            }
+            (TraceKind::Started { name }, Some(host)) => {
+                let tool = self.command.as_ref().filter(|_| name.starts_with("tool "));
+                self.started.insert(host, tool.unwrap_or(name).clone());
+            }
+            (TraceKind::Exited | TraceKind::Fact(Fact::ControllerInactive { .. }), host)
+                if self.active.is_some() && self.active == host =>
+            {
+                (self.active, self.leaderless_since) = (None, Some(event.at));
+            }
+            (TraceKind::Fact(fact), Some(host)) => self.fact(fact, host, event),
+            _ => {}
+        }
+    }
+
+    fn fact(&mut self, fact: &Fact, host: HostId, event: &TraceEvent) {
+        let (id, at) = (event.id, event.at);
+        match fact {
+            Fact::ControllerActive { .. } => (self.active, self.leaderless_since) = (Some(host), None),
+            Fact::BrokerFenced { broker } | Fact::BrokerUnfenced { broker } => {
+                self.fenced_since.insert(*broker, at);
+            }
+            Fact::ZooKeeper(fact) => {
+                self.zookeeper.hear(fact, host, at);
+                self.fenced_since.extend(crate::narrate::registration(fact).map(|(broker, _)| (broker, at)));
+            }
+            Fact::BrokerUnregistered { broker } => {
+                self.unregistered.insert(*broker);
+            }
+            Fact::BrokerRegistered { broker, .. } => {
+                self.unregistered.remove(broker);
+            }
+            Fact::PartitionChanged { partition, leader, leader_epoch, .. } => {
+                self.partition_changed(partition, *leader, *leader_epoch, at);
+            }
+            Fact::BecameLeader { partition, leader_epoch, .. } => {
+                self.beliefs.insert((partition.clone(), host), (true, *leader_epoch));
+            }
+            Fact::BecameFollower { partition, leader_epoch, .. } => {
+                self.beliefs.insert((partition.clone(), host), (false, *leader_epoch));
+            }
+            Fact::LogDirFailed { partitions, .. } => {
+                for tp in partitions {
+                    self.beliefs.remove(&(tp.clone(), host));
+                }
+            }
+            Fact::OffsetReset { partition, offset, .. } => {
+                self.begun.insert((host, partition.clone()), *offset);
+            }
+            Fact::Truncated { partition, from, to } => {
+                self.cuts.insert((partition.clone(), host), (id, at, *to, *from));
+            }
+            Fact::Appended { partition, base_offset, last_offset, .. } => {
+                remember(&mut self.written, partition, Batch { base: *base_offset, last: *last_offset, id });
+            }
+            Fact::MetadataCommitted { base_offset, .. } => self.committed = Some((host, *base_offset)),
+            Fact::TopicDeleted { topic } => {
+                let gone = |tp: &TopicPartition| tp.topic == *topic;
+                forget(&mut self.elections, gone);
+                forget(&mut self.leaders, gone);
+                forget(&mut self.beliefs, |(tp, _)| gone(tp));
+                forget(&mut self.cuts, |(tp, _)| gone(tp));
+                forget(&mut self.begun, |(_, tp)| gone(tp));
+                forget(&mut self.written, gone);
+            }
+            _ => {}
+        }
+    }
+
+    /// The event that wrote a record, if its batch is remembered.
+    pub(crate) fn written_by(&self, tp: &TopicPartition, offset: i64) -> Option<EventId> {
+        let holds = |batch: &&Batch| (batch.base..=batch.last).contains(&offset);
+        self.written.get(tp)?.iter().rev().find(holds).map(|batch| batch.id)
+    }
+
+    fn partition_changed(&mut self, tp: &TopicPartition, leader: Option<i32>, epoch: i32, at: SimTime) {
+        let before = self.leaders.insert(tp.clone(), (leader, epoch));
+        // The first leader of a partition was appointed, not elected.
+        let Some((from, from_epoch)) = before.filter(|(_, from_epoch)| *from_epoch != epoch) else { return };
+        // In ZooKeeper mode the epoch also rises when the controller shrinks the ISR.
+        if from == leader && self.zookeeper.has_heard() {
+            return;
+        }
+        // When nobody could lead for a while, the one who led before that is remembered.
+        let last = self.elections.get(tp).filter(|_| from.is_none());
+        let (from, from_epoch) = last.map_or((from, from_epoch), |e| (e.from, e.from_epoch));
+        self.elections.insert(tp.clone(), Election { at, from, from_epoch });
+    }
+}
+
+fn remember(all: &mut OrdMap<TopicPartition, VecDeque<Batch>>, tp: &TopicPartition, batch: Batch) {
+    let list = all.entry(tp.clone()).or_default();
+    if list.len() == BATCHES {
+        list.pop_front();
+    }
+    list.push_back(batch);
+}
+
+fn forget<K: Ord + Clone, V: Clone>(all: &mut OrdMap<K, V>, gone: impl Fn(&K) -> bool) {
+    let keys: Vec<K> = all.keys().filter(|key| gone(key)).cloned().collect();
+    for key in keys {
+        all.remove(&key);
+    }
+}

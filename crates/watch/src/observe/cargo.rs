@@ -1,0 +1,269 @@
+//! What a message carries, as far as its mark shows it.
+
+use crate::base::{SimDuration, Sort, SortedMap, TopicPartition};
+use crate::quorum::{METADATA_TOPIC, METADATA_TOPIC_ID};
+use crate::wire::controller_requests::{ControlBody, DURING_DELETE};
+use crate::wire::messages::{FetchRequest, FetchResponse, ProduceRequest, ProduceResponse};
+use crate::wire::zookeeper::{Call, Op, ZkError, ZkMessage, kind_name};
+use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_key_name, records};
+use bytes::Bytes;
+use std::sync::Arc;
+use terrarium_model::scene::{Cargo, RIDERS, key_label, own_text};
+use terrarium_model::text::count;
+use uuid::Uuid;
+
+/// Topics' names by id: newer requests name topics by id.
+pub(super) type TopicNames = SortedMap<Uuid, Arc<str>>;
+
+/// The name of a packet's API, or of its kind of ZooKeeper message.
+pub(crate) fn api_word(api: i16) -> Option<String> {
+    api_key_name(api).or_else(|| kind_name(api).map(Into::into))
+}
+
+/// A message's content and the first error in it. `acks` is what the producer at one of its ends asks for.
+pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (Cargo, Option<String>) {
+    match message {
+        Message::Request(request) => match &request.body {
+            RequestKind::Produce(body) => (produced(body, names), None),
+            RequestKind::Fetch(body) => (wanted(body, names), None),
+            _ => (Cargo::Metadata, None),
+        },
+        Message::Response(response) => match &response.body {
+            ResponseKind::Produce(body) => acked(body, names, acks),
+            ResponseKind::Fetch(body) => fetched(body, names),
+            _ => (Cargo::Metadata, None),
+        },
+        Message::ZooKeeper(message) => of_zookeeper(message),
+        Message::Control(message) => {
+            let (summary, error) = of_controller(&message.body);
+            let label = api_word(message.api()).unwrap_or_default().into();
+            (Cargo::Words { label, summary: summary.into() }, name_of(error))
+        }
+        Message::HttpResponse(response) if response.status >= 400 => (Cargo::Metadata, Some(response.summary())),
+        _ => (Cargo::Metadata, None),
+    }
+}
+
+/// How many characters of a path fit an envelope, and how many of a summary a list.
+const SHORT_PATH: usize = 14;
+
+const SUMMARY: usize = 160;
+
+/// A read of a znode that is not there is an answer like any other. Only writes and sessions are refused.
+fn of_zookeeper(message: &ZkMessage) -> (Cargo, Option<String>) {
+    let label = match message {
+        ZkMessage::Request { call: Call::Op(op), .. } => {
+            // A multi is known by what it creates: that is how brokers register, and race.
+            let op = op.parts().iter().find(|op| matches!(op, Op::Create { .. })).or(op.parts().last()).unwrap_or(op);
+            if op.path().len() <= SHORT_PATH { format!("{} {}", op.name(), op.path()) } else { op.name().into() }
+        }
+        ZkMessage::Event(_) => "watch fires".into(),
+        _ => message.name().into(),
+    };
+    let error = match message {
+        ZkMessage::Response { call: Call::Op(op), reply: Err(refusal), .. } if op.is_write() => Some(refusal.error),
+        ZkMessage::Connected { timeout: SimDuration::ZERO, .. } => Some(ZkError::SessionExpired),
+        _ => None,
+    };
+    let mut summary = message.summary();
+    if let Some((end, _)) = summary.char_indices().nth(SUMMARY) {
+        summary.replace_range(end.., "…");
+    }
+    (Cargo::Words { label: label.into(), summary: summary.into() }, error.map(|error| error.to_string()))
+}
+
+/// What the controller tells a broker in ZooKeeper mode, and what a broker asks of it when it stops. An answer's errors for
+/// single partitions are no refusal: most say that the broker knew already.
+fn of_controller(body: &ControlBody) -> (String, i16) {
+    let state = |topic: &str, partition: i32, leader: i32, isr: &[i32]| match leader {
+        DURING_DELETE => format!("{topic}-{partition}: is being deleted"),
+        -1 => format!("{topic}-{partition}: no leader"),
+        _ => format!("{topic}-{partition}: leader {leader}, ISR {isr:?}"),
+    };
+    match body {
+        ControlBody::LeaderAndIsr(it) => {
+            let all = it.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            (first_of(all.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr))), 0)
+        }
+        ControlBody::UpdateMetadata(it) => {
+            let all = it.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            let states = first_of(all.map(|(topic, p)| state(&topic.topic_name, p.partition_index, p.leader, &p.isr)));
+            let live = count(it.live_brokers.len() as i64, "live broker");
+            (if states.is_empty() { live } else { format!("{live}; {states}") }, 0)
+        }
+        ControlBody::StopReplica(it) => {
+            let all = it.topic_states.iter().flat_map(|topic| topic.partition_states.iter().map(move |p| (topic, p)));
+            let verb = |deletes| if deletes { "delete" } else { "stop" };
+            (
+                first_of(all.map(|(topic, p)| {
+                    format!("{} {}-{}", verb(p.delete_partition), &*topic.topic_name, p.partition_index)
+                })),
+                0,
+            )
+        }
+        ControlBody::ControlledShutdown(it) => (format!("broker {} wants to stop", it.broker_id), 0),
+        ControlBody::LeaderAndIsrResponse(it) => (String::new(), it.error_code),
+        ControlBody::UpdateMetadataResponse(it) => (String::new(), it.error_code),
+        ControlBody::StopReplicaResponse(it) => (String::new(), it.error_code),
+        ControlBody::ControlledShutdownResponse(it) => {
+            (format!("it still leads {}", count(it.remaining_partitions.len() as i64, "partition")), it.error_code)
+        }
+    }
+}
+
+/// The first of some texts, and how many more there are.
+fn first_of(mut all: impl Iterator<Item = String>) -> String {
+    match (all.next().unwrap_or_default(), all.count()) {
+        (first, 0) => first,
+        (first, more) => format!("{first}, and {more} more"),
+    }
+}
+
+/// Whether a message belongs to the metadata log and its quorum; `api` is the one that it is of.
+pub(crate) fn is_metadata(api: Option<ApiKey>, message: &Message) -> bool {
+    let named = |name: &str, id: Uuid| name == METADATA_TOPIC || id == METADATA_TOPIC_ID;
+    match message {
+        Message::Request(request) => match &request.body {
+            RequestKind::Fetch(body) => body.topics.iter().any(|t| named(&t.topic.0, t.topic_id)),
+            _ => api.is_some_and(|api| OF_CONTROLLERS.contains(&api)),
+        },
+        Message::Response(response) => match &response.body {
+            ResponseKind::Fetch(body) => body.responses.iter().any(|t| named(&t.topic.0, t.topic_id)),
+            _ => api.is_some_and(|api| OF_CONTROLLERS.contains(&api)),
+        },
+        _ => false,
+    }
+}
+
+/// What only controllers answer.
+const OF_CONTROLLERS: [ApiKey; 15] = [
+    ApiKey::Vote,
+    ApiKey::BeginQuorumEpoch,
+    ApiKey::EndQuorumEpoch,
+    ApiKey::FetchSnapshot,
+    ApiKey::AlterPartition,
+    ApiKey::Envelope,
+    ApiKey::BrokerRegistration,
+    ApiKey::BrokerHeartbeat,
+    ApiKey::UnregisterBroker,
+    ApiKey::AllocateProducerIds,
+    ApiKey::ControllerRegistration,
+    ApiKey::AssignReplicasToDirs,
+    ApiKey::AddRaftVoter,
+    ApiKey::RemoveRaftVoter,
+    ApiKey::UpdateRaftVoter,
+];
+
+fn produced(body: &ProduceRequest, names: &TopicNames) -> Cargo {
+    let mut load = Load::default();
+    for topic in &body.topic_data {
+        for data in &topic.partition_data {
+            load.add(named(&topic.name.0, topic.topic_id, names), data.index, data.records.as_ref());
+        }
+    }
+    load.into_cargo()
+}
+
+fn wanted(body: &FetchRequest, names: &TopicNames) -> Cargo {
+    let of = |topic: &crate::wire::messages::fetch_request::FetchTopic| {
+        let name = named(&topic.topic.0, topic.topic_id, names);
+        topic.partitions.iter().map(|p| TopicPartition::new(name.clone(), p.partition)).collect::<Vec<_>>()
+    };
+    let mut partitions: Vec<TopicPartition> = body.topics.iter().flat_map(of).collect();
+    partitions.order();
+    Cargo::Data { partitions, riders: Vec::new(), text: None, records: 0 }
+}
+
+fn acked(body: &ProduceResponse, names: &TopicNames, acks: i16) -> (Cargo, Option<String>) {
+    let (mut partitions, mut error) = (Vec::new(), None);
+    for topic in &body.responses {
+        for data in &topic.partition_responses {
+            partitions.push(TopicPartition::new(named(&topic.name.0, topic.topic_id, names), data.index));
+            error = error.or(name_of(data.error_code));
+        }
+    }
+    (Cargo::Ack { acks, partitions }, error)
+}
+
+fn fetched(body: &FetchResponse, names: &TopicNames) -> (Cargo, Option<String>) {
+    let (mut load, mut error) = (Load::default(), name_of(body.error_code));
+    for topic in &body.responses {
+        for data in &topic.partitions {
+            error = error.or(name_of(data.error_code));
+            if data.records.as_ref().is_some_and(|records| !records.is_empty()) {
+                load.add(named(&topic.topic.0, topic.topic_id, names), data.partition_index, data.records.as_ref());
+            }
+        }
+    }
+    (load.into_cargo(), error)
+}
+
+/// Records on their way.
+#[derive(Default)]
+struct Load {
+    partitions: Vec<TopicPartition>,
+    riders: Vec<Option<Arc<str>>>,
+    text: Option<Arc<str>>,
+    records: u32,
+}
+
+impl Load {
+    fn add(&mut self, topic: Arc<str>, partition: i32, bytes: Option<&Bytes>) {
+        self.partitions.push(TopicPartition::new(topic, partition));
+        // A batch that does not parse is a matter of the broker's and the inspector's; here it carries nothing.
+        let batches = bytes.and_then(|bytes| records::split(bytes.clone()).ok()).unwrap_or_default();
+        for (header, batch) in batches {
+            self.records += header.record_count.max(0) as u32;
+            if self.riders.len() < RIDERS || self.text.is_none() {
+                let records = records::decode(&batch).unwrap_or_default();
+                let text = || records.iter().find_map(|(_, record)| own_text(record.value.as_deref()?));
+                self.text = self.text.take().or_else(text);
+                let labels = records.iter().map(|(_, record)| record.key.as_deref().map(key_label));
+                self.riders.extend(labels.take(RIDERS - self.riders.len()));
+            }
+        }
+    }
+
+    fn into_cargo(self) -> Cargo {
+        Cargo::Data { partitions: self.partitions, riders: self.riders, text: self.text, records: self.records }
+    }
+}
+
+fn named(name: &str, id: Uuid, names: &TopicNames) -> Arc<str> {
+    match (name, names.get(&id)) {
+        ("", Some(name)) => name.clone(),
+        // Known from the start: no record of the log creates the topic that the log is.
+        ("", None) if id == METADATA_TOPIC_ID => METADATA_TOPIC.into(),
+        ("", None) => id.to_string().into(),
+        (name, _) => name.into(),
+    }
+}
+
+fn name_of(code: i16) -> Option<String> {
+    let code = ErrorCode(code);
+    (!code.is_ok()).then(|| code.name().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::wire::messages::fetch_request::{FetchPartition, FetchTopic};
+
+    #[test]
+    fn a_topic_that_only_has_an_id_is_called_by_its_name_where_one_is_known() {
+        let known = Uuid::from_u128(77);
+        let names = TopicNames::from([(known, Arc::from("orders"))]);
+        let asked = |id| {
+            let topic = FetchTopic::default().with_topic_id(id).with_partitions(vec![FetchPartition::default()]);
+            let Cargo::Data { partitions, .. } = wanted(&FetchRequest::default().with_topics(vec![topic]), &names)
+            else {
+                panic!("a fetch is about partitions");
+            };
+            partitions[0].topic.to_string()
+        };
+        assert_eq!(asked(known), "orders");
+        assert_eq!(asked(METADATA_TOPIC_ID), "__cluster_metadata");
+        let unknown = Uuid::from_u128(78);
+        assert_eq!(asked(unknown), unknown.to_string());
+    }
+}

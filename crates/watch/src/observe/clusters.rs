@@ -1,0 +1,45 @@
+//! Looking at a second cluster: who is on its side, and its names.
+
+use super::Observer;
+use crate::base::{HostId, TopicPartition};
+use crate::machine::qualified;
+use crate::sim::{Cluster, World};
+use terrarium_model::scene::{ConsumerView, Delta, ProducerView, TwoClusters};
+
+impl Observer {
+    /// Looks at the link between the clusters, and at the side of each host. A client changes sides when it connects.
+    pub(super) fn clusters(&mut self, world: &World, delta: &mut Delta) {
+        let Some((is_cut, latency)) = world.cluster_link() else { return };
+        let hosts = self.scene.hosts.keys().copied();
+        let view = TwoClusters {
+            names: [Cluster::First, Cluster::Second].map(|cluster| world.spec_of(cluster).name.clone()),
+            second: hosts.filter(|host| world.cluster_of(HostId(*host)) == Cluster::Second).collect(),
+            quorum: self.scene.clusters.as_ref().map(|known| known.quorum.clone()).unwrap_or_default(),
+            is_cut,
+            latency,
+        };
+        self.set_clusters(view, delta);
+    }
+
+    pub(super) fn set_clusters(&mut self, view: TwoClusters, delta: &mut Delta) {
+        if self.scene.clusters.as_ref() != Some(&view) {
+            self.scene.clusters = Some(view.clone());
+            delta.clusters = Some(Some(view));
+        }
+    }
+}
+
+/// Gives what a producer of the second cluster names that cluster's prefix.
+pub(super) fn qualify_producer(world: &World, view: &mut ProducerView) {
+    let prefix @ Some(_) = world.prefix(world.cluster_of(HostId(view.host))) else { return };
+    view.topic = qualified(prefix, &view.topic);
+    view.oldest.iter_mut().for_each(|(tp, _)| tp.topic = qualified(prefix, &tp.topic));
+}
+
+/// The same for a consumer.
+pub(super) fn qualify_consumer(world: &World, view: &mut ConsumerView) {
+    let prefix @ Some(_) = world.prefix(world.cluster_of(HostId(view.host))) else { return };
+    view.group = view.group.as_ref().map(|group| qualified(prefix, group));
+    let partitions = view.positions.iter_mut().map(|(tp, _)| tp).chain(&mut view.assigned);
+    partitions.for_each(|tp: &mut TopicPartition| tp.topic = qualified(prefix, &tp.topic));
+}

@@ -1,0 +1,266 @@
+//! Looking at topics, partitions and replicas.
+
+use super::Observer;
+use crate::base::{Countdown, HostId, Json, SortedMap, TopicPartition};
+use crate::broker::Broker;
+use crate::cluster::ResourceType;
+use crate::cluster::config_defs::is_built_for_topics;
+use crate::sim::World;
+use crate::storage::Log;
+use crate::wire::records::BatchHeader;
+use crate::wire::{control, records};
+use bytes::Bytes;
+use std::sync::Arc;
+use terrarium_model::scene::{
+    Cell, CutView, Delta, PartitionView, ReplicaView, Role, SetConfig, TAIL, TopicView, TransactionPart, key_label,
+    own_text,
+};
+
+impl Observer {
+    /// Looks at every topic; what belonged to one that is gone goes, too.
+    pub(super) fn topics(&mut self, world: &World, delta: &mut Delta) {
+        let mut there = SortedMap::new();
+        for topic in world.topics() {
+            self.names.insert(topic.id, topic.name.clone());
+            let (partitions, replication_factor) = (topic.partitions, topic.replication_factor);
+            let metadata = world.metadata_for(&topic.name);
+            let min_isr = metadata.map_or(1, |(metadata, name)| metadata.min_isr(name)) as i32;
+            let set = metadata.and_then(|(m, name)| m.configs().of(ResourceType::Topic, name));
+            let seen = |(name, value): (&Arc<str>, &Arc<str>)| {
+                (name.clone(), SetConfig { value: value.clone(), built: is_built_for_topics(name) })
+            };
+            let configs = set.into_iter().flatten().map(seen).collect();
+            there.insert(topic.name, TopicView { partitions, replication_factor, min_isr, configs });
+        }
+        // Nobody can tell of a cluster that is down, and its topics are still on its disks.
+        let is_known = |name: &str| world.spec().second.is_none() || world.metadata_for(name).is_some();
+        let gone: Vec<Arc<str>> =
+            self.scene.topics.keys().filter(|name| !there.contains_key(*name) && is_known(name)).cloned().collect();
+        for (name, view) in there {
+            delta.topics.put(&mut self.scene.topics, name, view);
+        }
+        for name in gone {
+            self.forget_topic(&name, delta);
+        }
+    }
+
+    fn forget_topic(&mut self, name: &Arc<str>, delta: &mut Delta) {
+        delta.topics.remove(&mut self.scene.topics, name);
+        let of = |tp: &&TopicPartition| tp.topic == *name;
+        let partitions: Vec<TopicPartition> = self.scene.partitions.keys().filter(of).cloned().collect();
+        for tp in partitions {
+            self.count(&tp, &PartitionView::default(), delta);
+            delta.partitions.remove(&mut self.scene.partitions, &tp);
+        }
+        let replicas: Vec<_> = self.scene.replicas.keys().filter(|(tp, _)| tp.topic == *name).cloned().collect();
+        for key in replicas {
+            delta.cuts.remove(&mut self.scene.cuts, &key);
+            delta.replicas.remove(&mut self.scene.replicas, &key);
+        }
+    }
+
+    /// Looks at a partition: what the controllers have written of it, and each of its logs.
+    pub(super) fn partition(&mut self, world: &World, tp: &TopicPartition, delta: &mut Delta) {
+        let Some(info) = world.partition(tp) else { return };
+        let leader = world.acting_leader(tp).and_then(|id| Some((id, world.replica(id, tp)?)));
+        for broker in &info.replicas {
+            let Some(log) = world.replica(*broker, tp) else {
+                // A dead leader whose disk was replaced has no log, but the partition keeps its high watermark.
+                let key = (tp.clone(), *broker);
+                match world.law_state().committed_end(tp).filter(|hw| *hw > 0 && info.leader == Some(*broker)) {
+                    Some(hw) => {
+                        let empty = ReplicaView { epoch: info.leader_epoch, hw, lso: hw, ..ReplicaView::default() };
+                        delta.replicas.put(&mut self.scene.replicas, key, empty);
+                    }
+                    None => delta.replicas.remove(&mut self.scene.replicas, &key),
+                }
+                continue;
+            };
+            let host = self.scene.brokers.get(broker).map(|b| HostId(b.host));
+            let belief = host.and_then(|host| self.annals.beliefs.get(&(tp.clone(), host)));
+            let (leads, epoch) = belief.copied().unwrap_or((false, info.leader_epoch));
+            let other = leader.filter(|(id, _)| id != broker);
+            let diverges = other.and_then(|(_, leader)| divergence(log, leader));
+            let behind =
+                other.and_then(|(id, log)| behind(world.broker(id)?, &world.split_partition(tp).1, *broker, log));
+            let on_failed_disk = host.is_some_and(|host| world.is_log_offline(host, tp));
+            let hw = world.shown_high_watermark(*broker, tp, log);
+            let view = ReplicaView { on_failed_disk, leads, epoch, diverges, behind, ..replica(world, log, hw) };
+            if behind.is_some() {
+                self.lagging.insert((tp.clone(), *broker));
+            }
+            self.cut(world, tp, *broker, host, delta);
+            delta.replicas.put(&mut self.scene.replicas, (tp.clone(), *broker), view);
+        }
+        let view = PartitionView {
+            leader: info.leader,
+            leader_epoch: info.leader_epoch,
+            partition_epoch: info.partition_epoch,
+            replicas: info.replicas,
+            isr: info.isr,
+            elr: info.elr,
+            last_known_elr: info.last_known_elr,
+            recovering: info.recovering,
+            election: self.annals.elections.get(tp).copied(),
+            adding: info.adding,
+            removing: info.removing,
+        };
+        self.count(tp, &view, delta);
+        delta.partitions.put(&mut self.scene.partitions, tp.clone(), view);
+    }
+
+    /// Looks again at the followers that lacked records. A leader hears of them with each fetch, which the trace does not tell as a
+    /// fact of its own.
+    pub(super) fn followers(&mut self, world: &World, delta: &mut Delta) {
+        for key in std::mem::take(&mut self.lagging) {
+            let (tp, broker) = &key;
+            let leader = world.acting_leader(tp).filter(|id| id != broker);
+            let log = leader.and_then(|id| Some((world.broker(id)?, world.replica(id, tp)?)));
+            let behind = log.and_then(|(leader, log)| behind(leader, &world.split_partition(tp).1, *broker, log));
+            let Some(known) = self.scene.replicas.get(&key) else { continue };
+            if known.behind != behind {
+                let view = ReplicaView { behind, ..known.clone() };
+                delta.replicas.put(&mut self.scene.replicas, key.clone(), view);
+            }
+            if behind.is_some() {
+                self.lagging.insert(key);
+            }
+        }
+    }
+
+    /// Notes the last truncation of a replica, with the records that were seen before it. Called before the replica's
+    /// new tail replaces the old one.
+    fn cut(&mut self, world: &World, tp: &TopicPartition, broker: i32, host: Option<HostId>, delta: &mut Delta) {
+        let key = (tp.clone(), broker);
+        let last = host.and_then(|host| self.annals.cuts.get(&(tp.clone(), host)).copied());
+        let Some((event, at, from, to)) = last else { return };
+        let cells = match self.scene.cuts.get(&key).filter(|cut| (cut.at, cut.from, cut.to) == (at, from, to)) {
+            Some(known) => known.cells.clone(),
+            None => {
+                let seen = self.scene.replicas.get(&key).map(|r| r.tail.as_slice()).unwrap_or_default();
+                seen.iter().filter(|cell| (from..to).contains(&cell.offset)).take(8).cloned().collect()
+            }
+        };
+        let lost = world.law_state().lost_in_truncation(tp, event) as u32;
+        delta.cuts.put(&mut self.scene.cuts, key, CutView { at, from, to, cells, lost });
+    }
+
+    /// Keeps the brokers' counts of what they lead and hold: `view` is about to replace what is known of a partition.
+    fn count(&mut self, tp: &TopicPartition, view: &PartitionView, delta: &mut Delta) {
+        let nothing = PartitionView::default();
+        let old = self.scene.partitions.get(tp).unwrap_or(&nothing);
+        if (old.leader, &old.replicas) == (view.leader, &view.replicas) {
+            return;
+        }
+        let mut changes: SortedMap<i32, (i32, i32)> = SortedMap::new();
+        for (partition, by) in [(old, -1), (view, 1)] {
+            if let Some(leader) = partition.leader {
+                changes.entry(leader).or_default().0 += by;
+            }
+            for broker in &partition.replicas {
+                changes.entry(*broker).or_default().1 += by;
+            }
+        }
+        for (id, (leads, holds)) in changes {
+            let Some(mut broker) = self.scene.brokers.get(&id).cloned() else { continue };
+            broker.leads = broker.leads.saturating_add_signed(leads);
+            broker.holds = broker.holds.saturating_add_signed(holds);
+            delta.brokers.put(&mut self.scene.brokers, id, broker);
+        }
+    }
+
+    /// The broker's id, if that is what a host is.
+    pub(super) fn broker_id(&self, host: HostId) -> Option<i32> {
+        match self.scene.hosts.get(&host.0).map(|h| h.role) {
+            Some(Role::Broker(id)) => Some(id),
+            _ => None,
+        }
+    }
+}
+
+/// How long a follower that lacks records of its leader's log may take until the leader asks for it to be put out of the ISR.
+fn behind(leader: &Broker, tp: &TopicPartition, follower: i32, log: &Log) -> Option<Countdown> {
+    let partition = leader.partition(tp)?;
+    let known = partition.leader()?.followers.get(&follower)?;
+    let since = known.last_caught_up.filter(|_| partition.metadata.isr.contains(&follower))?;
+    let lacks = log.log_end_offset() > known.log_end_offset;
+    lacks.then_some(Countdown { since, until: since + leader.config().replica_lag_time_max })
+}
+
+/// From which offset on a log says something else than its leader's, by the epochs that both know: what a follower
+/// finds out step by step through Fetch (KIP-101, KIP-279) is seen here at once.
+fn divergence(log: &Log, leader: &Log) -> Option<i64> {
+    let end = log.log_end_offset();
+    let mut epoch = log.epochs().latest()?;
+    loop {
+        let theirs = leader.epochs().end_offset_for(epoch, leader.log_end_offset());
+        let ours = log.epochs().end_offset_for(epoch, end);
+        if theirs.end_offset < 0 || ours.end_offset < 0 {
+            // The leader knows no epoch that old: nothing is known to differ.
+            return None;
+        }
+        if theirs.epoch == epoch {
+            let at = theirs.end_offset.min(ours.end_offset);
+            return (at < end).then_some(at);
+        }
+        match log.epochs().previous_of(epoch) {
+            Some(previous) => epoch = previous,
+            None => return Some(theirs.end_offset.min(end)).filter(|at| *at < end),
+        }
+    }
+}
+
+/// What is written on a record's cell. Of Avro, that is its first text.
+fn label(world: &World, value: &[u8]) -> Option<Arc<str>> {
+    match world.decoded(value) {
+        Some((_, Json::Object(fields))) => own_text(fields.iter().find_map(|(_, value)| value.text())?.as_bytes()),
+        Some((_, other)) => own_text(other.text()?.as_bytes()),
+        None => own_text(value),
+    }
+}
+
+fn replica(world: &World, log: &Log, hw: i64) -> ReplicaView {
+    let (mut tail, mut ends) = (Vec::new(), Ends::default());
+    for batch in log.batches_newest_first() {
+        if tail.len() >= TAIL {
+            break;
+        }
+        let transaction = ends.part(&batch.bytes);
+        let records = records::decode(&batch.bytes).unwrap_or_default();
+        let is_marker = matches!(transaction, Some(TransactionPart::Marker { .. }));
+        let cell = |(offset, record): (i64, records::Record)| Cell {
+            offset,
+            epoch: batch.leader_epoch,
+            key: record.key.as_deref().filter(|_| !is_marker).map(key_label),
+            text: record.value.as_deref().filter(|_| !is_marker).and_then(|value| label(world, value)),
+            transaction,
+        };
+        tail.extend(records.into_iter().rev().map(cell));
+    }
+    tail.truncate(TAIL);
+    tail.reverse();
+    let (start, leo) = (log.log_start_offset(), log.log_end_offset());
+    let lso = log.last_stable_offset_at(hw);
+    ReplicaView { start, hw, lso, leo, tail, ..ReplicaView::default() }
+}
+
+/// How the transactions of each producer ended, while a log is read backwards.
+#[derive(Default)]
+struct Ends(SortedMap<i64, bool>);
+
+impl Ends {
+    /// What a batch is to a transaction; it lies before all those that were asked about.
+    fn part(&mut self, batch: &Bytes) -> Option<TransactionPart> {
+        let header = records::header(batch).ok().filter(BatchHeader::is_transactional)?;
+        if !header.is_control() {
+            return Some(match self.0.get(&header.producer_id) {
+                None => TransactionPart::Open,
+                Some(true) => TransactionPart::Committed,
+                Some(false) => TransactionPart::Aborted,
+            });
+        }
+        let commits = control::end_of_transaction(batch)?;
+        self.0.insert(header.producer_id, commits);
+        Some(TransactionPart::Marker { commits })
+    }
+}

@@ -1,0 +1,377 @@
+//! Looking at hosts: brokers, controllers, links, clients.
+
+use super::Observer;
+use super::clusters::{qualify_consumer, qualify_producer};
+use super::records::record_words;
+use super::registry::registry_view;
+use crate::base::{HostId, SimDuration, SortedMap, SortedSet, TopicPartition};
+use crate::broker::{BrokerProcess, ConfigLayers};
+use crate::client::{Consumer, Producer, ProducerState, TransactionManager};
+use crate::cluster::Controller;
+use crate::quorum::LogBatch;
+use crate::sim::{Cluster, ControllerInfo, World, client_of, process_of};
+use crate::wire::{ErrorCode, MetadataRecord};
+use std::sync::Arc;
+use terrarium_model::playback::News;
+use terrarium_model::scene::{
+    BrokerPhase, BrokerView, ConsumerView, ControllerView, Delta, HostView, LinkView, Process, ProducerView,
+    ProgramView, QuorumRecord, QuorumView, RaftRole, Role, TransactionStage, TwoClusters,
+};
+
+/// An acknowledgement for which a producer waited longer than this is news.
+const LONG_WAIT: SimDuration = SimDuration::from_secs(1);
+
+impl Observer {
+    /// A host that is new: who it is.
+    pub(super) fn host_started(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+        let started = self.annals.started.get(&host).cloned().unwrap_or_default();
+        let server = world.servers().find(|(id, _)| *id == host).map(|(_, server)| server);
+        // By its name: of a client that has ended the world knows no more.
+        let (role, called) = match (server, client_of(&started)) {
+            (Some(server), _) if server.broker_listener().is_some() => (Role::Broker(server.id()), &*started),
+            (Some(server), _) => (Role::Controller(server.id()), &*started),
+            _ if let Some(server) = world.zookeeper_server(host) => (Role::ZooKeeper(server.id()), &*started),
+            (None, Some(("producer", name))) => (Role::Producer, name),
+            (None, Some(("consumer", name))) => (Role::Consumer, name),
+            (None, Some(("copier", name))) => (Role::Copier, name),
+            // What it is follows from the clients that it makes.
+            (None, Some(("program", name))) => (Role::Producer, name),
+            _ if let Some((_, it)) = world.registry().filter(|(id, _)| *id == host) => (Role::Registry, it.name()),
+            _ => process_of(&started).map_or((Role::Tool, &*started), |(kind, name)| (Role::Application(kind), name)),
+        };
+        let view = HostView {
+            name: called.into(),
+            role,
+            process: process(world, host),
+            since: world.host_since(host),
+            skew_ms: 0,
+            slow_disk: 1,
+            slow_cpu: 1,
+            dirs: Vec::new(),
+            program: world.program(host).map(|_| ProgramView::default()),
+        };
+        delta.hosts.put(&mut self.scene.hosts, host.0, impaired(world, host, view));
+        self.server(world, host, delta);
+    }
+
+    /// Looks at a host's process.
+    pub(super) fn process(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+        let Some(mut view) = self.scene.hosts.get(&host.0).cloned() else { return };
+        let process = process(world, host);
+        if view.process != process {
+            (view.process, view.since) = (process, world.host_since(host));
+        }
+        delta.hosts.put(&mut self.scene.hosts, host.0, impaired(world, host, view));
+    }
+
+    /// Looks at a node: what it says as a broker, and as a controller.
+    pub(super) fn server(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+        match self.scene.hosts.get(&host.0).map(|h| h.role) {
+            Some(Role::Broker(id)) => self.broker(world, id, delta),
+            Some(Role::Controller(_)) => {}
+            Some(Role::Application(_)) => return self.application(world, host, delta),
+            Some(Role::Registry) => return self.registry(world, delta),
+            _ => return,
+        }
+        if world.servers().any(|(id, server)| id == host && server.controller_listener().is_some()) {
+            self.controllers(world, delta);
+        }
+    }
+
+    /// Looks at the schema registry.
+    fn registry(&mut self, world: &World, delta: &mut Delta) {
+        let view = world.registry().map(|(host, registry)| registry_view(host.0, registry));
+        if view != self.scene.registry {
+            self.scene.registry.clone_from(&view);
+            delta.registry = Some(view);
+        }
+    }
+
+    /// Looks at the process of an application.
+    fn application(&mut self, world: &World, host: HostId, delta: &mut Delta) {
+        if let Some(report) = world.process_report(host) {
+            delta.processes.put(&mut self.scene.processes, host.0, report);
+        }
+    }
+
+    /// Looks at a broker: its own process, and what the controllers have written of it.
+    pub(super) fn broker(&mut self, world: &World, id: i32, delta: &mut Delta) {
+        let Some((host, server)) = world.brokers().find(|(_, server)| server.id() == id) else { return };
+        let known = self.scene.brokers.get(&id).cloned().unwrap_or_default();
+        let process = server.broker();
+        // One that is off the register, and whose process is gone, has left the cluster.
+        if process.is_none() && self.annals.unregistered.contains(&id) {
+            return delta.brokers.remove(&mut self.scene.brokers, &id);
+        }
+        let registration =
+            world.metadata_of(world.cluster_of(host)).and_then(|metadata| metadata.brokers().registration(id));
+        let phase = process.map_or(known.phase, |broker| match broker.process() {
+            BrokerProcess::Starting => BrokerPhase::Starting,
+            BrokerProcess::Recovery => BrokerPhase::Recovery,
+            BrokerProcess::Running => BrokerPhase::Running,
+            BrokerProcess::PendingControlledShutdown | BrokerProcess::ShuttingDown => BrokerPhase::Stopping,
+        });
+        // In ZooKeeper mode its znode says all this, and that is looked at with ZooKeeper.
+        let known = match world.spec().has_zookeeper() {
+            true => known,
+            false => BrokerView {
+                heartbeat: ConfigLayers::file(server.file()).millis("broker.heartbeat.interval.ms"),
+                epoch: registration.map(|r| r.epoch),
+                fenced: registration.is_none_or(|r| r.fenced),
+                fenced_since: self.annals.fenced_since.get(&id).copied().unwrap_or_default(),
+                metadata_offset: process.map_or(known.metadata_offset, |broker| broker.metadata_offset()),
+                ..known
+            },
+        };
+        let view = BrokerView {
+            host: host.0,
+            rack: server.rack().map(Into::into),
+            listener: server.broker_listener().map(ToString::to_string).unwrap_or_default(),
+            phase,
+            ..known
+        };
+        delta.brokers.put(&mut self.scene.brokers, id, view);
+    }
+
+    /// Looks at every controller, and at what they have agreed on.
+    pub(super) fn controllers(&mut self, world: &World, delta: &mut Delta) {
+        if !world.spec().has_zookeeper() {
+            world.clusters().for_each(|cluster| self.quorum(world, cluster, delta));
+        }
+    }
+
+    fn known_quorum(&self, cluster: Cluster) -> Option<&QuorumView> {
+        match cluster {
+            Cluster::First => Some(&self.scene.quorum),
+            Cluster::Second => self.scene.clusters.as_ref().map(|clusters| &clusters.quorum),
+        }
+    }
+
+    fn set_quorum(&mut self, cluster: Cluster, quorum: QuorumView, delta: &mut Delta) {
+        match (cluster, &self.scene.clusters) {
+            _ if self.known_quorum(cluster) == Some(&quorum) => {}
+            (Cluster::Second, Some(known)) => self.set_clusters(TwoClusters { quorum, ..known.clone() }, delta),
+            (Cluster::Second, None) => {}
+            (Cluster::First, _) => (self.scene.quorum, delta.quorum) = (quorum.clone(), Some(quorum)),
+        }
+    }
+
+    fn quorum(&mut self, world: &World, cluster: Cluster, delta: &mut Delta) {
+        let Some(before) = self.known_quorum(cluster).cloned() else { return };
+        let mut all = world.controllers();
+        all.retain(|controller| world.cluster_of(controller.host) == cluster);
+        let newest = all.iter().map(|c| c.epoch).max().unwrap_or(0);
+        let active = all.iter().filter(|c| c.is_active && c.epoch == newest).map(|c| c.id).next();
+        let hw = all.iter().filter_map(|c| c.high_watermark).max().unwrap_or(0).max(before.hw);
+        // An active controller that stands still is none to the others.
+        let leads = active.and_then(|id| all.iter().find(|c| c.id == id)).map(|c| c.host);
+        let frozen = leads.filter(|host| process(world, *host) != Process::Running).map(|host| world.host_since(host));
+        // The annals do not tell two clusters apart.
+        let since = match world.spec().second {
+            Some(_) => before.leaderless_since.or(before.active.map(|_| world.now())),
+            None => self.annals.leaderless_since,
+        };
+        let leaderless_since = frozen.or(since.filter(|_| active.is_none()));
+        for controller in &all {
+            let known = self.scene.controllers.get(&controller.id).map(|c| c.role);
+            let view = ControllerView {
+                host: controller.host.0,
+                role: raft_role(controller).or(known).unwrap_or(RaftRole::Unattached),
+                epoch: controller.epoch,
+                leo: controller.log_end_offset,
+                hw: controller.high_watermark,
+                patience: controller.patience.filter(|_| leaderless_since.is_some()),
+            };
+            delta.controllers.put(&mut self.scene.controllers, controller.id, view);
+        }
+        let acts = leads.and_then(|host| world.servers().find(|(id, _)| *id == host)?.1.controller());
+        let brokers: Vec<i32> = world.servers_of(cluster).map(|(_, server)| server.id()).collect();
+        for id in brokers {
+            let session = acts.and_then(|controller| controller.broker_session(id));
+            let Some(known) = self.scene.brokers.get(&id).filter(|known| known.session != session) else { continue };
+            let view = BrokerView { session, ..known.clone() };
+            delta.brokers.put(&mut self.scene.brokers, id, view);
+        }
+        let record = self.committed_record(world, cluster).or(before.record);
+        self.set_quorum(cluster, QuorumView { active, epoch: newest, hw, record, leaderless_since }, delta);
+    }
+
+    /// The last record worth telling of the batch that was committed last, read from the log that has it.
+    fn committed_record(&mut self, world: &World, cluster: Cluster) -> Option<QuorumRecord> {
+        let (host, base) = self.annals.committed.take_if(|(host, _)| world.cluster_of(*host) == cluster)?;
+        let (_, server) = world.servers().find(|(id, _)| *id == host)?;
+        let batch = server.raft()?.replica().log().batches_from(base).next()?;
+        told_of(batch, world.metadata_of(cluster)?)
+    }
+
+    /// The last record worth telling of all that is committed: for a world that was not watched.
+    pub(super) fn last_record(&mut self, world: &World) {
+        let ends = world.servers_of(Cluster::First).filter_map(|(_, server)| Some(server.raft()?.replica()));
+        let Some(replica) = ends.max_by_key(|replica| replica.high_watermark()) else { return };
+        let (Some(hw), Some(metadata)) = (replica.high_watermark(), world.cluster_metadata()) else { return };
+        let committed = replica.log().batches_from(0).take_while(|batch| batch.header.last_offset() < hw);
+        self.scene.quorum.record = committed.filter_map(|batch| told_of(batch, metadata)).last();
+    }
+
+    /// Looks at the links that are not as usual.
+    pub(super) fn links(&mut self, world: &World, delta: &mut Delta) {
+        let of =
+            |link: crate::sim::LinkInfo| ((link.from.0, link.to.0), LinkView { cut: link.cut, latency: link.latency });
+        let now: SortedMap<(u32, u32), LinkView> = world.unusual_links().map(of).collect();
+        let gone: Vec<(u32, u32)> = self.scene.links.keys().filter(|key| !now.contains_key(key)).copied().collect();
+        for key in gone {
+            delta.links.remove(&mut self.scene.links, &key);
+        }
+        for (key, view) in now {
+            delta.links.put(&mut self.scene.links, key, view);
+        }
+    }
+
+    /// How many controllers stand for election, or ask whether they should.
+    pub(super) fn candidates(&self) -> usize {
+        let stands = |view: &&ControllerView| matches!(view.role, RaftRole::Prospective | RaftRole::Candidate);
+        self.scene.controllers.values().filter(stands).count()
+    }
+
+    /// What producers have heard since the last look of records that waited for long.
+    pub(super) fn answered(&self, world: &World) -> Option<News> {
+        let news = |(_, producer): (HostId, &Producer)| {
+            let known = self.scene.producers.get(producer.name())?;
+            let oldest = producer.oldest_batch().map(|(_, wait)| wait.since);
+            let waited = |since| world.now() > since + LONG_WAIT && oldest.is_none_or(|oldest| oldest > since);
+            let waited = known.oldest.as_ref().is_some_and(|(_, wait)| waited(wait.since));
+            match (producer.failed() > known.failed, producer.acked() > known.acked && waited) {
+                (true, _) => Some(News::GivenUp),
+                (_, true) => Some(News::Acknowledged),
+                _ => None,
+            }
+        };
+        News::greatest(world.producers().filter_map(news))
+    }
+
+    /// Clients count without telling the trace, so they are looked at after every step. Gives whether consumers came or
+    /// went.
+    pub(super) fn clients(&mut self, world: &World, delta: &mut Delta) -> bool {
+        for host in self.scene.processes.keys().copied().collect::<Vec<_>>() {
+            self.application(world, HostId(host), delta);
+        }
+        let (mut there, mut came) = (SortedSet::new(), false);
+        for (host, p) in world.producers() {
+            let (acks, pending, acked, failed) = (p.config().acks, p.pending(), p.acked(), p.failed());
+            let oldest = p.oldest_batch().map(|(tp, countdown)| (tp.clone(), countdown));
+            let transaction = p.transaction_manager().and_then(transaction);
+            let (host, topic) = (host.0, p.topic().into());
+            let mut view = ProducerView { host, topic, acks, pending, acked, failed, oldest, transaction };
+            qualify_producer(world, &mut view);
+            delta.producers.put(&mut self.scene.producers, p.name().into(), view);
+            there.insert(host);
+        }
+        for (host, c) in world.consumers() {
+            let mut view = consumer(host, c);
+            qualify_consumer(world, &mut view);
+            let begun =
+                |(tp, at): &(_, i64)| self.annals.begun.get(&(host, TopicPartition::clone(tp))).copied().unwrap_or(*at);
+            view.begun = view.positions.iter().map(begun).collect();
+            came |= !self.scene.consumers.contains_key(c.name());
+            delta.consumers.put(&mut self.scene.consumers, c.name().into(), view);
+            there.insert(host.0);
+        }
+        came |= self.programs(world, &mut there, delta);
+        let gone = |host: u32| !there.contains(&host);
+        let producers: Vec<Arc<str>> = self.scene.producers.iter().filter(|(_, p)| gone(p.host)).map(first).collect();
+        for name in &producers {
+            delta.producers.remove(&mut self.scene.producers, name);
+        }
+        let consumers: Vec<Arc<str>> = self.scene.consumers.iter().filter(|(_, c)| gone(c.host)).map(first).collect();
+        for name in &consumers {
+            delta.consumers.remove(&mut self.scene.consumers, name);
+        }
+        came || !consumers.is_empty()
+    }
+}
+
+fn consumer(host: HostId, c: &Consumer) -> ConsumerView {
+    let membership = c.membership();
+    ConsumerView {
+        is_closing: c.is_closing(),
+        host: host.0,
+        delivered: c.delivered(),
+        read_committed: c.config().read_committed,
+        positions: c.positions(),
+        begun: Vec::new(),
+        group: c.group().map(Into::into),
+        member: membership.map(|(id, _)| id.into()),
+        generation: membership.map_or(-1, |(_, generation)| generation),
+        rebalances: c.is_rebalancing(),
+        assigned: c.assigned(),
+        heartbeat: c.config().heartbeat_interval,
+        overworked: c.overworked(),
+    }
+}
+
+fn first<V>((name, _): (&Arc<str>, V)) -> Arc<str> {
+    name.clone()
+}
+
+/// The view with what of the host is not as usual now.
+fn impaired(world: &World, host: HostId, view: HostView) -> HostView {
+    let now = world.host_impairments(host);
+    HostView {
+        skew_ms: now.skew_us / 1_000,
+        slow_disk: now.slow_disk,
+        slow_cpu: now.slow_cpu,
+        dirs: world.log_dirs(host),
+        ..view
+    }
+}
+
+pub(super) fn process(world: &World, host: HostId) -> Process {
+    match world.host_state(host) {
+        "running" => Process::Running,
+        "paused" => Process::Paused,
+        "crashed" | "dark" => Process::Crashed,
+        _ => Process::Stopped,
+    }
+}
+
+fn raft_role(controller: &ControllerInfo) -> Option<RaftRole> {
+    Some(match controller.role.as_deref()? {
+        "Leader" => RaftRole::Leader,
+        "Follower" => RaftRole::Follower,
+        "Candidate" => RaftRole::Candidate,
+        "Prospective" => RaftRole::Prospective,
+        "Resigned" => RaftRole::Resigned,
+        _ => RaftRole::Unattached,
+    })
+}
+
+/// A partition record that leaves the leader as it is (`PartitionChangeRecord.leader`'s default).
+const NO_LEADER_CHANGE: i32 = -2;
+
+/// The record of a batch of the metadata log that is most worth telling.
+fn told_of(batch: &LogBatch, metadata: &Controller) -> Option<QuorumRecord> {
+    let told = |(offset, record): (i64, crate::wire::VersionedRecord)| {
+        let matters = match &record.record {
+            MetadataRecord::PartitionChange(r) if r.leader != NO_LEADER_CHANGE => 2,
+            MetadataRecord::PartitionChange(_) => 1,
+            _ => 0,
+        };
+        Some((matters, QuorumRecord { offset, words: record_words(&record.record, metadata)? }))
+    };
+    // A failover is one batch: who leads now says more than that the old leader is fenced.
+    let all: Vec<(u8, QuorumRecord)> = batch.metadata_records().into_iter().filter_map(told).collect();
+    all.into_iter().max_by_key(|(matters, record)| (*matters, record.offset)).map(|(_, record)| record)
+}
+
+/// How far a producer's transaction is.
+fn transaction(manager: &TransactionManager) -> Option<TransactionStage> {
+    let stage = match manager.state() {
+        ProducerState::InTransaction => TransactionStage::Open,
+        ProducerState::CommittingTransaction => TransactionStage::Commits,
+        ProducerState::AbortingTransaction => TransactionStage::Aborts,
+        ProducerState::AbortableError(_) => TransactionStage::Failed,
+        ProducerState::FatalError(ErrorCode::PRODUCER_FENCED) => TransactionStage::Fenced,
+        _ => return None,
+    };
+    manager.is_transactional().then_some(stage)
+}

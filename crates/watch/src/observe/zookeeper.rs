@@ -1,0 +1,158 @@
+//! Looking at ZooKeeper: its servers, its tree, and the sessions of the brokers.
+
+use super::Observer;
+use crate::base::{HostId, SimDuration, SimTime, Sort, SortedMap};
+use crate::machine::{SessionName, ZooKeeperFact};
+use crate::sim::World;
+use crate::zookeeper::{Role, SessionInfo, TICK, Tree, ZooKeeperServer};
+use std::sync::Arc;
+use terrarium_model::scene::{
+    BROKERS_ZNODE, BrokerView, CONTROLLER_ZNODE, Delta, EnsembleView, Process, Race, ZnodeView, ZnodeWrite,
+    ZooKeeperRole, ZooKeeperView,
+};
+
+/// How many writes are remembered.
+const WRITES: usize = 6;
+
+const EPOCH_ZNODE: &str = "/controller_epoch";
+
+/// What the trace tells of ZooKeeper and its state does not.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ZooKeeperNotes {
+    /// The server that was elected last, and when it stopped leading.
+    leader: Option<(HostId, Option<SimTime>)>,
+    race: Option<Race>,
+    writes: Vec<ZnodeWrite>,
+}
+
+impl ZooKeeperNotes {
+    /// Takes in a fact of a server.
+    pub(super) fn hear(&mut self, fact: &ZooKeeperFact, host: HostId, at: SimTime) {
+        match fact {
+            ZooKeeperFact::Elected { .. } => self.leader = Some((host, None)),
+            ZooKeeperFact::Looking { .. } => self.ended(host, at),
+            ZooKeeperFact::Written { session, created, .. } if created.iter().any(|path| path == CONTROLLER_ZNODE) => {
+                self.race = broker_of(session).map(|winner| Race { at, winner, refused: Vec::new() });
+            }
+            ZooKeeperFact::Refused { session, path, .. } if path == CONTROLLER_ZNODE => {
+                if let Some((race, id)) = self.race.as_mut().zip(broker_of(session))
+                    && id != race.winner
+                    && !race.refused.contains(&id)
+                {
+                    race.refused.push(id);
+                    race.refused.order();
+                }
+            }
+            _ => {}
+        }
+        let changes: Vec<_> = crate::narrate::znode_changes(fact).map(|(change, path)| (change, path.into())).collect();
+        if !changes.is_empty() {
+            self.writes.drain(..(self.writes.len() + 1).saturating_sub(WRITES));
+            self.writes.push(ZnodeWrite { at, changes });
+        }
+    }
+
+    /// Whether the world has a ZooKeeper that has begun to serve.
+    pub(super) fn has_heard(&self) -> bool {
+        self.leader.is_some()
+    }
+
+    /// A host no longer leads, if it did.
+    pub(super) fn ended(&mut self, host: HostId, at: SimTime) {
+        if self.leader == Some((host, None)) {
+            self.leader = Some((host, Some(at)));
+        }
+    }
+}
+
+fn broker_of(session: &SessionName) -> Option<i32> {
+    session.client.as_deref()?.strip_prefix("broker ")?.parse().ok()
+}
+
+impl Observer {
+    /// Looks at all of ZooKeeper, if the world has one.
+    pub(super) fn zookeeper(&mut self, world: &World, delta: &mut Delta) {
+        let Some(tree) = world.znodes() else { return };
+        if self.zxid.replace(tree.zxid()) != Some(tree.zxid()) {
+            self.znodes(world, tree, delta);
+        }
+        let runs = |host: HostId| super::hosts::process(world, host) == Process::Running;
+        let leader = world.zookeeper_leader().filter(|(host, _)| runs(*host));
+        let notes = &self.annals.zookeeper;
+        let since = notes.leader.map(|(host, ended)| ended.unwrap_or(world.host_since(host)));
+        let owner = self.scene.znodes.get(CONTROLLER_ZNODE).and_then(|znode| znode.owner);
+        let view = EnsembleView {
+            servers: world.zookeeper_servers().map(|(host, it)| (it.id(), server(host, it))).collect(),
+            leader: leader.map(|(_, server)| server.id()),
+            leaderless_since: since.filter(|_| leader.is_none()),
+            controller: owner.and_then(|host| self.broker_id(HostId(host))),
+            controller_epoch: tree.get(EPOCH_ZNODE).and_then(|it| it.data.as_deref()?.parse().ok()).unwrap_or(0),
+            race: notes.race.clone(),
+            writes: notes.writes.clone(),
+            watches: watches(world),
+        };
+        if self.scene.ensemble.as_ref() != Some(&view) {
+            self.scene.ensemble = Some(view.clone());
+            delta.ensemble = Some(Some(view));
+        }
+        let sessions = leader.map(|(_, server)| server.sessions()).unwrap_or_default();
+        for (id, known) in self.scene.brokers.clone() {
+            let view = self.registered(tree, &sessions, id, known);
+            delta.brokers.put(&mut self.scene.brokers, id, view);
+        }
+    }
+
+    /// A broker's view with what its znode and its session say.
+    fn registered(&self, tree: &Tree, sessions: &[SessionInfo], id: i32, known: BrokerView) -> BrokerView {
+        let stat = tree.get(&format!("{BROKERS_ZNODE}/{id}")).map(|znode| znode.stat);
+        let session = stat.and_then(|stat| sessions.iter().find(|it| it.id == stat.ephemeral_owner));
+        BrokerView {
+            epoch: stat.map(|stat| stat.czxid),
+            fenced: stat.is_none(),
+            fenced_since: self.annals.fenced_since.get(&id).copied().unwrap_or_default(),
+            session: session.and_then(|it| it.countdown),
+            // A follower tells the leader of pings twice a tick.
+            heartbeat: session.map_or(known.heartbeat, |it| SimDuration(it.timeout.0 / 3 + TICK.0 / 2)),
+            ..known
+        }
+    }
+
+    fn znodes(&mut self, world: &World, tree: &Tree, delta: &mut Delta) {
+        for (path, znode) in tree.znodes() {
+            if self.scene.znodes.get(path).is_none_or(|known| known.zxid != znode.stat.mzxid) {
+                let view = ZnodeView {
+                    data: znode.data.as_deref().filter(|data| !data.is_empty()).map(Into::into),
+                    version: znode.stat.version,
+                    zxid: znode.stat.mzxid,
+                    owner: world.zookeeper_client(znode.stat.ephemeral_owner).map(|host| host.0),
+                };
+                delta.znodes.put(&mut self.scene.znodes, path.into(), view);
+            }
+        }
+        let gone: Vec<Arc<str>> = self.scene.znodes.keys().filter(|path| tree.get(path).is_none()).cloned().collect();
+        gone.iter().for_each(|path| delta.znodes.remove(&mut self.scene.znodes, path));
+    }
+}
+
+fn server(host: HostId, server: &ZooKeeperServer) -> ZooKeeperView {
+    let role = match server.role() {
+        Role::Leader => ZooKeeperRole::Leader,
+        Role::Standalone => ZooKeeperRole::Standalone,
+        Role::Follower => ZooKeeperRole::Follower,
+        _ => ZooKeeperRole::Looking,
+    };
+    ZooKeeperView { host: host.0, role, zxid: server.tree().zxid() }
+}
+
+/// Who watches what. Each server knows that of its own clients only.
+fn watches(world: &World) -> SortedMap<Arc<str>, Vec<u32>> {
+    let mut all: SortedMap<Arc<str>, Vec<u32>> = SortedMap::new();
+    for watch in world.zookeeper_servers().flat_map(|(_, server)| server.watches()) {
+        all.entry(watch.path.into()).or_default().extend(world.zookeeper_client(watch.session).map(|host| host.0));
+    }
+    for hosts in all.values_mut() {
+        hosts.order();
+        hosts.dedup();
+    }
+    all
+}

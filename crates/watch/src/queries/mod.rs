@@ -1,0 +1,26 @@
+//! Answers the page's questions: about one moment of a world, or about text that the user enters.
+
+mod browse;
+mod catalogue;
+mod client_configs;
+mod dissect;
+mod parsing;
+mod programs;
+mod rebalances;
+mod segments;
+mod settings;
+mod stored;
+mod vocabulary;
+
+pub(crate) use browse::browse;
+pub use catalogue::{catalogue, check_line, check_value};
+pub(crate) use client_configs::{consumer, producer};
+pub use client_configs::{consumer_configs, producer_configs};
+pub use dissect::dissect;
+pub(crate) use dissect::with_avro;
+pub use parsing::{check_draft, parse};
+pub use programs::instances;
+pub(crate) use rebalances::GroupNotes;
+pub use settings::{setting_in_force, settings};
+pub(crate) use stored::record_view;
+pub use vocabulary::{complete, help, vocabulary};

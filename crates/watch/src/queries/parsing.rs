@@ -1,0 +1,65 @@
+//! Parses text on the page's behalf.
+
+use crate::cluster::config_defs;
+use crate::import::{FileKind, Imported, Report, Warning, check_client};
+use crate::lesson::lesson_of_file;
+use crate::script::Script;
+use terrarium_model::forms::Draft;
+use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
+
+/// Answers a request to parse something.
+pub fn parse(request: &Parse) -> Parsed {
+    match request {
+        Parse::Script(text) => {
+            Parsed::Script(Script::parse(text).map(|script| script.title).map_err(|error| (error.line, error.message)))
+        }
+        Parse::Config { name, text, cluster } => Parsed::Config(config(name, text, cluster.as_deref())),
+        Parse::Lesson(bytes) => Parsed::Lesson(lesson_of_file(bytes)),
+        Parse::TopicConfigs(text) => Parsed::TopicConfigs(topic_configs(text)),
+    }
+}
+
+/// The first field of a form that is invalid, and why. Unlike [`Draft::mistake`], this also checks topic configs.
+pub fn check_draft(draft: &Draft) -> Option<(usize, String)> {
+    draft.mistake().or_else(|| draft.topic_configs().and_then(|(field, text)| Some((field, topic_configs(text)?))))
+}
+
+fn config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, String> {
+    if FileKind::of(name, text) == FileKind::Client {
+        let spec = cluster.and_then(|script| Script::parse(script).ok()).map(|script| script.spec);
+        let report = spec.map(|spec| check_client(text, &spec)).unwrap_or_default();
+        return Ok(plain(
+            "A client’s properties, checked against the set-up of the open cluster.".into(),
+            report,
+            None,
+        ));
+    }
+    let imported = Imported::read(name, text, &|_| None);
+    let imported = imported.map_err(|error| format!("Line {}: {}.", error.line, error.message))?;
+    let script = imported.script();
+    Ok(plain(imported.summary, imported.report, Some(script)))
+}
+
+fn plain(summary: String, report: Report, script: Option<String>) -> ConfigReport {
+    let finding = |Warning { line, also, message, reason, lesson }| ConfigFinding {
+        line,
+        also,
+        message,
+        reason,
+        lesson: lesson.map(str::to_owned),
+    };
+    let [warnings, notes] = [report.warnings, report.notes].map(|all| all.into_iter().map(finding).collect());
+    ConfigReport { summary, warnings, notes, script }
+}
+
+fn topic_configs(text: &str) -> Option<String> {
+    text.split_whitespace().find_map(|word| {
+        let Some((name, value)) = word.split_once('=') else {
+            return Some(format!("{word}: name=value belongs here."));
+        };
+        match config_defs::topic_config(name) {
+            Some(config) => config.check(value).err(),
+            None => Some(format!("Topics have no config {name}.")),
+        }
+    })
+}

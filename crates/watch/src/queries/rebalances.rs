@@ -1,0 +1,256 @@
+//! The rebalances of groups, request by request: what members and coordinators said to each other, and what came of it,
+//! from what began a rebalance to the assignment.
+
+use crate::base::{ConnId, EventId, HostId, OrdMap, SimTime, Vector};
+use crate::machine::Fact;
+use crate::narrate::group_text;
+use crate::sim::{Packet, TraceEvent, TraceKind};
+use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_key_name};
+use std::sync::Arc;
+use terrarium_model::inspector::{Note, Rebalances, Round};
+
+/// How many rebalances of a group are told, the last ones.
+const ROUNDS: usize = 24;
+
+/// How many notes of a group are kept.
+const NOTES: usize = 4_000;
+
+/// What is kept of every group. Copies are cheap.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct GroupNotes {
+    /// The group that a request is of which has no answer yet.
+    asked: OrdMap<(ConnId, i32), Arc<str>>,
+    groups: OrdMap<Arc<str>, Vector<Kept>>,
+}
+
+#[derive(Clone, Debug)]
+struct Kept {
+    id: EventId,
+    at: SimTime,
+    what: What,
+}
+
+#[derive(Clone, Debug)]
+enum What {
+    Message { from: HostId, to: HostId, api: i16, response: bool, error: Option<Arc<str>>, is_last_word: bool },
+    Fact(HostId, Arc<Fact>),
+}
+
+impl GroupNotes {
+    /// Takes an event in.
+    pub(crate) fn hear(&mut self, event: &TraceEvent) {
+        match (&event.kind, event.host) {
+            (TraceKind::Sent { packet, message }, _) => self.sent(event, packet, message),
+            (TraceKind::Fact(fact), Some(host)) => {
+                if let Some(group) = group_of(fact) {
+                    self.keep(group.clone(), event, What::Fact(host, Arc::new(fact.clone())));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn sent(&mut self, event: &TraceEvent, packet: &Packet, message: &Message) {
+        let key = (packet.conn, packet.correlation_id);
+        let (from, to, api, response) = (packet.from, packet.to, packet.api, packet.response);
+        let mut is_last_word = response && [ApiKey::SyncGroup as i16, ApiKey::LeaveGroup as i16].contains(&api);
+        let (group, error) = match message {
+            Message::Request(request) => {
+                let Some(group) = asked(&request.body) else { return };
+                self.asked.insert(key, group.clone());
+                // Most heartbeats say nothing new.
+                match &request.body {
+                    RequestKind::Heartbeat(_) => return,
+                    RequestKind::ConsumerGroupHeartbeat(body) if body.member_epoch > 0 => {
+                        if body.topic_partitions.is_none() {
+                            return;
+                        }
+                        is_last_word = true;
+                    }
+                    _ => {}
+                }
+                (group, None)
+            }
+            Message::Response(response) => {
+                let Some(code) = answered(&response.body) else { return };
+                let Some(group) = self.asked.remove(&key) else { return };
+                let error = ErrorCode(code).name();
+                match &response.body {
+                    ResponseKind::Heartbeat(_) if code == 0 => return,
+                    ResponseKind::ConsumerGroupHeartbeat(body) if code == 0 && body.member_epoch > 0 => {
+                        if body.assignment.is_none() {
+                            return;
+                        }
+                        is_last_word = true;
+                    }
+                    _ => {}
+                }
+                (group, (code != 0).then(|| Arc::from(error)))
+            }
+            _ => return,
+        };
+        self.keep(group, event, What::Message { from, to, api, response, error, is_last_word });
+    }
+
+    fn keep(&mut self, group: Arc<str>, event: &TraceEvent, what: What) {
+        let notes = self.groups.entry(group).or_default();
+        if notes.len() == NOTES {
+            notes.pop_front();
+        }
+        notes.push_back(Kept { id: event.id, at: event.at, what });
+    }
+
+    /// The rebalances of a group; `name` names hosts.
+    pub(crate) fn of(&self, group: &str, name: impl Fn(HostId) -> String) -> Rebalances {
+        let mut rounds: Vec<Round> = Vec::new();
+        let mut open = false;
+        for kept in self.groups.get(group).into_iter().flatten() {
+            // The members' answers to SyncGroup, or to LeaveGroup where nobody is left, come when it is over.
+            let belongs = open || kept.is_last_word() && !rounds.is_empty();
+            if !belongs {
+                rounds.push(Round { from: kept.at, ..Round::default() });
+                open = true;
+            }
+            let round = rounds.last_mut().expect("there is one");
+            round.notes.extend(kept.note(&name));
+            match &kept.what {
+                What::Fact(_, fact) => open = !add_fact(round, fact, kept.at),
+                // Members of consumer groups follow one by one.
+                What::Message { .. } if round.is_of_consumers && !open => round.to = Some(kept.at),
+                What::Message { .. } => {}
+            }
+        }
+        let skipped = rounds.len().saturating_sub(ROUNDS);
+        Rebalances { group: group.into(), rounds: rounds.split_off(skipped) }
+    }
+}
+
+impl Kept {
+    fn is_last_word(&self) -> bool {
+        matches!(&self.what, What::Message { is_last_word: true, .. })
+    }
+
+    fn note(&self, name: impl Fn(HostId) -> String) -> Option<Note> {
+        let text = match &self.what {
+            What::Message { from, to, api, response, error, .. } => {
+                let api = api_key_name(*api).unwrap_or_else(|| "bytes".into());
+                let (from, to) = (name(*from), name(*to));
+                match (response, error) {
+                    (false, _) => format!("{from} sends {to} {api}."),
+                    (true, None) => format!("{from} answers {to}’s {api}."),
+                    (true, Some(error)) => format!("{from} answers {to}’s {api}: {error}."),
+                }
+            }
+            What::Fact(host, fact) => group_text(fact, &name(*host))?.1,
+        };
+        Some(Note { id: self.id, at: self.at, text, is_message: matches!(self.what, What::Message { .. }) })
+    }
+}
+
+/// The group that a fact is about, if it belongs into the story of a rebalance.
+fn group_of(fact: &Fact) -> Option<&Arc<str>> {
+    match fact {
+        Fact::GroupRebalancing { group, .. }
+        | Fact::GroupGeneration { group, .. }
+        | Fact::GroupAssigned { group, .. }
+        | Fact::GroupEmpty { group, .. }
+        | Fact::GroupTargeted { group, .. }
+        | Fact::MemberJoined { group, .. }
+        | Fact::MemberReplaced { group, .. }
+        | Fact::MemberRemoved { group, .. } => Some(group),
+        _ => None,
+    }
+}
+
+/// The group that a request is of.
+fn asked(body: &RequestKind) -> Option<Arc<str>> {
+    let group = match body {
+        RequestKind::JoinGroup(body) => &body.group_id,
+        RequestKind::SyncGroup(body) => &body.group_id,
+        RequestKind::LeaveGroup(body) => &body.group_id,
+        RequestKind::Heartbeat(body) => &body.group_id,
+        RequestKind::ConsumerGroupHeartbeat(body) => return Some(body.group_id.as_str().into()),
+        _ => return None,
+    };
+    Some(group.as_str().into())
+}
+
+/// The error code of an answer to such a request.
+fn answered(body: &ResponseKind) -> Option<i16> {
+    Some(match body {
+        ResponseKind::JoinGroup(body) => body.error_code,
+        ResponseKind::SyncGroup(body) => body.error_code,
+        ResponseKind::LeaveGroup(body) => body.error_code,
+        ResponseKind::Heartbeat(body) => body.error_code,
+        ResponseKind::ConsumerGroupHeartbeat(body) => body.error_code,
+        _ => return None,
+    })
+}
+
+/// Takes a fact in; whether it ends the rebalance.
+fn add_fact(round: &mut Round, fact: &Fact, at: SimTime) -> bool {
+    match fact {
+        Fact::GroupRebalancing { reason, .. } => {
+            round.reason.get_or_insert_with(|| reason.clone());
+            false
+        }
+        Fact::GroupGeneration { generation, .. } => {
+            round.generation = Some(*generation);
+            false
+        }
+        Fact::GroupTargeted { epoch, .. } => {
+            (round.generation, round.is_of_consumers, round.to) = (Some(*epoch), true, Some(at));
+            true
+        }
+        Fact::GroupAssigned { .. } | Fact::GroupEmpty { .. } => {
+            round.to = Some(at);
+            true
+        }
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::session::Session;
+
+    #[test]
+    fn each_rebalance_is_told_from_its_first_request_to_the_assignment() {
+        let script = "kafka-topics.sh --create --topic t --partitions 3 --replication-factor 3\n\
+            consumer c1 --topic t --group g\nrun 15s\nconsumer c2 --topic t --group g\nrun 15s\n\
+            close c1\nrun 10s\nclose c2\nrun 5s\n";
+        let mut session = Session::start(script, 3).expect("the script is right");
+        session.advance_to(SimTime(60_000_000));
+        let mut notes = GroupNotes::default();
+        session.take_trace().iter().for_each(|event| notes.hear(event));
+        let told = notes.of("g", |host| session.world().host_name(host).to_owned());
+        let generations: Vec<Option<i32>> = told.rounds.iter().map(|round| round.generation).collect();
+        assert_eq!(generations, [Some(1), Some(2), Some(3), None], "{:#?}", told.rounds);
+        assert!(told.rounds.iter().all(|round| round.to.is_some_and(|to| to >= round.from)));
+        let joins = &told.rounds[1];
+        let has = |text: &str| joins.notes.iter().any(|note| note.text.contains(text));
+        for text in ["consumer c2 sends", "JoinGroup", "REBALANCE_IN_PROGRESS", "SyncGroup", "is in generation 2"] {
+            assert!(has(text), "{text} in {:#?}", joins.notes);
+        }
+        assert!(joins.notes.windows(2).all(|pair| pair[0].id < pair[1].id));
+        assert!(told.rounds[2].notes.iter().any(|note| note.text.contains("LeaveGroup")));
+        assert_eq!(notes.of("other", |_| String::new()).rounds, []);
+    }
+
+    #[test]
+    fn members_of_consumer_groups_follow_one_by_one() {
+        let script = "kafka-topics.sh --create --topic t --partitions 3 --replication-factor 3\n\
+            consumer c1 --topic t --group g --consumer-property group.protocol=consumer\nrun 15s\n\
+            consumer c2 --topic t --group g --consumer-property group.protocol=consumer\nrun 15s\nclose c1\nrun 10s\n";
+        let mut session = Session::start(script, 3).expect("the script is right");
+        session.advance_to(SimTime(60_000_000));
+        let mut notes = GroupNotes::default();
+        session.take_trace().iter().for_each(|event| notes.hear(event));
+        let told = notes.of("g", |host| session.world().host_name(host).to_owned());
+        let epochs: Vec<Option<i32>> = told.rounds.iter().map(|round| round.generation).collect();
+        assert_eq!(epochs, [Some(1), Some(2), Some(3)], "{:#?}", told.rounds);
+        let joins = &told.rounds[1];
+        assert!(joins.to.is_some_and(|to| to.since(joins.from).0 > 1_000_000), "c1 hears of it later: {joins:#?}");
+    }
+}

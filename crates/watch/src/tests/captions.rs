@@ -1,0 +1,366 @@
+//! Stories under the simulation, and what a hall is told of each, at the page's own tempo. `UPDATE_GOLDEN=1 cargo test -p
+//! terrarium-watch captions` records them again: they must read well aloud.
+
+use crate::base::{SimDuration, SimTime};
+use crate::history::Watch;
+use crate::session::Session;
+use std::fmt::Write;
+use terrarium_model::caption::{Caption, CaptionWeight, Captioner, Now, Words, caption, pieces};
+use terrarium_model::playback::{Goal, Player};
+use terrarium_model::presentation::{Hall, HallLane, Subject};
+use terrarium_model::scenarios::Scenario;
+use terrarium_model::scene::{Scene, fixture, waits};
+use terrarium_model::timeline::{Chronicle, beginning};
+
+/// Where they are recorded.
+const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/captions.txt");
+
+/// A cluster with `orders-0` on brokers 2, 3 and 1, to which `checkout` writes.
+const ORDERS: &str = "\
+cluster --brokers 3 --controllers 3 --network teaching --set replica.lag.time.max.ms=10000
+kafka-topics.sh --create --topic orders --replica-assignment 2:3:1 --config min.insync.replicas=2
+producer checkout --topic orders --rate 2/s --producer-property acks=all
+run 6s
+";
+
+/// One copy in sync is enough, and any may lead.
+const UNCLEAN: &str = "\
+cluster --brokers 2 --controllers 1 --network teaching
+kafka-topics.sh --create --topic orders --replica-assignment 1:2 --config unclean.leader.election.enable=true
+producer checkout --topic orders --rate 2/s --producer-property acks=all
+run 6s
+";
+
+/// `orders-0` on brokers 1 and 2, and a plan that gives it to 3 in place of 1.
+const MOVING: &str = "\
+cluster --brokers 3 --controllers 1 --network teaching
+kafka-topics.sh --create --topic orders --replica-assignment 1:2
+producer checkout --topic orders --rate 2/s --producer-property acks=all
+echo '{\"version\":1,\"partitions\":[{\"topic\":\"orders\",\"partition\":0,\"replicas\":[3,2]}]}' > plan.json
+run 6s
+";
+
+/// Two partitions, and the group `billing` with two members.
+const BILLING: &str = "\
+cluster --brokers 3 --controllers 1 --network teaching --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic orders --partitions 2 --replication-factor 3
+producer checkout --topic orders --rate 4/s --keys uniform:7
+consumer c1 --topic orders --group billing --consumer-property session.timeout.ms=10000
+consumer c2 --topic orders --group billing --consumer-property session.timeout.ms=10000
+run 15s
+";
+
+/// Each story: its name, the lines of its set-up, and what is done then, each time with the seconds of the cluster that pass
+/// afterwards.
+type Told = (&'static str, &'static str, &'static [(&'static str, u64)]);
+
+const STORIES: &[Told] = &[
+    ("A leader crashes, and comes back", ORDERS, &[("crash leader(orders-0)", 18), ("start broker 2", 15)]),
+    ("A follower crashes", ORDERS, &[("crash broker 1", 18)]),
+    ("A leader stops in order", ORDERS, &[("stop broker 2", 18)]),
+    ("A leader is paused", ORDERS, &[("pause broker 2", 16), ("resume broker 2", 10)]),
+    ("A partition moves", MOVING, &[("kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json", 12)]),
+    ("A follower is cut off", ORDERS, &[("cut broker 2 broker 3", 20), ("heal", 10)]),
+    (
+        "A leader is cut off from the controllers",
+        ORDERS,
+        &[("cut broker 2 controller 101", 0), ("cut broker 2 controller 102", 0), ("cut broker 2 controller 103", 16)],
+    ),
+    ("Two of three controllers crash", ORDERS, &[("crash controller 101", 0), ("crash controller 103", 12)]),
+    ("The controller crashes", ORDERS, &[("crash controller()", 12)]),
+    ("Two of three brokers crash", ORDERS, &[("crash broker 3", 0), ("crash broker 1", 60)]),
+    (
+        "All brokers lose their power",
+        ORDERS,
+        &[("power-loss broker 1", 0), ("power-loss broker 3", 0), ("power-loss broker 2", 14), ("start broker 2", 12)],
+    ),
+    (
+        "A record with acks=1 is lost",
+        ORDERS,
+        &[
+            ("producer kiosk --topic orders --producer-property acks=1", 2),
+            ("cut broker 2 broker 3", 0),
+            ("cut broker 2 broker 1", 0),
+            ("send kiosk value=a", 1),
+            ("crash broker 2", 14),
+            ("heal", 0),
+            ("start broker 2", 10),
+        ],
+    ),
+    ("An unclean election", UNCLEAN, &[("crash broker 2", 13), ("crash broker 1", 13), ("start broker 2", 12)]),
+    ("A consumer dies", BILLING, &[("crash consumer c2", 20)]),
+    ("A consumer is closed", BILLING, &[("close c2", 10)]),
+    ("A consumer joins", BILLING, &[("consumer c3 --topic orders --group billing", 10)]),
+    (
+        "A consumer does not poll in time",
+        BILLING,
+        &[
+            ("close c2", 8),
+            (
+                "consumer c3 --topic orders --group billing --work 20s --consumer-property max.poll.interval.ms=10000",
+                40,
+            ),
+        ],
+    ),
+];
+
+/// A page that watches a session.
+struct Page {
+    watch: Watch,
+    player: Player,
+    teller: Captioner,
+    /// What was told, and for how long.
+    told: Vec<(Caption, f64)>,
+}
+
+/// A frame of the page's, in milliseconds.
+const FRAME_MS: f64 = 33.0;
+
+impl Page {
+    fn new(setup: &str) -> Self {
+        let (watch, history) = Watch::start(Session::start(setup, 1).expect("the script is right"));
+        let hop = watch.session().world().spec().network.typical_hop();
+        let mut player = Player::new(watch.scene().clone(), watch.position(), hop);
+        player.recall(watch.recent(), history);
+        let mut page = Self { watch, player, teller: Captioner::default(), told: Vec::new() };
+        page.turn(0.0);
+        page
+    }
+
+    /// Goes back to where the picture is, and does what somebody types there.
+    fn command(&mut self, line: &str) {
+        self.seek(Goal::Unseen(SimTime(self.player.now() as u64)));
+        let (_, frame, _) = self.watch.command(line, false).expect("it can be done");
+        self.player.receive(frame.into_iter().collect(), self.watch.position(), None, false);
+    }
+
+    fn seek(&mut self, goal: Goal) {
+        self.player.hold();
+        self.watch.seek(goal);
+        let sought = std::iter::repeat_with(|| self.watch.seek_on(1_000)).find_map(|sought| sought);
+        self.player.jump(sought.expect("it is found"));
+    }
+
+    /// Plays so many seconds of the world.
+    fn play(&mut self, seconds: u64) {
+        let end = self.player.now() + seconds as f64 * 1e6;
+        self.player.play();
+        while self.player.now() < end {
+            if let Some(to) = self.player.tick(FRAME_MS) {
+                self.compute(to);
+            }
+            self.turn(FRAME_MS);
+        }
+        self.player.pause();
+    }
+
+    fn compute(&mut self, to: SimTime) {
+        self.watch.begin_stretch();
+        let mut frames = Vec::new();
+        loop {
+            let (frame, arrived) = self.watch.stride(to);
+            frames.extend(frame);
+            if arrived {
+                break;
+            }
+        }
+        self.player.receive(frames, self.watch.position(), None, true);
+    }
+
+    fn turn(&mut self, ms: f64) {
+        if self.teller.turn(ms, &self.player) {
+            self.told.push((self.teller.caption().clone(), 0.0));
+        }
+        self.told.last_mut().expect("something is told").1 += ms;
+    }
+}
+
+/// What is told of a story, and whether each sentence could be read.
+fn told((title, setup, does): &Told) -> String {
+    let mut page = Page::new(setup);
+    let mut out = format!("{title}\n");
+    let mut shown = 0;
+    page.play(2);
+    for (line, seconds) in *does {
+        let before = page.told.len();
+        tell(&mut out, &page.told[shown..before]);
+        shown = before;
+        writeln!(out, "> {line}").expect("a string takes everything");
+        page.command(line);
+        page.play(*seconds);
+    }
+    tell(&mut out, &page.told[shown..]);
+    for pair in page.told.windows(2) {
+        let ((told, ms), (next, _)) = (&pair[0], &pair[1]);
+        assert!(*ms + 1.0 >= told.reading_ms() || next.weight > told.weight, "{title}: {} for {ms} ms", told.plain());
+    }
+    for (caption, _) in &page.told {
+        let longest = caption.plain().split(". ").map(|sentence| sentence.split_whitespace().count()).max();
+        assert!(longest <= Some(15), "{}", caption.plain());
+        assert!(!caption.plain().contains("__"), "{}", caption.plain());
+    }
+    out
+}
+
+/// What is told while a story of the gallery plays for so many seconds of the world.
+fn told_of_story(name: &str, seconds: u64) -> Vec<String> {
+    let mut page = Page::new(Scenario::named(name).expect("a story").script);
+    page.seek(Goal::Time(beginning(page.player.chronicle().marks()).expect("something is done")));
+    page.play(seconds);
+    page.told.iter().map(|(caption, _)| caption.plain()).collect()
+}
+
+#[test]
+fn the_past_is_told_without_what_comes_later() {
+    let told = told_of_story("group-eager", 23);
+    let joins = told.iter().filter_map(|text| text.split_once(" joins group")).map(|(who, _)| who);
+    assert_eq!(joins.collect::<Vec<_>>(), ["bill-3", "bill-4"], "{told:#?}");
+    let told = told_of_story("slow-followers", 30);
+    let gaps = told.iter().filter_map(|text| text.strip_prefix("Writing goes on. For ")?.split_once(" s"));
+    let gaps: Vec<f64> = gaps.map(|(seconds, _)| seconds.parse().expect("a number")).collect();
+    assert!(matches!(gaps[..], [first, second] if first < 7.0 && second > 14.0), "{told:#?}");
+}
+
+fn tell(out: &mut String, all: &[(Caption, f64)]) {
+    all.iter().for_each(|(caption, _)| writeln!(out, "  {}", caption.plain()).expect("a string takes everything"));
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the recording is a file, and the switch is an environment variable")]
+fn each_story_can_be_followed_by_somebody_who_has_never_seen_kafka() {
+    let found: Vec<String> = STORIES.iter().map(told).collect();
+    let found = found.join("\n");
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        std::fs::write(GOLDEN, &found).expect("a recording can be written");
+    }
+    let recorded = std::fs::read_to_string(GOLDEN).expect("the recording is there");
+    assert!(found == recorded, "what is told is not what it was; now it is\n{found}");
+}
+
+#[test]
+fn another_moment_has_its_own_sentence() {
+    let mut page = Page::new(ORDERS);
+    page.play(1);
+    page.command("crash leader(orders-0)");
+    let crashed = page.player.now();
+    page.play(16);
+    page.seek(Goal::Time(SimTime(crashed as u64) + SimDuration::from_secs(1)));
+    page.turn(FRAME_MS);
+    let silent = "Broker 2 is silent. The controller waits 9 s for a heartbeat.";
+    assert_eq!(page.teller.caption().plain(), silent);
+    let wait = page.teller.caption().wait.clone().expect("it waits");
+    assert_eq!(wait.until.map(|until| until.since(wait.since)), Some(SimDuration::from_secs(9)));
+    let mark =
+        |page: &Page| page.player.chronicle().marks().iter().find(|mark| mark.at.0 as f64 > crashed + 1e6).cloned();
+    page.seek(Goal::Time(mark(&page).expect("somebody was elected").at));
+    page.turn(FRAME_MS);
+    assert_eq!(page.teller.caption().headline, "Broker 3 is the *new leader* of `orders-0`.");
+}
+
+#[test]
+fn a_presentation_shows_why_a_broker_leads() {
+    let mut page = Page::new(ORDERS);
+    page.play(1);
+    page.command("crash leader(orders-0)");
+    let crashed = SimTime(page.player.now() as u64);
+    page.play(16);
+    let stops = page.player.chronicle().stops();
+    assert_eq!(stops.iter().filter(|at| **at <= crashed).count(), 1, "{stops:?}");
+    page.seek(Goal::Time(stops[1]));
+    page.turn(FRAME_MS);
+    // One step further, and back: however close the two are, each has its sentence.
+    page.seek(Goal::Time(stops[2]));
+    page.turn(2_000.0);
+    assert!(page.teller.caption().plain().starts_with("Writing goes on."), "{}", page.teller.caption().plain());
+    page.seek(Goal::Time(stops[1]));
+    page.turn(FRAME_MS);
+    assert_eq!(page.teller.caption().headline, "Broker 3 is the *new leader* of `orders-0`.");
+    for _ in 0..20 {
+        page.turn(500.0);
+    }
+    assert_eq!(page.teller.caption().headline, "Broker 3 is the *new leader* of `orders-0`.", "it stands");
+    let (scene, now) = (page.player.scene(), page.player.now());
+    let subject = Subject::next(None, page.teller.caption(), scene).expect("it is about a partition");
+    let hall = Hall::new(&subject, scene, page.player.waits(), &[], now);
+    let rows: Vec<_> =
+        hall.rows.iter().map(|row| (row.role, row.note.as_ref().map(|(note, _)| note.as_str()))).collect();
+    let expected = [
+        ("follower", None),
+        ("down", Some("silent too long, so it is out")),
+        ("leader", Some("next in line, so it leads")),
+    ];
+    assert_eq!(rows, expected);
+    assert!(hall.rows[2].tape.as_ref().is_some_and(|tape| tape.elected && tape.records.len() == 10));
+    let lane = HallLane::new(&subject, scene, page.player.chronicle(), now);
+    assert_eq!((lane.deeds.len(), lane.outages.len()), (1, 1));
+    assert!(lane.writes.len() > 5 && lane.outages[0].1 == lane.now, "{lane:?}");
+}
+
+#[test]
+fn a_presentation_of_a_group_shows_who_reads_what() {
+    let mut page = Page::new(BILLING);
+    page.play(1);
+    page.command("crash consumer c2");
+    page.play(3);
+    // Back at the crash it is told as it was then.
+    let stops = page.player.chronicle().stops();
+    page.seek(Goal::Time(stops[stops.len() - 1]));
+    page.turn(FRAME_MS);
+    assert_eq!(page.teller.caption().plain(), "c2 is silent. Group billing waits 10 s for a heartbeat.");
+    let (scene, now) = (page.player.scene(), page.player.now());
+    let subject = Subject::next(None, page.teller.caption(), scene);
+    assert_eq!(subject, Some(Subject::Group("billing".into())));
+    let hall = Hall::new(&subject.expect("a group"), scene, page.player.waits(), &[], now);
+    let clients: Vec<_> = hall.clients.iter().map(|it| (&*it.name, it.does.as_str(), it.rows.len())).collect();
+    assert_eq!(clients, [("c1", "reads 1 partition", 1), ("c2", "silent", 1)]);
+    assert_eq!(hall.rows.iter().map(|row| row.name.as_str()).collect::<Vec<_>>(), ["orders-0", "orders-1"]);
+}
+
+fn now(scene: &Scene) -> Caption {
+    caption(&Now { scene, at: SimTime::ZERO, chronicle: &Chronicle::default(), waits: &[], news: &[] })
+}
+
+#[test]
+fn what_stays_wrong_is_told_when_nobody_waits() {
+    let now = now(&fixture::two_faults());
+    let text = "orders-0 refuses writes with acks=all. It needs 2 copies in sync and has 1.";
+    assert_eq!((now.plain().as_str(), now.weight), (text, CaptionWeight::State));
+}
+
+#[test]
+fn a_newcomer_sees_what_there_is() {
+    let told = |scene| now(&scene).plain();
+    assert_eq!(told(Scene::default()), "There is no broker yet.");
+    assert_eq!(told(fixture::scene(&[], &[], &[])), "One broker is ready. There is no topic yet.");
+    let one = told(fixture::scene(&[("orders", 3)], &["checkout"], &[]));
+    assert_eq!(one, "checkout writes to orders. One broker keeps the records.");
+    let mut five = fixture::cluster(5, 1, &[], &[("orders", 3, 3), ("bills", 1, 3)], [&["a", "b", "c"], &[]]);
+    assert_eq!(told(five.clone()), "Three producers write to orders. Three brokers keep a copy of each partition.");
+    five.producers.values_mut().next().expect("there are three").topic = "bills".into();
+    assert_eq!(told(five), "Three producers write to two topics. Three brokers keep a copy of each partition.");
+}
+
+/// Every wait of a cluster with two faults, told by itself.
+#[test]
+fn no_sentence_about_a_wait_is_longer_than_fifteen_words() {
+    let (scene, chronicle) = (fixture::two_faults(), Chronicle::default());
+    for wait in waits(&scene, SimTime(12_820_000)) {
+        let told =
+            caption(&Now { scene: &scene, at: SimTime(u64::MAX), chronicle: &chronicle, waits: &[wait], news: &[] })
+                .plain();
+        assert!(told.split(". ").all(|sentence| sentence.split_whitespace().count() <= 15), "{told}");
+    }
+}
+
+#[test]
+fn names_and_news_are_marked() {
+    let all: Vec<Words<'_>> = pieces("Broker 3 is the *new leader* of `orders-0`.").collect();
+    let expected = [
+        Words::Plain("Broker 3 is the "),
+        Words::New("new leader"),
+        Words::Plain(" of "),
+        Words::Name("orders-0"),
+        Words::Plain("."),
+    ];
+    assert_eq!(all, expected);
+}

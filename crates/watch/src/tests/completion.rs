@@ -1,0 +1,109 @@
+//! Completion with the real vocabulary.
+
+use crate::base::Sort;
+use crate::queries::{complete, help, vocabulary};
+use terrarium_model::scene::{Scene, fixture};
+use terrarium_model::terminal::{Completions, is_command, tool_called};
+
+fn scene() -> Scene {
+    let mut scene = fixture::scene(&[("orders", 3), ("payments", 1)], &["checkout"], &["bill-1"]);
+    fixture::group(&mut scene, "billing", &["bill-1"]);
+    scene
+}
+
+/// The line with its first completion, and all of them.
+fn completed(line: &str) -> (String, Vec<String>) {
+    let Completions { from, items } = complete(line, &scene());
+    let first = items.first().map(|item| item.text.clone()).unwrap_or_default();
+    (format!("{}{first}", &line[..from]), items.into_iter().map(|item| item.text).collect())
+}
+
+#[test]
+fn a_line_goes_on_with_what_there_is() {
+    for (line, whole) in [
+        ("kafka-top", "kafka-topics.sh"),
+        ("bin/kafka-top", "bin/kafka-topics.sh"),
+        ("$ ./bin/kafka-consumer-g", "$ ./bin/kafka-consumer-groups.sh"),
+        ("sta", "status"),
+        ("bin/kafka-topics.sh --des", "bin/kafka-topics.sh --describe"),
+        ("kafka-topics.sh --describe --topic o", "kafka-topics.sh --describe --topic orders"),
+        ("docker exec -it kafka kafka-topics.sh --topic pay", "docker exec -it kafka kafka-topics.sh --topic payments"),
+        ("kafka-consumer-groups.sh --describe --group ", "kafka-consumer-groups.sh --describe --group billing"),
+        (
+            "kafka-consumer-groups.sh --describe --group billing --me",
+            "kafka-consumer-groups.sh --describe --group billing --members",
+        ),
+        ("kafka-metadata-quorum.sh d", "kafka-metadata-quorum.sh describe"),
+        ("kafka-metadata-quorum.sh describe --st", "kafka-metadata-quorum.sh describe --status"),
+        (
+            "kafka-configs.sh --entity-type brokers --entity-name ",
+            "kafka-configs.sh --entity-type brokers --entity-name 1",
+        ),
+        ("kafka-topics.sh --config min.ins", "kafka-topics.sh --config min.insync.replicas="),
+        ("kafka-topics.sh --list && kafka-gr", "kafka-topics.sh --list && kafka-groups.sh"),
+        ("crash br", "crash broker"),
+        ("crash broker ", "crash broker 1"),
+        ("producer p2 --topic ", "producer p2 --topic orders"),
+        ("close ", "close checkout"),
+        ("show hw", "show hw(orders-0)"),
+        ("show slow", "show slowest-ack(checkout)"),
+        ("expect requests(", "expect requests(Produce)"),
+        ("run until unread", "run until unread(orders-0)"),
+        ("show leo(orders-0) - ack", "show leo(orders-0) - acked(checkout)"),
+        ("allow ", "allow lost() > 0"),
+        ("start a", "start all"),
+    ] {
+        assert_eq!(completed(line).0, whole, "{line}");
+    }
+}
+
+#[test]
+fn nothing_is_offered_where_nothing_is_known() {
+    for line in ["", "kafka-topics.sh --partitions ", "kafka-topics.sh --topic orders-nowhere", "nonsense ", "run 10s "]
+    {
+        assert_eq!(completed(line).1, Vec::<String>::new(), "{line}");
+    }
+    let flags = completed("kafka-topics.sh --describe --").1;
+    assert!(flags.contains(&"--topic".into()) && !flags.contains(&"--describe".into()), "{flags:?}");
+}
+
+#[test]
+fn every_tool_that_is_built_says_what_it_is() {
+    let all: Vec<(String, String)> = vocabulary().tools.iter().map(|it| (it.name.clone(), it.about.clone())).collect();
+    assert!(all.len() >= 11, "{all:?}");
+    for (name, about) in &all {
+        assert!(about.len() > 10, "{name}: {about}");
+    }
+    let help = help();
+    assert!(help.contains("kafka-topics.sh") && help.contains("crash") && help.contains("requests(API[, client])"));
+}
+
+#[test]
+fn lines_for_a_tool_are_told_from_commands() {
+    for line in ["$ status", "bin/kafka-topics.sh --list", "docker exec -it kafka kafka-topics.sh --list"] {
+        assert!(is_command(line), "{line}");
+    }
+    for line in ["status", "hello", "ask kafka-topics.sh", "docker", "", "$5"] {
+        assert!(!is_command(line), "{line}");
+    }
+    assert_eq!(tool_called("sudo bin/kafka-console-producer.sh --topic t"), Some("kafka-console-producer"));
+}
+
+#[test]
+fn any_text_can_be_completed() {
+    for line in [
+        "é",
+        "$",
+        "kafka-topics.sh --topic é",
+        "  ",
+        "a\u{a0}b",
+        "“",
+        "|",
+        "kafka-topics.sh|",
+        "/",
+        "cut broker 1 broker 2 --",
+    ] {
+        let Completions { from, .. } = complete(line, &scene());
+        assert!(line.is_char_boundary(from), "{line}");
+    }
+}

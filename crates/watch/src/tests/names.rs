@@ -1,0 +1,44 @@
+//! Every lesson still parses with its other names.
+
+use crate::tests::course::{lessons, text_of};
+use terrarium_model::lesson::named;
+use terrarium_model::lesson::{PROGRAMS, TOPICS_AND_GROUPS};
+
+#[test]
+fn names_change_where_they_are_names() {
+    let told = |line: &str| named(line, 2);
+    assert_eq!(told("> `shipping2` packs three orders of {lag(parcels, orders-0)}."), {
+        "> `delivery2` packs three orders of {lag(packages, sales-0)}."
+    });
+    assert_eq!(told("act \"Start shipping\""), "act \"Start delivery\"");
+    assert_eq!(
+        told("option \"Three orders\" --reason \"`orders` has three.\" --if leo(orders-0) = 3"),
+        "option \"Three orders\" --reason \"`sales` has three.\" --if leo(sales-0) = 3"
+    );
+    assert_eq!(
+        told("with \"--group parcels\" for \"--group bills\" --says \"Then `parcels` has the orders.\""),
+        "with \"--group packages\" for \"--group invoices\" --says \"Then `packages` has the orders.\""
+    );
+    assert_eq!(
+        told("offer \"Write orders\" send checkout topic=orders value=\"my orders\""),
+        "offer \"Write orders\" send cart topic=sales value=\"my sales\""
+    );
+    let other = "consumer a --topic my_orders --consumer-property delivery.timeout.ms=1";
+    assert_eq!(told(other), other, "a name inside of another word is none");
+    assert_eq!(named("> `orders`", 1), "> `orders`");
+    assert_eq!(named("> `orders`", 3), "> `purchases`");
+}
+
+/// Two things of a lesson would have one name otherwise.
+#[test]
+fn no_lesson_has_a_name_already_that_another_one_gets() {
+    let all = PROGRAMS.iter().chain(&TOPICS_AND_GROUPS);
+    let others: Vec<&str> = all.flat_map(|names| &names[1..]).copied().collect();
+    for lesson in lessons() {
+        let text = text_of(&lesson.heading.id).expect("it has one");
+        let script = lesson.script.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '_'));
+        let taken: Vec<&str> = script.filter(|word| others.contains(word)).collect();
+        assert!(taken.is_empty(), "lesson {}: {taken:?}", lesson.heading.id);
+        assert_eq!(named(text, 1), text);
+    }
+}

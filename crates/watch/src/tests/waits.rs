@@ -1,0 +1,87 @@
+//! What the page says a running cluster is waiting for.
+
+use crate::base::SimDuration;
+use crate::history::Watch;
+use crate::session::Session;
+use std::sync::Arc;
+use terrarium_model::scene::{Wait, WaitKind, waits};
+
+const SCRIPT: &str = "\
+cluster --brokers 3 --controllers 3 --network teaching --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3 --config min.insync.replicas=2
+producer p1 --topic orders --rate 20/s --keys uniform:7 --producer-property acks=all
+consumer c1 --topic orders --group g --consumer-property auto.offset.reset=earliest
+consumer c2 --topic orders --group g --consumer-property auto.offset.reset=earliest
+run until delivered(c1) > 0 and delivered(c2) > 0 within 30s
+run 5s
+";
+
+/// What is waited for `seconds` after a line was typed.
+fn after(watch: &mut Watch, line: &str, seconds: f64) -> Vec<Wait> {
+    watch.command(line, false).expect("it can be done");
+    let to = watch.position().at + SimDuration((seconds * 1e6) as u64);
+    while !watch.advance(to).1 {}
+    waits(watch.scene(), to)
+}
+
+fn start() -> Watch {
+    let watch = Watch::start(Session::start(SCRIPT, 3).expect("a script")).0;
+    assert_eq!(waits(watch.scene(), watch.position().at), [], "nothing is waited for while all is well");
+    watch
+}
+
+#[test]
+fn a_silent_broker_has_as_long_as_the_controller_gives_it() {
+    let mut watch = start();
+    let all = after(&mut watch, "crash broker 2", 0.01);
+    let Some(Wait { kind: WaitKind::BrokerSilent { broker: 2 }, since, until, setting, overdue }) = all.first() else {
+        panic!("{all:?}")
+    };
+    assert_eq!((*until, *overdue), (Some(*since + SimDuration::from_secs(9)), false));
+    assert_eq!(*setting, Some("broker.session.timeout.ms"));
+    let later = after(&mut watch, "show time()", 4.0);
+    assert!(later[0].overdue && later[0].until == *until, "{later:?}");
+    let blocked = |wait: &Wait| matches!(&wait.kind, WaitKind::AwaitingAck { producer, .. } if &**producer == "p1");
+    assert!(later.iter().any(blocked), "{later:?}");
+    let fenced = after(&mut watch, "show time()", 8.0);
+    assert!(fenced.iter().all(|wait| !matches!(wait.kind, WaitKind::BrokerSilent { .. })), "{fenced:?}");
+    let back = after(&mut watch, "start broker 2", 0.1);
+    assert!(back.iter().any(|wait| wait.kind == WaitKind::BrokerStarting { broker: 2 }), "{back:?}");
+    assert_eq!(after(&mut watch, "show time()", 20.0), []);
+}
+
+#[test]
+fn a_silent_member_has_its_session_and_then_the_group_is_rebalanced() {
+    let mut watch = start();
+    let all = after(&mut watch, "crash consumer c1", 0.01);
+    let (group, member): (Arc<str>, Arc<str>) = ("g".into(), "c1".into());
+    let silent = WaitKind::MemberSilent { group: group.clone(), member };
+    assert_eq!(all.iter().map(|wait| &wait.kind).collect::<Vec<_>>(), [&silent]);
+    let until = all[0].until.expect("a session ends");
+    assert_eq!((until.since(all[0].since), all[0].setting), (SimDuration::from_secs(45), Some("session.timeout.ms")));
+    let left = until.since(watch.position().at).0 as f64 / 1e6;
+    let all = after(&mut watch, "show time()", left + 0.01);
+    let rebalance = WaitKind::Rebalance { group, missing: vec!["c2".into()] };
+    assert_eq!(all.iter().map(|wait| &wait.kind).collect::<Vec<_>>(), [&rebalance]);
+    assert_eq!(after(&mut watch, "show time()", 5.0), []);
+}
+
+#[test]
+fn without_an_active_controller_the_next_to_stand_is_named() {
+    let mut watch = start();
+    let active = watch.scene().quorum.active.expect("one is active");
+    let all = after(&mut watch, &format!("crash controller {active}"), 0.01);
+    let Some(Wait { kind: WaitKind::Election { next: Some(next) }, until: Some(until), .. }) = all.first() else {
+        panic!("{all:?}")
+    };
+    assert!(*next != active && until.since(all[0].since) <= SimDuration::from_secs(2), "{all:?}");
+    assert_eq!(after(&mut watch, "show time()", 8.0), []);
+}
+
+#[test]
+fn a_tool_is_waited_for_until_it_has_answered() {
+    let mut watch = start();
+    let all = after(&mut watch, "kafka-topics.sh --list", 0.01);
+    assert!(matches!(&all[..], [Wait { kind: WaitKind::Tool { .. }, until: None, .. }]), "{all:?}");
+    assert_eq!(after(&mut watch, "show time()", 5.0), []);
+}

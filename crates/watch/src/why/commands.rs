@@ -1,0 +1,193 @@
+//! Commands as a person tells of them: "You crashed broker 2."
+
+use super::past::{Note, Past, What};
+use crate::base::{EventId, HostId, SimDuration};
+use crate::client::{Call, SeekTo};
+use crate::script::{ExpressionKind, Fault, Line, Named, Node, Query, Statement};
+use crate::sim::Command;
+use crate::storage::DiskFault;
+use terrarium_model::inspector::{Cause, CauseKind};
+use terrarium_model::text::long;
+
+/// How many letters of a tool's line are told.
+const TOLD: usize = 90;
+
+impl Past<'_> {
+    /// A command as a cause.
+    pub(super) fn commanded(&self, note: &Note) -> Cause {
+        let text = match &note.what {
+            What::Command(line) => format!("You {}.", self.words(line, note.id)),
+            _ => String::new(),
+        };
+        Cause::new(note.id, note.at, CauseKind::Command, text)
+    }
+
+    /// The last command before an event that is as wanted.
+    pub(super) fn command_before(&self, id: EventId, wanted: impl Fn(&Statement) -> bool) -> Option<Cause> {
+        let is_it = |note: &&Note| match &note.what {
+            What::Command(line) => Line::parse(line).is_ok_and(|line| wanted(&line.kind)),
+            _ => false,
+        };
+        self.before(id).find(is_it).map(|note| self.commanded(note))
+    }
+
+    /// The command that an event follows from, if it does.
+    pub(super) fn command_behind(&self, note: &Note) -> Option<Cause> {
+        let mut at = note.cause;
+        while let Some(cause) = at.and_then(|id| self.note(id)) {
+            if matches!(cause.what, What::Command(_)) {
+                return Some(self.commanded(cause));
+            }
+            at = cause.cause;
+        }
+        None
+    }
+
+    /// The fault that a command makes, if it is one.
+    pub(super) fn fault_of(&self, line: &str) -> Option<Fault> {
+        match Line::parse(line).ok()?.kind {
+            Statement::Fault(fault) => Some(fault),
+            _ => None,
+        }
+    }
+
+    /// The host that a command names.
+    pub(super) fn host_of(&self, named: &Named, id: EventId) -> Option<HostId> {
+        match &named.node {
+            Node::Broker(broker) => self.broker(*broker),
+            Node::Controller(controller) => {
+                self.host_named(&format!("controller {controller}")).or_else(|| self.broker(*controller))
+            }
+            Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => self.client(name),
+            Node::ZooKeeper(server) => self.host_named(&format!("zookeeper {server}")),
+            Node::Registry => self.host_named(crate::sim::REGISTRY),
+            Node::Process(kind, name) => self.host_named(&format!("{} {name}", kind.process_word())),
+            Node::Outside => self.host_named("outside"),
+            Node::Found(function) => match &function.kind {
+                ExpressionKind::Query(Query::Leader(tp)) => self.broker(self.partition(tp, id)?.leader?),
+                ExpressionKind::Query(Query::Coordinator(group)) => self.broker(self.coordinator(group, id)?),
+                ExpressionKind::Query(Query::ZooKeeper(_)) => self.zookeeper_leader(id),
+                ExpressionKind::Query(Query::Controller) => self.active_controller(id),
+                _ => None,
+            },
+        }
+    }
+
+    /// What a command does, behind "You".
+    fn words(&self, line: &str, id: EventId) -> String {
+        let Ok(parsed) = Line::parse(line) else { return ran(line) };
+        match &parsed.kind {
+            Statement::Fault(fault) => fault_words(fault, &|named| self.name(self.host_of(named, id))),
+            Statement::Change(command) => command_words(command).unwrap_or_else(|| ran(line)),
+            Statement::Tool(tool) if tool.tool == "kafka-leader-election" => "asked for an election".into(),
+            _ => ran(line),
+        }
+    }
+}
+
+/// What a fault does, behind "You"; `name` names hosts.
+pub(crate) fn fault_words(fault: &Fault, name: &dyn Fn(&Named) -> String) -> String {
+    match fault {
+        Fault::Crash(node) => format!("crashed {}", name(node)),
+        Fault::PowerLoss(node) => format!("cut the power of {}", name(node)),
+        Fault::Stop(node) => format!("told {} to stop", name(node)),
+        Fault::Start(node) => format!("started {}", name(node)),
+        Fault::StartAll => "started every node that was down".into(),
+        Fault::Restart(node) => format!("restarted {}", name(node)),
+        Fault::Pause(node) => format!("paused {}", name(node)),
+        Fault::Resume(node) => format!("let {} go on", name(node)),
+        Fault::Cut { from, to, one_way: false } => format!("cut the link between {} and {}", name(from), name(to)),
+        Fault::Cut { from, to, one_way: true } => format!("cut the link from {} to {}", name(from), name(to)),
+        Fault::Heal(None) => "healed all links".into(),
+        Fault::Heal(Some((a, b))) => format!("healed the link between {} and {}", name(a), name(b)),
+        Fault::SlowLink { from, to, latency } => {
+            let (from, to, latency) = (name(from), name(to), long(*latency));
+            format!("slowed the link between {from} and {to} down to {latency} a way")
+        }
+        Fault::Reset(a, b) => format!("reset the connections between {} and {}", name(a), name(b)),
+        Fault::Drop(_) => "dropped a message".into(),
+        Fault::Delay(_, by) => format!("delayed a message by {}", long(*by)),
+        Fault::Skew(node, 0) => format!("set the clock of {} right", name(node)),
+        Fault::Skew(node, micros) => {
+            let way = if *micros > 0 { "forward" } else { "back" };
+            format!("set the clock of {} {way} by {}", name(node), long(SimDuration(micros.unsigned_abs())))
+        }
+        Fault::SlowDisk(node, factor) => slowed(&name(node), "disk", *factor),
+        Fault::SlowCpu(node, factor) => slowed(&name(node), "CPU", *factor),
+        Fault::Disk(node, path, fault) => {
+            let disk = path.as_ref().map_or_else(|| "the disk".into(), |path| format!("disk {path}"));
+            let disk = format!("{disk} of {}", name(node));
+            match fault {
+                DiskFault::Fail => format!("broke {disk}"),
+                DiskFault::Fill(0) => format!("filled {disk}"),
+                DiskFault::Fill(free) => format!("left room for {free} bytes on {disk}"),
+                DiskFault::Repair => format!("repaired {disk}"),
+                DiskFault::Replace => format!("replaced {disk} with an empty one"),
+            }
+        }
+    }
+}
+
+fn slowed(name: &str, what: &str, factor: u32) -> String {
+    match factor {
+        1 => format!("made the {what} of {name} as fast as before"),
+        _ => format!("made the {what} of {name} {factor} times slower"),
+    }
+}
+
+/// What a command does, behind "You"; nothing of a tool, which speaks for itself.
+pub(crate) fn command_words(command: &Command) -> Option<String> {
+    Some(match command {
+        Command::Consumer { name, config, .. } if config.application.work > SimDuration::ZERO => {
+            format!("started {name}, which works {} on each record", long(config.application.work))
+        }
+        Command::Producer { name, .. } | Command::Consumer { name, .. } | Command::Copier { name, .. } => {
+            format!("started {name}")
+        }
+        Command::Program(deployment) => format!("deployed {}", deployment.name),
+        Command::Streams(command) => crate::narrate::streams_command_words(command),
+        Command::Close { client } => format!("closed {client}"),
+        Command::Restart(restart) => format!("restarted {}", restart.client()),
+        Command::Send { producer, .. } => format!("sent a record with {producer}"),
+        Command::Flush { producer } => format!("told {producer} to send what it holds"),
+        Command::BeginTransaction { producer } => format!("told {producer} to begin a transaction"),
+        Command::AbortTransaction { producer } => format!("told {producer} to abort its transaction"),
+        Command::SendOffsets { producer, group, .. } => {
+            format!("told {producer} to commit offsets of {group} with its transaction")
+        }
+        Command::Call { consumer, call } => call_words(consumer, call),
+        Command::Registry { .. } => "started the schema registry".into(),
+        Command::Clusters(command) => crate::narrate::mirror_command_words(command),
+        Command::Connect(crate::sim::ConnectCommand::Worker { name, .. }) => format!("started worker {name}"),
+        Command::Connect(_) => "wrote to a file or a table".into(),
+        Command::Broker(broker) => format!("added broker {}", broker.id),
+        Command::Controller(controller) => format!("started controller {}, which joins the cluster", controller.id),
+        Command::Fault(_) | Command::Tool(_) | Command::ToolInput(..) => return None,
+    })
+}
+
+fn call_words(consumer: &str, call: &Call) -> String {
+    match call {
+        Call::Poll(_) => format!("told {consumer} to poll"),
+        Call::Commit { .. } => format!("told {consumer} to commit"),
+        Call::Seek(tp, to) => {
+            let place = match to {
+                SeekTo::Offset(offset) => format!("offset {offset}"),
+                SeekTo::Beginning => "the beginning".into(),
+                SeekTo::End => "the end".into(),
+            };
+            format!("moved {consumer} to {place} of {tp}")
+        }
+        Call::Pause(tp) => format!("told {consumer} to pause {tp}"),
+        Call::Resume(tp) => format!("told {consumer} to go on with {tp}"),
+        Call::Unsubscribe => format!("told {consumer} to read nothing any more"),
+        Call::Busy(span) => format!("kept {consumer} busy for {}", long(*span)),
+    }
+}
+
+/// A line that speaks for itself.
+fn ran(line: &str) -> String {
+    let told: String = line.chars().take(TOLD).collect();
+    let more = if told.len() < line.len() { "…" } else { "" };
+    format!("ran {told}{more}")
+}

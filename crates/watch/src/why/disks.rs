@@ -1,0 +1,42 @@
+//! What a bad disk led to.
+
+use super::past::{Note, Past, What};
+use crate::machine::Fact;
+use crate::script::{Fault, Statement};
+use crate::storage::DiskFault;
+use terrarium_model::inspector::{Cause, CauseKind};
+
+impl Past<'_> {
+    /// The command that broke or filled a disk of the host of this event.
+    pub(super) fn disk_impaired(&self, note: &Note) -> Option<Cause> {
+        self.command_before(note.id, |statement| match statement {
+            Statement::Fault(Fault::Disk(node, _, DiskFault::Fail | DiskFault::Fill(_))) => {
+                self.host_of(node, note.id) == note.host
+            }
+            _ => false,
+        })
+    }
+
+    /// A broker took a log directory offline.
+    pub(super) fn log_dir_failed(&self, note: &Note, path: &str) -> Vec<Cause> {
+        let text =
+            format!("{} could not write to {path}, and took its replicas there offline.", self.subject(note.host));
+        self.disk_impaired(note).into_iter().chain([Cause::new(note.id, note.at, CauseKind::Event, text)]).collect()
+    }
+
+    /// The failed directory that took a replica out of an ISR with this change, if one did. `was_in_sync` is the ISR before.
+    pub(super) fn replica_went_offline(&self, change: &Note, was_in_sync: &[i32]) -> Option<Vec<Cause>> {
+        let What::Fact(fact) = &change.what else { return None };
+        let Fact::PartitionChanged { partition, isr, .. } = &**fact else { return None };
+        let mut gone = was_in_sync.iter().filter(|id| !isr.contains(id)).map(|id| self.broker(*id));
+        gone.find_map(|host| {
+            let own = self.before(change.id).filter(|note| note.host == host);
+            let mut this_run = own.take_while(|note| !matches!(note.what, What::Started));
+            this_run.find_map(|note| {
+                let What::Fact(fact) = &note.what else { return None };
+                let Fact::LogDirFailed { path, partitions, .. } = &**fact else { return None };
+                partitions.contains(partition).then(|| self.log_dir_failed(note, path))
+            })
+        })
+    }
+}

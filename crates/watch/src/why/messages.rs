@@ -1,0 +1,230 @@
+//! The messages that led to something, one caused by the next, back to a command or as far as is shown.
+
+use crate::base::{EventId, HostId, SimDuration, SimTime, Vector};
+use crate::observe::{api_word, is_metadata};
+use crate::sim::{TraceEvent, TraceKind};
+use crate::wire::ApiKey;
+use crate::wire::http::HTTP_API;
+use std::sync::Arc;
+use terrarium_model::inspector::{Link, Why};
+use terrarium_model::text::capital;
+
+/// How many links of a chain are shown: what is further back is seldom why.
+const SHOWN: usize = 14;
+
+/// Every event of a history with its cause, as little of each as a chain tells. Copies are cheap.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Messages {
+    all: Vector<Event>,
+}
+
+#[derive(Clone, Debug)]
+struct Event {
+    at: SimTime,
+    cause: Option<EventId>,
+    host: Option<HostId>,
+    what: What,
+}
+
+#[derive(Clone, Debug)]
+enum What {
+    Sent {
+        api: i16,
+        response: bool,
+        to: HostId,
+        /// Whether it belongs to the metadata log.
+        metadata: bool,
+    },
+    Received(EventId),
+    Connects(Option<HostId>),
+    Connected,
+    Disconnected,
+    Started,
+    Ended,
+    Command(Arc<str>),
+    /// Nothing that a chain tells.
+    Silent,
+}
+
+impl Messages {
+    /// Takes an event in; the first is the world's first.
+    pub(super) fn hear(&mut self, event: &TraceEvent) {
+        let what = match &event.kind {
+            TraceKind::Sent { packet, message } => {
+                let metadata = is_metadata(ApiKey::try_from(packet.api).ok(), message);
+                What::Sent { api: packet.api, response: packet.response, to: packet.to, metadata }
+            }
+            TraceKind::Received { sent } => What::Received(*sent),
+            TraceKind::Connecting { to, .. } => What::Connects(*to),
+            TraceKind::Connected { .. } => What::Connected,
+            TraceKind::Disconnected { .. } => What::Disconnected,
+            TraceKind::Started { .. } => What::Started,
+            TraceKind::Exited => What::Ended,
+            TraceKind::Commanded { line } => What::Command(line.as_str().into()),
+            TraceKind::Lost { .. } | TraceKind::Fact(_) | TraceKind::Delayed { .. } => What::Silent,
+        };
+        if event.id.0 == self.all.len() as u64 {
+            self.all.push_back(Event { at: event.at, cause: event.cause, host: event.host, what });
+        }
+    }
+
+    /// The messages that led to an event; `name` names hosts.
+    pub(super) fn chain(&self, id: EventId, name: impl Fn(HostId) -> String) -> Option<Why> {
+        self.event(id)?;
+        let mut why = Why { id, causes: Vec::new(), links: Vec::new(), more: false, before: None };
+        let mut next = Some(id);
+        while let Some((at, event)) = next.and_then(|id| Some((id, self.event(id)?))) {
+            if why.links.len() == SHOWN {
+                why.more = true;
+                break;
+            }
+            if let Some(text) = event.text(&name) {
+                let is_message = matches!(event.what, What::Sent { .. });
+                let is_command = matches!(event.what, What::Command(_));
+                let waited = self.waited(event);
+                why.links.push(Link { id: at, at: event.at, text, is_message, is_command, waited });
+            }
+            next = event.cause;
+        }
+        if !why.links.last().is_some_and(|link| link.is_command) {
+            why.before = self.last_command(id);
+        }
+        Some(why)
+    }
+
+    /// When an event was.
+    pub(super) fn at(&self, id: EventId) -> Option<SimTime> {
+        self.event(id).map(|event| event.at)
+    }
+
+    fn event(&self, id: EventId) -> Option<&Event> {
+        self.all.get(usize::try_from(id.0).ok()?)
+    }
+
+    /// How long a host waited after what caused an event of its own; what travels does not wait.
+    fn waited(&self, event: &Event) -> SimDuration {
+        match event.cause.and_then(|cause| self.event(cause)) {
+            Some(cause) if cause.host == event.host => event.at.since(cause.at),
+            _ => SimDuration::ZERO,
+        }
+    }
+
+    /// The events between two, the latest first.
+    fn back(&self, from: EventId, until: EventId) -> impl Iterator<Item = (EventId, &Event)> {
+        let until = usize::try_from(until.0).unwrap_or(usize::MAX).min(self.all.len());
+        let from = usize::try_from(from.0).unwrap_or(usize::MAX).min(until);
+        (from..until).rev().filter_map(|n| Some((EventId(n as u64), self.all.get(n)?)))
+    }
+
+    /// The last message from one host that reached another between two events: a request to this API, or anything.
+    /// Fetches of the metadata log do not count as fetches.
+    pub(super) fn last_heard(
+        &self,
+        (from, to): (HostId, HostId),
+        wanted: Option<ApiKey>,
+        (begin, end): (EventId, EventId),
+    ) -> Option<(EventId, SimTime)> {
+        let is_wanted = |what: &What| match (what, wanted) {
+            (What::Sent { api, response: false, metadata, .. }, Some(ApiKey::Fetch)) => {
+                *api == ApiKey::Fetch as i16 && !metadata
+            }
+            (What::Sent { api, response: false, .. }, Some(wanted)) => *api == wanted as i16,
+            (What::Sent { .. }, None) => true,
+            _ => false,
+        };
+        self.back(begin, end).filter(|(_, event)| event.host == Some(to)).find_map(|(_, event)| match event.what {
+            What::Received(id) => {
+                let sent = self.event(id).filter(|sent| sent.host == Some(from) && is_wanted(&sent.what));
+                sent.map(|_| (id, event.at))
+            }
+            _ => None,
+        })
+    }
+
+    /// The host that sent the message without which an event would not have happened.
+    pub(super) fn sender(&self, id: EventId) -> Option<HostId> {
+        match self.event(self.event(id)?.cause?)?.what {
+            What::Received(sent) => self.event(sent)?.host,
+            _ => None,
+        }
+    }
+
+    fn last_command(&self, before: EventId) -> Option<(SimTime, Arc<str>)> {
+        self.back(EventId(0), before).find_map(|(_, event)| match &event.what {
+            What::Command(line) => Some((event.at, line.clone())),
+            _ => None,
+        })
+    }
+}
+
+impl Event {
+    fn text(&self, name: impl Fn(HostId) -> String) -> Option<String> {
+        let who = || capital(&self.host.map_or_else(|| "someone".into(), &name));
+        Some(match &self.what {
+            What::Sent { api: HTTP_API, response, to, .. } => match response {
+                true => format!("{} answers {}’s HTTP request.", who(), name(*to)),
+                false => format!("{} sends {} an HTTP request.", who(), name(*to)),
+            },
+            What::Sent { api, response, to, .. } => {
+                let api = api_word(*api).unwrap_or_else(|| "bytes".into());
+                let (who, whom) = (who(), name(*to));
+                if *response {
+                    format!("{who} answers {whom}’s {api}.")
+                } else {
+                    format!("{who} sends {whom} {api}.")
+                }
+            }
+            What::Connects(Some(to)) => format!("{} connects to {}.", who(), name(*to)),
+            What::Connects(None) => format!("{} tries to connect. Nobody listens there.", who()),
+            What::Connected => format!("{} is connected.", who()),
+            What::Disconnected => format!("{} loses a connection.", who()),
+            What::Started => format!("{} starts.", who()),
+            What::Ended => format!("{} ends.", who()),
+            What::Command(line) => line.to_string(),
+            What::Received(_) | What::Silent => return None,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::session::Session;
+
+    /// A command, and what a machine does because of it and after a while of its own.
+    #[test]
+    fn a_chain_ends_in_a_command_or_names_the_last_one() {
+        let script = "cluster --brokers 1 --controllers combined\nkafka-topics.sh --create --topic t\n\
+                      producer p --topic t --rate 2/s\nrun 3s\n";
+        let mut session = Session::start(script, 1).expect("the script is right");
+        session.advance_to(SimTime(9_000_000));
+        let (mut causes, events) = (Messages::default(), session.take_trace());
+        events.iter().for_each(|event| causes.hear(event));
+        let name = |host: HostId| session.world().host_name(host).to_owned();
+        let first =
+            |is_it: &dyn Fn(&TraceKind) -> bool| events.iter().find(|e| is_it(&e.kind)).expect("it is there").id;
+        let started = first(&|kind| matches!(kind, TraceKind::Started { name } if name == "producer p"));
+        let why = causes.chain(started, name).expect("it is known");
+        assert_eq!(
+            why.links.last().map(|link| (link.is_command, link.text.starts_with("producer p"))),
+            Some((true, true))
+        );
+        assert_eq!(why.before, None);
+        let answer =
+            first(&|kind| matches!(kind, TraceKind::Sent { packet, .. } if packet.api == 0 && packet.response));
+        let why = causes.chain(answer, name).expect("it is known");
+        assert_eq!(why.links[0].text, "Broker 1 answers producer p’s Produce.");
+        assert_eq!(why.links[1].text, "Producer p sends broker 1 Produce.");
+        let ats: Vec<SimTime> = why.links.iter().map(|link| link.at).collect();
+        assert!(ats.is_sorted_by(|a, b| a >= b) && why.links.len() <= SHOWN, "{ats:?}");
+        let sent = events.iter().rev().find(|e| matches!(&e.kind, TraceKind::Sent { packet, .. } if packet.api == 0));
+        let why = causes.chain(sent.expect("it is there").id, name).expect("it is known");
+        let ends_in_command = why.links.last().is_some_and(|link| link.is_command);
+        assert!(
+            ends_in_command || why.before.is_some_and(|(_, line)| line.starts_with("producer p")),
+            "{:?}",
+            why.links
+        );
+        assert_eq!(causes.chain(EventId(u64::MAX), name), None);
+    }
+}

@@ -1,0 +1,62 @@
+//! Why records are not there any more although nothing went wrong: they were old, too many, or deleted by hand.
+
+use super::past::{Note, Past};
+use crate::base::{EventId, TopicPartition};
+use crate::machine::{Fact, LogStartMove, SegmentDeletion};
+use crate::narrate::{offsets, retention_text};
+use crate::script::Statement;
+use terrarium_model::inspector::{Cause, CauseKind, Setting};
+
+impl Past<'_> {
+    /// A partition lost its oldest records.
+    pub(super) fn dropped(&self, note: &Note, fact: &Fact) -> Vec<Cause> {
+        let Some((_, text)) = retention_text(fact) else { return Vec::new() };
+        let cause = Cause::new(note.id, note.at, CauseKind::Event, text);
+        match fact {
+            Fact::SegmentsDeleted { cause: SegmentDeletion::RetentionMs(most), .. } => {
+                vec![cause.with(Setting::known("retention.ms", most))]
+            }
+            Fact::SegmentsDeleted { cause: SegmentDeletion::RetentionBytes(most), .. } => {
+                vec![cause.with(Setting::known("retention.bytes", most))]
+            }
+            Fact::LogStartMoved { .. } => {
+                let deletes =
+                    |it: &Statement| matches!(it, Statement::Tool(tool) if tool.tool == "kafka-delete-records");
+                let command = self.command_before(note.id, deletes);
+                command.into_iter().chain([cause]).collect()
+            }
+            _ => vec![cause],
+        }
+    }
+
+    /// The event that took a record, if it is not there any more.
+    pub(super) fn taken(&self, tp: &TopicPartition, offset: i64, id: EventId) -> Option<(&Note, &Fact)> {
+        self.facts_before(id).filter(|(_, fact)| takes(fact, tp, offset)).last()
+    }
+
+    /// A member found its place gone, and began where its policy says; `done` is the last offset that its group worked on.
+    pub(super) fn found_its_place_gone(&self, note: &Note, tp: &TopicPartition, begun: i64, done: i64) -> Vec<Cause> {
+        let Some((taken, fact)) = self.taken(tp, done + 1, note.id).filter(|_| done + 1 < begun) else {
+            return Vec::new();
+        };
+        let mut out = self.dropped(taken, fact);
+        let (who, skipped) = (self.subject(note.host), offsets(done + 1, begun - 1));
+        let text = format!("{who} found its place gone and began at offset {begun}. Nobody works on {skipped}.");
+        let setting = self.client_setting("auto.offset.reset", note.host);
+        out.push(Cause::new(note.id, note.at, CauseKind::Event, text).with(setting));
+        out
+    }
+}
+
+/// Whether a record of a partition went with this.
+pub(super) fn takes(fact: &Fact, tp: &TopicPartition, offset: i64) -> bool {
+    match fact {
+        Fact::SegmentsDeleted { partition, from, to, cause, .. } => {
+            *cause != SegmentDeletion::LogStart && partition == tp && (*from..*to).contains(&offset)
+        }
+        Fact::LogStartMoved { partition, from, to, cause: LogStartMove::DeleteRecords } => {
+            partition == tp && (*from..*to).contains(&offset)
+        }
+        _ => false,
+    }
+}

@@ -1,0 +1,61 @@
+//! The values of settings as they were at an event.
+
+use super::past::Past;
+use crate::base::EventId;
+use crate::cluster::config_defs::broker_config;
+use crate::cluster::{ConfigControl, Controller, ControllerSettings, ResourceType};
+use crate::sim::World;
+use crate::wire::MetadataRecord;
+use std::sync::Arc;
+use terrarium_model::inspector::Setting;
+
+impl Past<'_> {
+    /// A setting of a node: what was set on it, on all brokers or in its file, or else Kafka's default.
+    pub(super) fn node_setting(&self, name: &str, node: i32, id: EventId) -> Setting {
+        Setting { name: name.into(), value: value(self.world, name, node, None, self.committed(id)) }
+    }
+
+    /// A setting of a topic: its own, or else that of the brokers.
+    pub(super) fn topic_setting(&self, name: &str, topic: &str, id: EventId) -> Setting {
+        let node = self.world.brokers().next().map_or(0, |(_, server)| server.id());
+        let value = value(self.world, name, node, Some(topic), self.committed(id));
+        Setting { name: name.into(), value }
+    }
+}
+
+/// What held when the metadata log was committed up to `end`.
+pub fn value(world: &World, name: &str, node: i32, topic: Option<&str>, end: i64) -> Option<Arc<str>> {
+    let set = configs_at(world, end);
+    let on = |kind, owner: &str| set.of(kind, owner).and_then(|configs| configs.get(name)).cloned();
+    let file = || world.servers().find(|(_, server)| server.id() == node)?.1.file().get(name).cloned();
+    let default = || broker_config(name).and_then(|config| config.default).map(Arc::from);
+    topic
+        .and_then(|topic| on(ResourceType::Topic, topic))
+        .or_else(|| on(ResourceType::Broker, &node.to_string()))
+        .or_else(|| on(ResourceType::Broker, ""))
+        .or_else(file)
+        .or_else(default)
+}
+
+/// The configs that were set when the metadata log was committed up to `end`.
+fn configs_at(world: &World, end: i64) -> ConfigControl {
+    // ZooKeeper keeps no history.
+    if world.spec().has_zookeeper() {
+        return world.cluster_metadata().map(|metadata| metadata.configs().clone()).unwrap_or_default();
+    }
+    let logs = world.servers().map(|(_, server)| server.durable().log);
+    let Some(log) = logs.max_by_key(|log| log.high_watermark()) else { return ConfigControl::default() };
+    // What a snapshot has replaced is known only as the snapshot has it.
+    let snapshot = log.earliest_snapshot().filter(|_| log.start_offset() > 0).and_then(|id| log.snapshot(id));
+    let mut configs = snapshot.map_or_else(ConfigControl::default, |snapshot| {
+        Controller::from_snapshot(ControllerSettings::new(0, ""), snapshot).configs().clone()
+    });
+    for batch in log.batches_from(0).take_while(|batch| batch.header.base_offset <= end) {
+        for (_, record) in batch.metadata_records() {
+            if let MetadataRecord::Config(config) = &record.record {
+                configs.replay(config);
+            }
+        }
+    }
+    configs
+}

@@ -1,0 +1,164 @@
+//! Why one host heard nothing from another: its process is gone or stands still, or the link is cut or slow.
+
+use super::past::{Note, Past, What};
+use crate::base::{EventId, HostId};
+use crate::machine::Fact;
+use crate::machine::reasons::Halt;
+use crate::narrate::halt_text;
+use crate::script::{Fault, Named};
+use crate::script::{Line, Statement};
+use crate::sim::Command;
+use terrarium_model::inspector::{Cause, CauseKind};
+
+impl Past<'_> {
+    /// What kept the messages of one host from another at an event, as far as somebody or something did it.
+    pub(super) fn silenced(&self, from: HostId, to: HostId, id: EventId) -> Vec<Cause> {
+        let stopped = self.stopped(from, id);
+        match stopped.is_empty() {
+            true => self.impaired(from, to, id).into_iter().collect(),
+            false => stopped,
+        }
+    }
+
+    /// Why a host's process did nothing at an event; nothing if it ran.
+    pub(super) fn stopped(&self, host: HostId, id: EventId) -> Vec<Cause> {
+        for note in self.before(id) {
+            match &note.what {
+                What::Started if note.host == Some(host) => return Vec::new(),
+                What::Ended if note.host == Some(host) => return self.ended(note),
+                What::Command(line) => match self.fault_of(line) {
+                    Some(Fault::Pause(node)) if self.host_of(&node, note.id) == Some(host) => {
+                        return vec![self.commanded(note)];
+                    }
+                    Some(Fault::Resume(node)) if self.host_of(&node, note.id) == Some(host) => return Vec::new(),
+                    _ => {}
+                },
+                _ => {}
+            }
+        }
+        Vec::new()
+    }
+
+    /// The command that cut or slowed the link between two hosts, or slowed the first down, and still holds.
+    fn impaired(&self, from: HostId, to: HostId, id: EventId) -> Option<Cause> {
+        for note in self.before(id) {
+            let What::Command(line) = &note.what else { continue };
+            let Some(fault) = self.fault_of(line) else { continue };
+            let is = |node, host| self.host_of(node, note.id) == Some(host);
+            let are = |a, b| is(a, from) && is(b, to) || is(a, to) && is(b, from);
+            match &fault {
+                Fault::Cut { from: a, to: b, .. } | Fault::SlowLink { from: a, to: b, .. } if are(a, b) => {
+                    return Some(self.commanded(note));
+                }
+                Fault::SlowDisk(node, factor) | Fault::SlowCpu(node, factor) if is(node, from) => {
+                    return (*factor > 1).then(|| self.commanded(note));
+                }
+                Fault::Heal(None) => return None,
+                Fault::Heal(Some((a, b))) if are(a, b) => return None,
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// The last command that cut or slowed a link of a host, if that still holds.
+    pub(super) fn link_impaired(&self, host: HostId) -> Option<EventId> {
+        for note in self.before(EventId(u64::MAX)) {
+            let What::Command(line) = &note.what else { continue };
+            let names = |a: &Named, b: &Named| [a, b].iter().any(|node| self.host_of(node, note.id) == Some(host));
+            match self.fault_of(line) {
+                Some(Fault::Cut { from: a, to: b, .. } | Fault::SlowLink { from: a, to: b, .. }) if names(&a, &b) => {
+                    return Some(note.id);
+                }
+                Some(Fault::Heal(None)) => return None,
+                Some(Fault::Heal(Some((a, b)))) if names(&a, &b) => return None,
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// Why a process ended.
+    pub(super) fn ended(&self, note: &Note) -> Vec<Cause> {
+        let host = note.host;
+        if let Some(command) = self.command_behind(note) {
+            return vec![command];
+        }
+        let told = |fault: &Fault| match fault {
+            Fault::Stop(node) => self.host_of(node, note.id) == host,
+            _ => false,
+        };
+        for before in self.before(note.id) {
+            match &before.what {
+                What::Fact(fact) if before.host == host && matches!(**fact, Fact::FatalFault { .. }) => {
+                    return self.fault(before);
+                }
+                What::Command(line) if self.fault_of(line).is_some_and(|fault| told(&fault)) => {
+                    return vec![self.commanded(before)];
+                }
+                What::Command(line) if host.is_some_and(|host| self.closes(line, host)) => {
+                    return vec![self.commanded(before)];
+                }
+                What::Started if before.host == host => break,
+                _ => {}
+            }
+        }
+        vec![Cause::new(note.id, note.at, CauseKind::Event, format!("{} ended by itself.", self.subject(host)))]
+    }
+
+    /// Whether a command closes a client.
+    pub(super) fn closes(&self, line: &str, host: HostId) -> bool {
+        let client = match Line::parse(line).map(|line| line.kind) {
+            Ok(Statement::Change(Command::Close { client })) => client,
+            Ok(Statement::Change(Command::Restart(restart))) => restart.client().into(),
+            _ => return false,
+        };
+        *client == *self.name(Some(host))
+    }
+
+    /// Why a process started.
+    pub(super) fn started(&self, note: &Note) -> Vec<Cause> {
+        let command = self.command_behind(note);
+        let started =
+            || Cause::new(note.id, note.at, CauseKind::Event, format!("{} started.", self.subject(note.host)));
+        vec![command.unwrap_or_else(started)]
+    }
+
+    /// What brought a host back that had been gone, stood still or could not be reached.
+    pub(super) fn brought_back(&self, host: HostId, id: EventId) -> Vec<Cause> {
+        for note in self.before(id) {
+            match &note.what {
+                What::Started if note.host == Some(host) => return self.started(note),
+                What::Command(line) => match self.fault_of(line) {
+                    Some(Fault::Resume(node)) if self.host_of(&node, note.id) == Some(host) => {
+                        return vec![self.commanded(note)];
+                    }
+                    Some(Fault::Heal(None)) => return vec![self.commanded(note)],
+                    Some(Fault::Heal(Some((a, b))))
+                        if [&a, &b].iter().any(|n| self.host_of(n, note.id) == Some(host)) =>
+                    {
+                        return vec![self.commanded(note)];
+                    }
+                    _ => {}
+                },
+                _ => {}
+            }
+        }
+        Vec::new()
+    }
+
+    /// A fault that Kafka does not survive.
+    pub(super) fn fault(&self, note: &Note) -> Vec<Cause> {
+        let reason = match &note.what {
+            What::Fact(fact) if let Fact::FatalFault { reason } = &**fact => &**reason,
+            _ => "",
+        };
+        let text = format!("{} ended by a fault: {}.", self.subject(note.host), halt_text(reason));
+        let before = match Halt::of(reason) {
+            Some(Halt::OldSession) => self.started_too_soon(note),
+            Some(Halt::LogDir) => Vec::from_iter(self.disk_impaired(note)),
+            None => Vec::new(),
+        };
+        before.into_iter().chain([Cause::new(note.id, note.at, CauseKind::Event, text)]).collect()
+    }
+}

@@ -1,0 +1,348 @@
+//! Stories under the simulation, and the causes that are told of each. `UPDATE_GOLDEN=1 cargo test --lib view::why` records
+//! them again.
+
+use super::{About, Causes};
+use crate::base::{SimTime, TopicPartition};
+use crate::session::Session;
+use std::fmt::Write;
+use terrarium_model::inspector::Why;
+
+/// Where they are recorded.
+const GOLDEN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/why/golden.txt");
+
+/// A cluster with `orders-0` on brokers 2, 3 and 1, to which `checkout` writes.
+const ORDERS: &str = "\
+cluster --brokers 3 --controllers 3 --set replica.lag.time.max.ms=10000
+kafka-topics.sh --create --topic orders --replica-assignment 2:3:1 --config min.insync.replicas=2
+producer checkout --topic orders --rate 2/s --producer-property acks=all
+run 3s
+";
+
+/// One replica in sync is enough, and any may lead.
+const UNCLEAN: &str = "\
+cluster --brokers 2 --controllers 1
+kafka-topics.sh --create --topic orders --replica-assignment 1:2 --config unclean.leader.election.enable=true
+producer checkout --topic orders --rate 2/s --producer-property acks=all
+run 3s
+";
+
+/// Two partitions, and the group `billing` with one member.
+const BILLING: &str = "\
+cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=3
+kafka-topics.sh --create --topic orders --partitions 2 --replication-factor 3
+producer checkout --topic orders --rate 4/s --keys uniform:7
+consumer c1 --topic orders --group billing --consumer-property auto.offset.reset=earliest
+run 12s
+";
+
+/// `orders-0` on brokers 1 and 2, and a plan that gives it to 3 in place of 1.
+const MOVING: &str = "\
+cluster --brokers 3 --controllers 1
+kafka-topics.sh --create --topic orders --replica-assignment 1:2
+producer checkout --topic orders --rate 2/s --producer-property acks=all
+echo '{\"version\":1,\"partitions\":[{\"topic\":\"orders\",\"partition\":0,\"replicas\":[3,2]}]}' > plan.json
+run 3s
+";
+
+/// A producer that writes to `payments` in transactions of six seconds at most.
+const PAYMENTS: &str = "\
+cluster --brokers 3 --controllers 1
+kafka-topics.sh --create --topic payments --partitions 1 --replication-factor 3
+producer pay --topic payments --producer-property transactional.id=pay-1 \
+--producer-property transaction.timeout.ms=6000
+begin pay
+send pay value=1
+run 8s
+";
+
+/// Each story: its name, the lines after those above, and what is asked when it is over.
+fn stories() -> Vec<(&'static str, &'static str, &'static str, Vec<About>)> {
+    let orders = || TopicPartition::new("orders", 0);
+    let (leader, isr, group) = (|| About::Leader(orders()), || About::Isr(orders()), || About::Group("billing".into()));
+    let record = |offset| About::Record(orders(), offset);
+    vec![
+        (
+            "A log is compacted",
+            "cluster --brokers 1 --controllers 1 --set log.cleaner.backoff.ms=2000\n\
+            kafka-topics.sh --create --topic prices --config cleanup.policy=compact --config segment.ms=1000\n\
+            producer shop --topic prices\n",
+            "\
+            send shop key=tea value=3\nsend shop key=tea value=4\nrun 2s\nsend shop key=milk value=1\nrun 3s",
+            vec![About::Record(TopicPartition::new("prices", 0), 0)],
+        ),
+        (
+            "Old records are deleted under a reader",
+            "cluster --brokers 1 --controllers 1 --set log.retention.check.interval.ms=2000 --set log.initial.task.delay.ms=1000\n\
+            kafka-topics.sh --create --topic orders --config retention.ms=4000 --config segment.ms=1000\n\
+            producer checkout --topic orders --rate 4/s\n\
+            consumer c1 --topic orders --group billing --consumer-property auto.offset.reset=earliest\nrun 6s\n",
+            "pause consumer c1\nrun 12s\nresume consumer c1\nrun 8s",
+            vec![record(0), About::NeverRead("billing".into())],
+        ),
+        (
+            "A transaction takes too long",
+            PAYMENTS,
+            "run 15s\nsend pay value=2\nrun 1s",
+            vec![About::Client("pay".into())],
+        ),
+        (
+            "A zombie is fenced",
+            PAYMENTS,
+            "producer new --topic payments --producer-property transactional.id=pay-1\nbegin new\nrun 3s\nabort pay\nrun 1s",
+            vec![About::Client("pay".into())],
+        ),
+        ("A leader crashes", ORDERS, "crash leader(orders-0)\nrun 15s", vec![leader(), record(6)]),
+        (
+            "The crashed leader is back",
+            ORDERS,
+            "crash broker 2\nrun 12s\nstart broker 2\nrun 5s",
+            vec![About::Broker(2), isr()],
+        ),
+        (
+            "A leader is paused",
+            ORDERS,
+            "pause broker 2\nrun 15s\nresume broker 2\nrun 5s",
+            vec![leader(), About::Broker(2)],
+        ),
+        ("A leader stops in order", ORDERS, "stop broker 2\nrun 15s", vec![leader(), About::Broker(2)]),
+        ("A follower stops in order", ORDERS, "stop broker 1\nrun 15s", vec![isr(), About::Broker(1)]),
+        (
+            "The preferred leader leads again",
+            ORDERS,
+            "crash broker 2\nrun 12s\nstart broker 2\nrun 5s\n\
+            kafka-leader-election.sh --election-type preferred --all-topic-partitions\nrun 2s",
+            vec![leader()],
+        ),
+        (
+            "A partition moves",
+            MOVING,
+            "kafka-reassign-partitions.sh --execute --reassignment-json-file plan.json\nrun 3s\n\
+            kafka-reassign-partitions.sh --verify --reassignment-json-file plan.json",
+            vec![leader(), isr()],
+        ),
+        ("A follower is cut off", ORDERS, "cut broker 2 broker 3\nrun 20s", vec![isr(), record(6)]),
+        (
+            "Two brokers are lost",
+            ORDERS,
+            "crash broker 3\ncrash broker 1\nrun 45s",
+            vec![isr(), About::Refusal(orders())],
+        ),
+        (
+            "All brokers are lost, and one is back",
+            ORDERS,
+            "crash broker 3\ncrash broker 1\ncrash broker 2\nrun 12s\n\
+            start broker 2\nrun 5s",
+            vec![leader()],
+        ),
+        ("Another controller takes over", ORDERS, "crash controller()\nrun 10s", vec![About::Controller]),
+        ("The leader and the controller crash", ORDERS, "crash controller()\ncrash broker 2\nrun 20s", vec![leader()]),
+        (
+            "A record with acks=1 is lost",
+            ORDERS,
+            "producer kiosk --topic orders --producer-property acks=1\nrun 2s\n\
+            cut broker 2 broker 3\ncut broker 2 broker 1\nsend kiosk value=a\nrun 1s\ncrash broker 2\nrun 12s\nheal\n\
+            start broker 2\nrun 5s",
+            vec![record(10)],
+        ),
+        (
+            "An unclean election",
+            UNCLEAN,
+            "crash broker 2\nrun 12s\ncrash broker 1\nrun 12s\nstart broker 2\nrun 5s",
+            vec![leader()],
+        ),
+        (
+            "A member is killed",
+            BILLING,
+            "consumer c2 --topic orders --group billing --consumer-property session.timeout.ms=10000\n\
+            run 18s\ncrash consumer c2\nrun 20s",
+            vec![group(), About::ReadTwice("billing".into())],
+        ),
+        (
+            "A member is too slow",
+            BILLING,
+            "consumer c2 --topic orders --group billing --work 10s \
+            --consumer-property max.poll.interval.ms=15000\nrun 45s",
+            vec![group()],
+        ),
+        (
+            "A member joins",
+            BILLING,
+            "consumer c2 --topic orders --group billing\nrun 10s",
+            vec![group(), About::Client("c1".into())],
+        ),
+        (
+            "A member is closed",
+            BILLING,
+            "consumer c2 --topic orders --group billing\nrun 10s\nclose c2\nrun 10s",
+            vec![group()],
+        ),
+        (
+            "A topic gets a partition",
+            BILLING,
+            "kafka-topics.sh --alter --topic orders --partitions 3\nrun 330s",
+            vec![group()],
+        ),
+        (
+            "The coordinator crashes",
+            BILLING,
+            "crash coordinator(billing)\nrun 15s",
+            vec![About::Coordinator("billing".into())],
+        ),
+        ("The first member", BILLING, "", vec![group(), About::Coordinator("billing".into())]),
+        (
+            "Nobody can coordinate a group",
+            "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\n\
+            consumer c1 --topic orders --group billing\nrun 8s\n",
+            "crash broker 1\nrun 12s",
+            vec![About::Coordinator("billing".into())],
+        ),
+        (
+            "A consumer never commits",
+            "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\nproducer checkout --topic orders\n\
+            send checkout value=tea\n",
+            "consumer c1 --topic orders --group billing --commit never --consumer-property auto.offset.reset=earliest\n\
+            run 10s\nrestart consumer c1\nrun 10s",
+            vec![About::ReadTwice("billing".into())],
+        ),
+        (
+            "A producer cannot reach a leader",
+            "cluster --brokers 2 --controllers 1\nkafka-topics.sh --create --topic orders --replica-assignment 1,2\n\
+            producer checkout --topic orders\nsend checkout partition=1 value=tea\nrun 2s\n",
+            "cut producer checkout broker 2\nsend checkout partition=1 value=milk\nrun 130s",
+            vec![About::Client("checkout".into())],
+        ),
+        (
+            "A producer is over its quota",
+            "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\n",
+            "kafka-configs.sh --alter --client shop --add-config producer_byte_rate=1024\n\
+            kafka-configs.sh --alter --client till --add-config producer_byte_rate=1024\n\
+            producer shop --topic orders --rate 20/s --value-size 200\nrun 10s",
+            vec![About::Client("shop".into())],
+        ),
+        (
+            "Records travel together",
+            "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders --partitions 3\n\
+            producer checkout --topic orders --producer-property linger.ms=500\n",
+            "send checkout value=tea\nrun 2s\nsend checkout value=milk\nsend checkout value=jam\nrun 2s",
+            vec![About::Sent("checkout".into())],
+        ),
+        (
+            "A topic cannot be created",
+            "cluster --brokers 2 --controllers 1 --set offsets.topic.replication.factor=3\nkafka-topics.sh --create --topic orders\n",
+            "\
+            consumer c1 --topic orders --group billing\nrun 5s",
+            vec![About::Topic("__consumer_offsets".into()), About::Topic("orders".into())],
+        ),
+        (
+            "A consumer commits before it works",
+            BILLING,
+            "close c1\nrun 3s\nconsumer c3 --topic orders --group billing \
+            --commit first --work 400ms --consumer-property session.timeout.ms=10000\nrun 10s\ncrash consumer c3\n\
+            consumer c4 --topic orders --group billing\nrun 20s",
+            vec![About::NeverRead("billing".into())],
+        ),
+        (
+            "Consumers begin at different places",
+            "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\nproducer checkout --topic orders\n",
+            "\
+            send checkout value=tea\nsend checkout value=milk\nrun 2s\n\
+            consumer early --topic orders --consumer-property auto.offset.reset=earliest\n\
+            consumer late --topic orders\nconsumer again --topic orders --consumer-property auto.offset.reset=earliest\n\
+            run 5s\nseek again orders-0 1\nrun 2s",
+            vec![
+                About::Received("early".into()),
+                About::Received("late".into()),
+                About::Received("again".into()),
+                About::Written(orders(), 0),
+            ],
+        ),
+    ]
+}
+
+#[test]
+fn what_is_written_is_read_again() {
+    let tp = || TopicPartition::new("my-orders", 12);
+    let all = [
+        About::Leader(tp()),
+        About::Record(tp(), 7),
+        About::Written(tp(), 0),
+        About::Broker(2),
+        About::Controller,
+        About::Received("c1".into()),
+        About::Sent("p1".into()),
+        About::ReadTwice("billing".into()),
+    ];
+    for about in all {
+        assert_eq!(about.to_string().parse(), Ok(about));
+    }
+    for wrong in
+        ["", "leader", "leader()", "leader(orders)", "record(orders-0)", "broker(x)", "client()", "client(a,b)"]
+    {
+        assert!(wrong.parse::<About>().is_err(), "{wrong}");
+    }
+}
+
+/// The loss is known before the old leader is back and cuts its log.
+#[test]
+fn a_loss_is_explained_when_the_law_breaks() {
+    let script = format!(
+        "{ORDERS}producer kiosk --topic orders --producer-property acks=1\nrun 2s\n\
+        cut broker 2 broker 3\ncut broker 2 broker 1\nsend kiosk value=a\nrun 1s\ncrash broker 2\nrun 14s\n"
+    );
+    let (session, causes) = played(&script);
+    let laws = session.world().laws();
+    let broken = laws.iter().find_map(|law| law.breach.as_ref()).expect("a record is lost");
+    let why = causes.explain(&About::Event(broken.event), session.world()).expect("it is known");
+    let told: Vec<&str> = why.causes.iter().map(|cause| cause.text.as_str()).collect();
+    let (first, last) = (told.first().copied(), told.last().copied());
+    assert_eq!(first, Some("You cut the link between broker 2 and broker 3."), "{told:#?}");
+    assert_eq!(last, Some("1 acknowledged record was lost due to acks=1: leader 3 does not have it."), "{told:#?}");
+    assert!(told.contains(&"You crashed broker 2.") && told.len() >= 8, "{told:#?}");
+}
+
+/// A session that is played to its end, and what is known of its causes.
+fn played(script: &str) -> (Session, Causes) {
+    let mut session = Session::start(script, 1).expect("the script is right");
+    while !session.is_done() && session.stopped().is_none() {
+        session.advance_within(SimTime(u64::MAX), 1_000);
+    }
+    assert!(session.stopped().is_none(), "{:?}", session.stopped());
+    let mut causes = Causes::default();
+    session.take_trace().iter().for_each(|event| causes.hear(event));
+    (session, causes)
+}
+
+/// The causes of each thing that is asked about, as lines.
+fn told(script: &str, asked: &[About]) -> String {
+    let (session, causes) = played(script);
+    let mut out = String::new();
+    for about in asked {
+        let why = causes.explain(about, session.world());
+        writeln!(out, "why {about}").expect("a string takes everything");
+        why.iter().for_each(|why| out += &lines(why));
+    }
+    out
+}
+
+fn lines(why: &Why) -> String {
+    let mut out = String::new();
+    for cause in &why.causes {
+        let setting = cause.setting.as_ref().map_or(String::new(), |setting| format!(" [{setting}]"));
+        writeln!(out, "  {:>10}  {}{setting}", cause.at.to_string(), cause.text).expect("a string takes everything");
+    }
+    out
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the recording is a file, and the switch is an environment variable")]
+fn the_causes_are_those_that_a_person_would_name() {
+    let mut found = String::new();
+    for (name, setup, rest, asked) in stories() {
+        writeln!(found, "{name}\n{}", told(&format!("{setup}{rest}\n"), &asked)).expect("a string takes everything");
+    }
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        std::fs::write(GOLDEN, &found).expect("a recording can be written");
+    }
+    let recorded = std::fs::read_to_string(GOLDEN).expect("the recording is there");
+    assert!(found == recorded, "what is told is not what it was; now it is\n{found}");
+}

@@ -1,0 +1,783 @@
+//! The page: one component that holds what is open and hands each message to the part that it is for.
+
+pub(crate) mod embedding;
+pub(crate) mod files;
+pub(crate) mod frame;
+pub(crate) mod held;
+pub(crate) mod help;
+pub(crate) mod keys;
+pub(crate) mod navigation;
+pub(crate) mod notices;
+pub(crate) mod preferences;
+pub(crate) mod topbar;
+
+use crate::base::TopicPartition;
+use crate::course::lesson::{Learn, Learner};
+use crate::course::maker::{Make, Maker};
+use crate::course::own::Own;
+use crate::course::{class, handout, lesson, maker, own};
+use crate::desk::time::Time;
+use crate::desk::{Desk, Event, Wanted};
+use crate::dialog::script::Source;
+use crate::dialog::sessions;
+use crate::panels::{bottom, groups};
+use crate::present::notes::line::Said;
+use crate::present::speaker::Speaker;
+use crate::stage::canvas::Canvas;
+use crate::stage::choice::{Choice, Choose};
+use crate::stage::paint::Painter;
+use crate::stage::zoom::Zoom;
+use crate::stage::{breakpoints, menu, sandbox, speech};
+use crate::terminal::Typing;
+use crate::terminal::prompt::Prompt;
+use crate::terms::{Explain, Terms};
+use crate::{api, compare, course, dialog, lab, present, stage, terminal, terms};
+use embedding::{Around, Wish};
+use frame::FrameLoop;
+use gloo::events::{EventListener, EventListenerOptions};
+use gloo::utils::{document, window};
+use held::{Held, PARTS, Part};
+use keys::{Keys, Scope};
+use navigation::Navigation;
+use preferences::{Preference, Preferences};
+use std::rc::Rc;
+use std::sync::Arc;
+use terrarium_model::address::{Address, Dialog, Tab, View};
+use terrarium_model::forms::{Addition, Draft};
+use terrarium_model::lesson::case_seed;
+use terrarium_model::lesson::{SEEDS, Step, Told};
+use terrarium_model::link::{Parse, Parsed};
+use terrarium_model::link::{Question, ToWorker};
+use terrarium_model::playback::{Goal, Player};
+use terrarium_model::presentation::Subject;
+use terrarium_model::scenarios::Scenario;
+use terrarium_model::stage::Selection;
+use wasm_bindgen::JsCast;
+use web_sys::KeyboardEvent;
+use yew::prelude::*;
+
+/// What can happen to the page. A part with state of its own has its own messages.
+pub(super) enum Msg {
+    /// Something that is shown has changed.
+    Refresh,
+    /// Another session has opened.
+    Opened,
+    /// The window has another size, or the page other parts.
+    Resized,
+    /// The browser has gone to another entry of its history.
+    Moved,
+    /// The address has another part behind its `#`.
+    Linked,
+    /// Time passes otherwise.
+    Time(Time),
+    /// Something is chosen, or a tool used on it.
+    Choose(Choose),
+    /// Somebody types in the terminal.
+    Typing(Typing),
+    /// The page itself is to be otherwise: its theme, its keys.
+    Preference(Preference),
+    /// Open a dialog; one that is open is closed.
+    Open(Dialog),
+    /// Go on to a step of a dialog.
+    Step(dialog::Step),
+    /// Close the dialog.
+    Close,
+    /// Leave what lies on top: a menu, a tool, a dialog, the presentation.
+    Leave,
+    /// Explain a term.
+    Explain(Explain),
+    /// Show a list.
+    Tab(Tab),
+    /// Show the list with this number.
+    TabNumber(usize),
+    /// Show a group in its list.
+    Group(Arc<str>),
+    /// Whether the list below the stage is tall.
+    Tall(bool),
+    /// Show another view.
+    Go(View),
+    /// Somebody does something in a lesson.
+    Learn(Learn),
+    /// Somebody makes a lesson.
+    Make(Make),
+    /// Something about lessons of one's own.
+    Own(Own),
+    /// Begin or end the presentation.
+    Present,
+    /// Blank the stage of a presentation, or show it again.
+    Blank,
+    /// Open the speaker's notes in another window.
+    Notes,
+    /// The notes say something.
+    Noted(Said),
+    /// Announce nothing more, or announce again.
+    Mute,
+    /// Show more or less of the stage.
+    Zoom(Zoom),
+    /// Add something.
+    Add(Addition),
+    /// Do a line of the script language.
+    Do(String),
+    /// Ask the worker something.
+    Ask(Question),
+    /// A what-if is computed.
+    Branched,
+    /// Begin another session.
+    Begin(&'static Scenario),
+    /// Ask for something about saves.
+    Wish(ToWorker),
+    /// Read a file.
+    Read(gloo::file::File),
+    /// Open a script as a new session, or show what is wrong with it.
+    Script(Source),
+    /// Offer to open pasted text if it's a valid script.
+    MaybeScript(Source),
+    /// Open a script that is known to be valid.
+    RunScript(Source),
+    /// Show a script in the dialog without opening it.
+    EditScript(Source),
+    /// Do what the page around this one asks for.
+    Asked(Wish),
+    /// Save what the learner has done, as a file.
+    SaveResults,
+}
+
+impl From<Time> for Msg {
+    fn from(wish: Time) -> Self {
+        Self::Time(wish)
+    }
+}
+
+impl From<Choose> for Msg {
+    fn from(wish: Choose) -> Self {
+        Self::Choose(wish)
+    }
+}
+
+/// The page.
+pub(super) struct App {
+    /// The session that is shown, and everything that can be done to it.
+    pub(crate) desk: Rc<Desk>,
+    /// The other one, of the person's session and that of lessons.
+    other: Option<Rc<Desk>>,
+    /// What is open: also the page's address.
+    pub(crate) address: Address,
+    navigation: Navigation,
+    /// The stage's canvases.
+    pub(crate) canvas: Canvas,
+    /// What is chosen on it.
+    pub(crate) choice: Choice,
+    /// The terminal's line.
+    pub(crate) prompt: Prompt,
+    /// The cards that explain terms.
+    pub(crate) terms: Terms,
+    /// How the person wants the page.
+    pub(crate) preferences: Preferences,
+    /// Whether the stage of a presentation is blank.
+    pub(crate) blank: bool,
+    /// Whether the person wants the list below the stage tall.
+    pub(crate) tall: Option<bool>,
+    /// The initial script in the "Open a script" dialog.
+    pub(crate) script: Source,
+    dialogs: dialog::Focus,
+    /// The step that the dialog has gone on to.
+    pub(crate) step: Option<dialog::Step>,
+    menu_shown: bool,
+    /// The selection that was scrolled to last.
+    revealed: Option<Selection>,
+    reading: Option<gloo::file::callbacks::FileReader>,
+    refreshed: usize,
+    /// The version of the picture for which the worker was asked last.
+    asked: Option<u64>,
+    held: Held,
+    /// The story, as it is told.
+    pub(crate) speech: speech::Speech,
+    /// How far the person is in a lesson, and in the course.
+    pub(crate) learner: Learner,
+    /// What is told to the notes of a presentation.
+    pub(crate) speaker: Speaker,
+    /// The lesson that the person makes.
+    pub(crate) maker: Maker,
+    frames: FrameLoop,
+    /// The page around this one.
+    around: Option<Around>,
+    _listeners: Vec<EventListener>,
+}
+
+impl Component for App {
+    type Message = Msg;
+    type Properties = ();
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let preferences = Preferences::new();
+        let still = preferences.still;
+        let (navigation, mut address) = Navigation::start();
+        if navigation::link().is_some() {
+            address = Address::of_session(&address);
+        }
+        own::follow_link().into_iter().for_each(|view| address = Address { view, ..Address::default() });
+        let wanted = Wanted {
+            seed: address.seed,
+            scenario: address.scenario.as_deref().and_then(Scenario::named),
+            alone: address.scenario.is_some() || (address.embed && is_lesson(&address.view)),
+        };
+        let (desk, canvas) = (Desk::new(!preferences.still, wanted), Canvas::default());
+        api::install(&desk);
+        let frames = frames(ctx, &desk, &canvas);
+        listen(ctx, &desk);
+        // A lesson has a session of its own; the person's can wait.
+        if !is_lesson(&address.view) {
+            desk.start();
+        }
+        let mut app = Self {
+            _listeners: listeners(ctx, &desk, &preferences.keys).into_iter().chain(files::listeners(ctx)).collect(),
+            desk,
+            terms: Terms::new(ctx, &canvas),
+            around: Around::new(ctx, address.embed),
+            address,
+            navigation,
+            canvas,
+            choice: Choice::default(),
+            prompt: Prompt::new(),
+            preferences,
+            blank: false,
+            tall: None,
+            script: Source::default(),
+            dialogs: dialog::Focus::default(),
+            step: None,
+            menu_shown: false,
+            revealed: None,
+            reading: None,
+            refreshed: 0,
+            asked: None,
+            held: Held::default(),
+            speech: speech::Speech::new(),
+            learner: Learner::new(still),
+            speaker: Speaker::new(ctx),
+            maker: Maker::default(),
+            other: None,
+            frames,
+        };
+        app.enter(ctx);
+        app.follow_link();
+        app.settle();
+        app.learn();
+        app
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
+        if matches!(msg, Msg::Refresh) {
+            // Frames that follow each other share the work; one that stands is whole.
+            let playing = self.desk.playing();
+            if playing {
+                self.held.next()
+            } else {
+                self.held.all()
+            }
+            if self.tells_story() {
+                let link = ctx.link().clone();
+                self.speech.hear(&self.desk, move || link.send_message(Msg::Refresh));
+            }
+            self.ask_again();
+            if is_lesson(&self.address.view) {
+                self.learner.look(&self.desk);
+                self.learn();
+            }
+            self.tell_notes();
+            return true;
+        }
+        match &msg {
+            Msg::Typing(typing) if typing.stays_inside() => self.held.one(Part::Terminal),
+            _ => self.held.all(),
+        }
+        let (presented, view) = (self.address.present, self.address.view.clone());
+        let is_linked = matches!(msg, Msg::Linked);
+        self.take(ctx, msg);
+        if self.address.view != view {
+            self.enter(ctx);
+        }
+        if is_linked {
+            self.follow_link();
+        }
+        if self.address.present != presented {
+            self.blank = false;
+            self.settle();
+        }
+        self.learn();
+        self.tell_notes();
+        self.navigation.follow(&self.address);
+        self.canvas.measure();
+        true
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let view = match &self.address.view {
+            _ if compare::sides(self).is_some() => compare::page(self, ctx),
+            // Records on their way move in a lesson: it does not take turns with other parts.
+            _ if self.address.present && self.desk.is_for_lessons() => present::hall(self, ctx),
+            _ if self.address.present => self.part(Part::Stage, || present::hall(self, ctx)),
+            View::Course => course::course(self, ctx),
+            View::Class => class::class(self, ctx),
+            View::Lab(example) => lab::lab(self, ctx, example),
+            View::Handout(number) => {
+                let back = ctx.link().callback(|_| Msg::Go(View::Course));
+                html! { <handout::Handout key={*number} number={*number} {back} /> }
+            }
+            View::Lesson(id) if is_lesson(&self.address.view) => lesson::lesson(self, ctx, id),
+            View::Make(_) if is_lesson(&self.address.view) => maker::maker(self, ctx),
+            View::Sandbox | View::Lesson(_) | View::Make(_) => sandbox::sandbox(self, ctx),
+        };
+        html! {
+            <>
+                { view }
+                { menu::menu(self, ctx) }
+                { dialog::dialogs(self, ctx) }
+                { terms::card(self, ctx) }
+                { self.speech.regions() }
+            </>
+        }
+    }
+
+    fn rendered(&mut self, ctx: &Context<Self>, _first: bool) {
+        // The parts of the page come after the page itself.
+        if self.canvas.settle() {
+            ctx.link().send_message(Msg::Resized);
+        }
+        let was_narrow = self.canvas.narrow;
+        let measures = !self.desk.playing() || self.held.is_turn_of(Part::Stage);
+        if measures {
+            self.measure();
+        }
+        if self.canvas.narrow != was_narrow {
+            ctx.link().send_message(Msg::Resized);
+        }
+        self.canvas.keep_middle();
+        if let Some(selected) = self.selected().filter(|selected| self.revealed.as_ref() != Some(selected)) {
+            self.canvas.reveal(&self.desk, &selected);
+            self.revealed = Some(selected);
+        }
+        self.prompt.settle();
+        self.terms.settle();
+        if self.choice.menu.is_some() != self.menu_shown {
+            self.menu_shown = self.choice.menu.is_some();
+            if self.menu_shown { menu::focus_first() } else { stage::focus(&self.canvas.top) }
+        }
+        let top = dialog::top(self);
+        self.dialogs.settle(top, &self.canvas.top);
+        if let (View::Lesson(id), None) = (&self.address.view, &self.address.dialog) {
+            self.learner.settle(id);
+        }
+        if let Some(mut around) = self.around.take() {
+            around.tell(self, measures);
+            self.around = Some(around);
+        }
+        self.maker.settle();
+    }
+}
+
+impl App {
+    /// Hands a message to the part that it is for.
+    fn take(&mut self, ctx: &Context<Self>, msg: Msg) {
+        match msg {
+            Msg::Refresh | Msg::Resized => {}
+            Msg::Opened => self.forget_session(),
+            Msg::Moved => {
+                let address = self.navigation.moved(&self.address);
+                if let Some(dialog) =
+                    address.dialog.as_ref().filter(|dialog| self.address.dialog.as_ref() != Some(*dialog))
+                {
+                    dialog::ask(dialog, &self.desk);
+                }
+                self.address = address;
+            }
+            Msg::Linked => {
+                if navigation::link().is_some() {
+                    self.address = Address::of_session(&self.address);
+                }
+                own::follow_link().into_iter().for_each(|view| self.address = Address { view, ..Address::default() });
+            }
+            Msg::Time(wish) => wish.pass(&self.desk),
+            // What happens in a lesson is its own affair until there is something to do.
+            Msg::Choose(_) if is_lesson(&self.address.view) && self.learner.step != Step::Task => {}
+            Msg::Choose(wish) => self.choice.update(wish, &self.desk, &self.canvas),
+            Msg::Typing(wish) => {
+                match wish {
+                    Typing::Begin => self.address.tab = Tab::Terminal,
+                    Typing::Leave => self.leave_terminal(),
+                    _ => {}
+                }
+                self.prompt.update(wish, &self.desk);
+            }
+            Msg::Preference(wish) => {
+                self.preferences.update(wish);
+                self.canvas.tell(Painter::repaint);
+            }
+            Msg::Open(dialog) => self.open(dialog),
+            Msg::Step(step) => {
+                self.dialogs.has_stepped = self.step.replace(step).is_none();
+                self.address.dialog = Some(step.begin(&self.desk));
+            }
+            Msg::Close => self.address.dialog = None,
+            Msg::Leave => {
+                if !self.choice.leave() && self.address.dialog.take().is_none() {
+                    self.address.present = false;
+                }
+            }
+            Msg::Explain(wish) => self.explain(wish),
+            Msg::Tab(tab) => self.show(tab),
+            Msg::TabNumber(n) => {
+                if let Some(tab) = n.checked_sub(1).and_then(|n| bottom::offered(self).get(n).copied()) {
+                    self.take(ctx, bottom::open(tab));
+                }
+            }
+            Msg::Group(group) => {
+                self.choice.group = Some(group);
+                self.show(Tab::Groups);
+            }
+            Msg::Tall(tall) => (self.tall, self.revealed) = (Some(tall), None),
+            Msg::Go(view) => {
+                // What was open lay over the other view.
+                self.address = Address { view, embed: self.address.embed, ..Address::default() };
+            }
+            Msg::Learn(wish) => self.learner.update(wish, &self.desk),
+            Msg::Make(wish) => {
+                if let (Make::Retake, Some(sandbox)) = (&wish, &self.other) {
+                    sandbox.about_saves(&ToWorker::Record);
+                }
+                let link = ctx.link().clone();
+                self.maker.update(wish, &self.desk, move || link.send_message(Msg::Make(Make::Run)));
+            }
+            Msg::Own(Own::Remove(name)) => own::remove(&name),
+            Msg::Own(Own::Read(file)) => self.reading = Some(own::read(ctx, self.desk.clone(), file)),
+            Msg::Own(Own::Make(text)) if std::mem::take(&mut self.maker.retakes) => {
+                self.take(ctx, Msg::Make(Make::Commands(text)));
+            }
+            Msg::Own(Own::Make(text)) => self.take(ctx, Msg::Own(Own::Open(View::Make(own::add(&text))))),
+            Msg::Own(Own::Open(view)) => self.address = Address { view, ..Address::default() },
+            Msg::Present => self.address.present = !self.address.present,
+            Msg::Blank => self.blank = !self.blank,
+            Msg::Notes => self.open_notes(),
+            Msg::Noted(said) => {
+                let key = self.speaker.hear(said).filter(|_| self.address.present);
+                if let Some(msg) = key.and_then(|key| self.preferences.keys.clicked(&key)) {
+                    self.take(ctx, msg);
+                }
+            }
+            Msg::Mute => self.speech.mute(),
+            Msg::Zoom(by) => self.canvas.zoom(by),
+            Msg::Add(addition) => self.add(addition),
+            Msg::Do(line) => {
+                self.choice.menu = None;
+                self.desk.command(&line);
+            }
+            Msg::Ask(question) => self.desk.question(question),
+            Msg::Branched => compare::after_what_if(self),
+            Msg::Begin(scenario) => {
+                self.address.dialog = None;
+                self.desk.begin(Some(scenario.script.into()), scenario.seed());
+            }
+            Msg::Wish(wish) => {
+                if matches!(wish, ToWorker::OpenKept { .. }) {
+                    self.address.dialog = None;
+                }
+                self.desk.about_saves(&wish);
+            }
+            Msg::Read(file) => self.reading = Some(sessions::read(ctx, file)),
+            Msg::Script(source) => self.check_script(ctx, source, |source, parsed| {
+                Some(match parsed {
+                    Ok(title) => Msg::RunScript(if title.is_some() { source.without_name() } else { source }),
+                    Err(_) => Msg::EditScript(source),
+                })
+            }),
+            // Commands without a `cluster` line may not be meant to replace the session, so ask first.
+            Msg::MaybeScript(source) => {
+                self.check_script(ctx, source, |source, parsed| parsed.ok().map(|_| Msg::EditScript(source)))
+            }
+            Msg::RunScript(source) => {
+                self.show_cluster(ctx);
+                self.address.dialog = None;
+                let seed = source.seed();
+                self.desk.open_script(source.text, seed, source.name);
+            }
+            Msg::EditScript(source) => {
+                self.show_cluster(ctx);
+                self.script = source;
+                self.take(ctx, Msg::Step(dialog::Step::Script));
+            }
+            Msg::Asked(wish) => self.grant(ctx, wish),
+            Msg::SaveResults => class::save(&self.learner.progress),
+        }
+    }
+
+    /// Goes back to the stage. A terminal that covers it is closed.
+    fn leave_terminal(&mut self) {
+        if terminal::place(self) == Some(terminal::Place::Full) {
+            self.address.tab = Tab::default();
+        }
+        stage::focus(&self.canvas.top);
+    }
+
+    /// Drops the page's state that refers to the previous session: what was drawn, selected, said, and asked.
+    fn forget_session(&mut self) {
+        self.canvas.forget();
+        (self.choice, self.speech) = (Choice::default(), speech::Speech::new());
+        (self.revealed, self.asked) = (None, None);
+    }
+
+    /// Goes to the sandbox, unless the user's own cluster is already on screen.
+    fn show_cluster(&mut self, ctx: &Context<Self>) {
+        if !matches!(self.address.view, View::Sandbox | View::Lab(_)) {
+            self.take(ctx, Msg::Go(View::Sandbox));
+            self.enter(ctx);
+        }
+    }
+
+    /// Has the worker parse a script, and handles the message that `then` returns for the result.
+    fn check_script(&self, ctx: &Context<Self>, source: Source, then: fn(Source, ScriptCheck) -> Option<Msg>) {
+        let link = ctx.link().clone();
+        self.desk.parse(Parse::Script(source.text.clone()), move |parsed| {
+            if let Parsed::Script(result) = parsed {
+                link.send_message_batch(Vec::from_iter(then(source, result)));
+            }
+        });
+    }
+
+    /// Another view is shown: it has the session that it is about.
+    fn enter(&mut self, ctx: &Context<Self>) {
+        let id = match &self.address.view {
+            View::Lesson(id) | View::Make(id) if is_lesson(&self.address.view) => Some(id.clone()),
+            _ => None,
+        };
+        if id.is_some() != self.desk.is_for_lessons() {
+            let other = self.other.take().unwrap_or_else(|| {
+                let desk = Desk::for_lessons();
+                listen(ctx, &desk);
+                desk
+            });
+            self.other = Some(std::mem::replace(&mut self.desk, other));
+            self.frames = frames(ctx, &self.desk, &self.canvas);
+            self.forget_session();
+        }
+        self.choice.leave();
+        match id {
+            Some(name) if matches!(self.address.view, View::Make(_)) => {
+                self.learner.make();
+                self.maker.open(&name, &self.desk);
+            }
+            Some(id) => {
+                let wanted = self.address.seed.filter(|seed| (1..=SEEDS).contains(seed));
+                let seed = wanted.unwrap_or_else(|| self.learner.seed(&id));
+                self.learner.begin(&id, self.address.step.take());
+                self.speech = speech::Speech::new();
+                self.desk.teach(&id, seed, self.learner.still);
+            }
+            None => self.desk.start_once(),
+        }
+        self.desk.watch(!matches!(self.address.view, View::Course | View::Class | View::Handout(_)));
+    }
+
+    /// Whether a lesson's person looks for a cause that nothing may show yet.
+    pub(crate) fn hides_causes(&self) -> bool {
+        self.desk.lesson().is_some_and(|told| self.learner.hides_causes(&told))
+    }
+
+    /// Whether the story is told: not of causes that are to be found, and not of brokers where a lesson shows none.
+    fn tells_story(&self) -> bool {
+        let shows_none = |told: Rc<Told>| {
+            matches!(told.stage_in(self.learner.step), Subject::Topic(_)) || self.learner.hides_causes(&told)
+        };
+        !self.desk.lesson().is_some_and(shows_none)
+    }
+
+    /// Tells the keys what is on screen, so that no shortcut acts on something hidden.
+    fn learn(&self) {
+        self.preferences.keys.scope.set(match (&self.address.view, &self.address.dialog) {
+            (View::Make(_), _) | (_, Some(Dialog::Compare(_))) => Scope::Form,
+            (_, Some(_)) => Scope::Dialog,
+            (view, _) if is_lesson(view) && self.learner.step == Step::Task => Scope::Task,
+            (view, _) if is_lesson(view) => Scope::Lesson,
+            (View::Course | View::Class | View::Handout(_), _) if !self.address.present => Scope::Text,
+            _ => Scope::Cluster,
+        });
+    }
+
+    /// Opens the session that the page's address holds, if it holds one.
+    fn follow_link(&self) {
+        navigation::link().into_iter().for_each(|link| self.desk.follow(link));
+    }
+
+    fn open(&mut self, dialog: Dialog) {
+        if self.address.dialog.as_ref() == Some(&dialog) {
+            self.address.dialog = None;
+            return;
+        }
+        self.choice.menu = None;
+        self.step = None;
+        dialog::ask(&dialog, &self.desk);
+        self.address.dialog = Some(dialog);
+    }
+
+    fn show(&mut self, tab: Tab) {
+        (self.address.tab, self.revealed) = (tab, None);
+        self.ask_of_groups();
+    }
+
+    fn ask_of_groups(&self) {
+        if let Some(group) = groups::chosen(self).filter(|_| self.address.tab == Tab::Groups) {
+            self.desk.question(Question::Rebalances(group));
+        }
+    }
+
+    /// The document and the keys know whether it is presented.
+    fn settle(&self) {
+        self.preferences.present(self.address.present);
+        self.canvas.tell(Painter::repaint);
+    }
+
+    /// What was asked for may have another answer now.
+    fn ask_again(&mut self) {
+        self.refreshed += 1;
+        let version = self.desk.with(Player::version);
+        let is_first = self.asked.is_none();
+        if matches!(self.address.view, View::Lab(_)) && (!self.desk.playing() || self.refreshed.is_multiple_of(PARTS)) {
+            self.desk.ask_of_programs();
+        }
+        if version == self.asked || !is_first && self.desk.playing() && !self.refreshed.is_multiple_of(6 * PARTS) {
+            return;
+        }
+        self.asked = version;
+        if let Some(at) = self.address.moment.take().filter(|_| is_first) {
+            // The moment of a lesson is told by its step.
+            if !self.desk.is_for_lessons() {
+                self.desk.seek(Goal::Time(at));
+            }
+        }
+        if is_first && let Some(dialog) = &self.address.dialog {
+            // It was open in the address.
+            dialog::ask(dialog, &self.desk);
+        }
+        if self.address.tab == Tab::Records {
+            self.desk.browse_again();
+        }
+        if let Some(Dialog::Configs(owner)) = &self.address.dialog {
+            self.desk.question(Question::Settings(owner.clone()));
+        }
+        if let Some((tp, offset)) = &self.choice.record {
+            self.desk.question(Question::Record(tp.clone(), *offset));
+        }
+        self.ask_of_groups();
+        self.ask_for_setting();
+    }
+
+    /// What is selected.
+    pub(crate) fn selected(&self) -> Option<Selection> {
+        self.choice.selected(&self.desk)
+    }
+
+    /// The partition that is selected, or that has something to do with what is selected, or the first.
+    pub(crate) fn partition(&self) -> Option<TopicPartition> {
+        self.choice.partition(&self.desk)
+    }
+
+    /// A part of the page, made when it is its turn.
+    pub(crate) fn part(&self, part: Part, make: impl FnOnce() -> Html) -> Html {
+        self.held.part(part, make)
+    }
+
+    /// The notices, and how far the session is on its way.
+    pub(crate) fn news(&self, ctx: &Context<Self>) -> Html {
+        html! { <>{ notices::notices(self) }{ breakpoints::bar(self, ctx) }{ notices::progress(self) }</> }
+    }
+
+    fn add(&mut self, addition: Addition) {
+        let topic = self.partition().map(|tp| tp.topic.to_string());
+        let Some(draft) = self.desk.with(|p| Draft::new(addition, p.scene(), topic.as_deref())) else { return };
+        self.choice.hint = match draft.as_ref().map(|draft| (draft.line(), draft.mistake())) {
+            None => Some(format!("{}: there is no topic yet to work with. Add one first.", addition.label())),
+            Some((_, Some((_, wrong)))) => Some(wrong),
+            Some((line, None)) => {
+                self.desk.command(&line);
+                None
+            }
+        };
+    }
+
+    /// Takes in how much room there is, and tells the painter what to show.
+    fn measure(&mut self) {
+        self.canvas.measure();
+        let selected = self.selected();
+        // A narrow stage shows one partition.
+        let selected = match selected {
+            Some(other) if self.canvas.narrow && other.partition().is_none() => {
+                self.partition().map(Selection::Partition).or(Some(other))
+            }
+            selected => selected,
+        };
+        self.canvas.show(selected, bottom::least(self), self.address.present, self.preferences.still);
+    }
+}
+
+/// Whether a view is a lesson that there is, to be taken or to be made.
+fn is_lesson(view: &View) -> bool {
+    match view {
+        View::Lesson(id) => {
+            terrarium_course::lesson(id).is_some() || own::text(id).is_some() || case_seed(id).is_some()
+        }
+        View::Make(name) => own::text(name).is_some(),
+        View::Course | View::Class | View::Handout(_) | View::Lab(_) | View::Sandbox => false,
+    }
+}
+
+fn frames(ctx: &Context<App>, desk: &Rc<Desk>, canvas: &Canvas) -> FrameLoop {
+    let refresh = ctx.link().callback(|()| Msg::Refresh);
+    FrameLoop::start(desk.clone(), canvas.painter.clone(), canvas.look.clone(), refresh)
+}
+
+/// Hears what a desk has to say to the page.
+fn listen(ctx: &Context<App>, desk: &Rc<Desk>) {
+    let link = ctx.link().clone();
+    desk.listen(move |event| match event {
+        Event::Branched => link.send_message(Msg::Branched),
+        Event::Recorded(Ok(text)) => link.send_message(Msg::Own(Own::Make(text.clone()))),
+        Event::Recorded(Err(reason)) => gloo::dialogs::alert(reason),
+        Event::Download(key, bytes) => crate::browser::download::offer(&format!("kafka-terrarium-{key}.save"), bytes),
+        Event::Opened => link.send_message(Msg::Opened),
+        _ => {}
+    });
+}
+
+fn listeners(ctx: &Context<App>, desk: &Rc<Desk>, keys: &Rc<Keys>) -> Vec<EventListener> {
+    let (link, keys) = (ctx.link().clone(), keys.clone());
+    let pressed = EventListener::new_with_options(
+        &document(),
+        "keydown",
+        EventListenerOptions::enable_prevent_default(),
+        move |event| {
+            if let Some(msg) = event.dyn_ref::<KeyboardEvent>().and_then(|event| keys.meaning(event)) {
+                event.prevent_default();
+                link.send_message(msg);
+            }
+        },
+    );
+    let tell = |name: &'static str, msg: fn() -> Msg| {
+        let link = ctx.link().clone();
+        EventListener::new(&window(), name, move |_| link.send_message(msg()))
+    };
+    let save = |target: &web_sys::EventTarget, name: &'static str| {
+        let desk = desk.clone();
+        EventListener::new(target, name, move |_| {
+            desk.save();
+        })
+    };
+    vec![
+        pressed,
+        tell("resize", || Msg::Resized),
+        tell("popstate", || Msg::Moved),
+        tell("hashchange", || Msg::Linked),
+        save(&document(), "visibilitychange"),
+        save(&window(), "pagehide"),
+    ]
+}
+
+/// A script's title, or its first error.
+type ScriptCheck = Result<Option<String>, (u32, String)>;

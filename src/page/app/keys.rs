@@ -1,0 +1,198 @@
+//! Keyboard shortcuts.
+//!
+//! Single letters change the cluster, so they apply only where the user can see it and can't be trying to type.
+
+use super::Msg;
+use crate::course::lesson::Learn;
+use crate::desk::time::Time;
+use crate::stage::choice::Choose;
+use crate::stage::zoom::Zoom;
+use crate::terminal;
+use crate::terminal::Typing;
+use crate::terms::Explain;
+use std::cell::Cell;
+use terrarium_model::address::Dialog;
+use terrarium_model::forms::Addition;
+use terrarium_model::stage::Tool;
+use web_sys::{Element, Event, KeyboardEvent};
+use yew::TargetCast;
+
+/// What is on screen, as far as shortcuts are concerned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// The user's cluster: the sandbox, the code lab, or a presentation.
+    Cluster,
+    /// A lesson before its task.
+    Lesson,
+    /// A lesson's task, which has a prompt but no toolbox.
+    Task,
+    /// A page without a cluster, such as the course.
+    Text,
+    /// A modal dialog.
+    Dialog,
+    /// A view that handles all keys itself: the lesson maker or a comparison.
+    Form,
+}
+
+/// What decides about the keys' meaning.
+pub(crate) struct Keys {
+    /// Whether single letters are shortcuts.
+    pub(crate) letters: Cell<bool>,
+    /// Whether it is presented to a hall.
+    pub(crate) presenting: Cell<bool>,
+    pub(crate) scope: Cell<Scope>,
+}
+
+impl Keys {
+    /// Keys of a page that is not presented.
+    pub(crate) fn new(letters: bool) -> Self {
+        Self { letters: Cell::new(letters), presenting: Cell::new(false), scope: Cell::new(Scope::Text) }
+    }
+
+    /// Returns what a key asks for. A key that is meant for the terminal moves the focus to its prompt instead, and the
+    /// browser types it there.
+    pub(crate) fn meaning(&self, event: &KeyboardEvent) -> Option<Msg> {
+        let (scope, key) = (self.scope.get(), event.key());
+        if event.alt_key() || event.default_prevented() || scope == Scope::Form || is_in_field(event) {
+            return None;
+        }
+        if event.ctrl_key() || event.meta_key() {
+            return match key.as_str() {
+                _ if !matches!(scope, Scope::Cluster | Scope::Task) => None,
+                "z" => Some(Time::Undo.into()),
+                "Z" | "y" => Some(Time::Redo.into()),
+                _ => None,
+            };
+        }
+        if scope == Scope::Dialog {
+            return (key == "Escape").then_some(Msg::Leave);
+        }
+        let target = event.target_dyn_into::<Element>();
+        let is_in =
+            |selector: &str| target.as_ref().is_some_and(|it| it.closest(selector).is_ok_and(|it| it.is_some()));
+        let tag = target.as_ref().map(|it| it.tag_name().to_lowercase()).unwrap_or_default();
+        let is_character = key.chars().count() == 1 && key != " ";
+        let is_letter = is_character && key.chars().all(char::is_alphabetic);
+        // The stage and the toolbox keep their shortcuts while the terminal is open.
+        let is_for_prompt = is_character && is_in(".tm, .typed, #tab-terminal")
+            || is_letter && scope == Scope::Cluster && !is_in(".glass, .tools");
+        if is_for_prompt && terminal::focus_prompt() || is_letter && (event.repeat() || is_in(".code")) {
+            return None;
+        }
+        let is_harmless = matches!(key.as_str(), "Escape" | "?" | "e" | "E");
+        let msg = match scope {
+            Scope::Lesson => self.lesson(&key, &tag),
+            Scope::Text if !is_harmless => None,
+            Scope::Task if is_letter && !is_harmless && !self.presenting.get() && !key.eq_ignore_ascii_case("f") => {
+                None
+            }
+            _ => time(&key, event.shift_key(), &tag).map(Msg::Time).or_else(|| self.page(&key)),
+        };
+        if msg.is_none() && is_letter && scope != Scope::Cluster {
+            terminal::focus_prompt();
+        }
+        msg
+    }
+
+    /// What a key of a clicker asks for that was pressed at the notes of a presentation.
+    pub(crate) fn clicked(&self, key: &str) -> Option<Msg> {
+        if self.scope.get() == Scope::Lesson {
+            return self.lesson(key, "");
+        }
+        time(key, false, "").map(Msg::Time).or_else(|| self.page(key))
+    }
+
+    /// In a lesson, a letter or its number is an answer, and the space bar presses the button below. For a hall, a clicker
+    /// turns its texts, and a number calls an answer.
+    fn lesson(&self, key: &str, tag: &str) -> Option<Msg> {
+        let key = key.to_lowercase();
+        let presenting = self.presenting.get();
+        Some(match key.as_str() {
+            " " if presenting && !is_button(tag) => Msg::Learn(Learn::Turn(true)),
+            "pagedown" | "arrowright" if presenting => Msg::Learn(Learn::Turn(true)),
+            "pageup" | "arrowleft" if presenting => Msg::Learn(Learn::Turn(false)),
+            "home" if presenting => Msg::Learn(Learn::Again),
+            "b" | "." if presenting => Msg::Blank,
+            "n" if presenting => Msg::Notes,
+            "1" | "2" | "3" | "4" if presenting => Msg::Learn(Learn::Call((key.as_bytes()[0] - b'1').into())),
+            "a" | "c" | "d" if presenting => return None,
+            "f" if self.letters.get() => Msg::Present,
+            " " if !is_button(tag) => Msg::Learn(Learn::Next),
+            "escape" => Msg::Leave,
+            "?" => Msg::Open(Dialog::Keys),
+            "e" if self.letters.get() => Msg::Explain(Explain::Focused),
+            "a" | "b" | "c" | "d" if self.letters.get() => Msg::Learn(Learn::Choose((key.as_bytes()[0] - b'a').into())),
+            "1" | "2" | "3" | "4" if self.letters.get() => Msg::Learn(Learn::Choose((key.as_bytes()[0] - b'1').into())),
+            _ => return None,
+        })
+    }
+
+    fn page(&self, key: &str) -> Option<Msg> {
+        let presenting = self.presenting.get();
+        Some(match key {
+            "Escape" => Msg::Leave,
+            "PageDown" if presenting => Time::Slide(true).into(),
+            "PageUp" if presenting => Time::Slide(false).into(),
+            "Home" if presenting => Time::Rewind.into(),
+            "b" | "B" | "." if presenting => Msg::Blank,
+            "n" | "N" if presenting => Msg::Notes,
+            "?" => Msg::Open(Dialog::Keys),
+            "/" => Msg::Typing(Typing::Begin),
+            "+" | "=" => Msg::Zoom(Zoom::In),
+            "-" => Msg::Zoom(Zoom::Out),
+            "0" => Msg::Zoom(Zoom::Fit),
+            letter if self.letters.get() => return self::letter(letter),
+            _ => return None,
+        })
+    }
+}
+
+/// Whether the event's target is a form field.
+pub(crate) fn is_in_field(event: &Event) -> bool {
+    event
+        .target_dyn_into::<Element>()
+        .is_some_and(|it| matches!(it.tag_name().as_str(), "INPUT" | "TEXTAREA" | "SELECT"))
+}
+
+/// Whether what has the focus takes the space bar for itself.
+fn is_button(tag: &str) -> bool {
+    matches!(tag, "button" | "a" | "summary")
+}
+
+/// What a key does to time; `tag` is what has the focus.
+fn time(key: &str, shift: bool, tag: &str) -> Option<Time> {
+    // The stage takes the arrows for itself.
+    Some(match key {
+        " " if !is_button(tag) => Time::Toggle,
+        "ArrowRight" if shift => Time::Mark(true),
+        "ArrowLeft" if shift => Time::Mark(false),
+        "ArrowRight" if tag != "canvas" => Time::Step,
+        "ArrowLeft" if tag != "canvas" => Time::StepBack,
+        "[" => Time::Faster(false),
+        "]" => Time::Faster(true),
+        _ => return None,
+    })
+}
+
+/// What a single letter or digit asks for.
+fn letter(key: &str) -> Option<Msg> {
+    Some(match key {
+        "a" | "A" => Time::AutoTempo.into(),
+        "f" | "F" => Msg::Present,
+        "s" | "S" => Msg::Open(Dialog::Sessions),
+        "w" | "W" => Msg::Open(Dialog::WhatIf),
+        "u" | "U" => Msg::Open(Dialog::Share),
+        "n" | "N" => Msg::Open(Dialog::New),
+        "e" | "E" => Msg::Explain(Explain::Focused),
+        digit @ ("1" | "2" | "3" | "4" | "5" | "6" | "7" | "8" | "9") => Msg::TabNumber(digit.parse().ok()?),
+        key if added(key).is_some() => Msg::Add(added(key)?),
+        key => {
+            Choose::Tool(Tool::ALL.into_iter().find(|tool| key.eq_ignore_ascii_case(&tool.key().to_string()))?).into()
+        }
+    })
+}
+
+/// What a key adds.
+fn added(key: &str) -> Option<Addition> {
+    Addition::ALL.into_iter().find(|addition| key.eq_ignore_ascii_case(&addition.key().to_string()))
+}

@@ -1,0 +1,119 @@
+//! What the person should know about the session, above everything else until it is put away.
+
+use super::App;
+use crate::browser::icons::icon;
+use crate::desk::Phase;
+use crate::desk::host::release;
+use terrarium_model::link::Notice;
+use yew::prelude::*;
+
+/// A notice as a sentence.
+pub(crate) fn sentence(notice: &Notice) -> String {
+    match notice {
+        Notice::NoStorage { .. } => "This browser refuses storage: the session lives until the tab closes.".into(),
+        Notice::OtherTab => {
+            "Another tab has this session open. What you do here is not saved, unless you keep a copy under Sessions. To save here, close the other tab and load this one again.".into()
+        }
+        Notice::SetAside { key, reason } => {
+            format!("The saved session could not be read: {reason}. It is kept as “{key}”; a new session has begun.")
+        }
+        Notice::HistoryDiffers { how, .. } => how.clone(),
+        Notice::ScriptStopped { reason } => format!("The scenario stops at line {reason}. The world goes on."),
+        Notice::NotOpened { reason } => format!("That session could not be opened: {reason}. This session goes on."),
+        Notice::Recovered { reason } => format!("{reason} The session goes on from where it was saved last."),
+        Notice::SaveFailed { reason } => {
+            format!("Saving failed: {reason}. The session goes on in this tab, and saving is tried again.")
+        }
+        Notice::ScriptRan { seed, failed } => {
+            let outcome = match failed[..] {
+                [] => String::new(),
+                [line] => format!(" Line {line} failed."),
+                [first, ..] => format!(" {} lines failed, starting with line {first}.", failed.len()),
+            };
+            format!("The script ran with seed {seed}.{outcome} Its output is in the terminal. To watch the run, go back on the timeline.")
+        }
+        Notice::SavedAgain => "Saving works again: the session is stored in this browser.".into(),
+        Notice::NewVersion => "A new version of Kafka Terrarium is ready. Your session is saved first and goes on in it.".into(),
+    }
+}
+
+fn sign(notice: &Notice) -> &'static str {
+    match notice {
+        Notice::SavedAgain => "check",
+        Notice::ScriptRan { failed, .. } if failed.is_empty() => "check",
+        Notice::NewVersion => "restart",
+        _ => "warn",
+    }
+}
+
+/// What a notice is about, where the last word on it is the one that counts.
+fn topic(notice: &Notice) -> Option<&'static str> {
+    match notice {
+        Notice::SaveFailed { .. } | Notice::SavedAgain => Some("saving"),
+        Notice::NewVersion => Some("version"),
+        Notice::HistoryDiffers { .. } => Some("history"),
+        _ => None,
+    }
+}
+
+/// The notices that are not put away.
+pub(crate) fn notices(app: &App) -> Html {
+    let all = app.desk.notices();
+    let is_last_word =
+        |n: usize| topic(&all[n]).is_none_or(|word| all[n + 1..].iter().all(|later| topic(later) != Some(word)));
+    let shown = (0..all.len()).filter(|n| !app.desk.is_dismissed(*n) && is_last_word(*n));
+    shown.map(|n| one(app, n, &all[n])).collect()
+}
+
+/// What the page is waiting for, or why it can't continue.
+pub(crate) fn progress(app: &App) -> Html {
+    let text = match app.desk.phase() {
+        Phase::Open if app.desk.is_switching_slowly() => {
+            let desk = app.desk.clone();
+            return html! {
+                <div class="notice" role="status">
+                    <p>{ "Running the new session’s script…" }</p>
+                    <button class="btn line" onclick={move |_| desk.cancel_switch()}>{ "Cancel" }</button>
+                </div>
+            };
+        }
+        Phase::Open => return Html::default(),
+        Phase::Starting if let Some(permille) = app.desk.download() => {
+            return html! {
+                <div class="notice download">
+                    <p role="status">{ "Downloading the simulator…" }</p>
+                    <progress aria-label="Download" max="1000" value={permille.to_string()} />
+                </div>
+            };
+        }
+        Phase::Starting => "Starting the world…".to_owned(),
+        Phase::Loading(permille) => format!("Replaying the saved session: {} %", permille / 10),
+        Phase::Failed(message) => message,
+    };
+    html! { <p class="notice" role="status">{ text }</p> }
+}
+
+fn one(app: &App, n: usize, notice: &Notice) -> Html {
+    let desk = app.desk.clone();
+    let away = Callback::from(move |_| desk.dismiss(n));
+    let desk = app.desk.clone();
+    let act = match notice {
+        Notice::SetAside { key, .. } | Notice::HistoryDiffers { key, .. } => {
+            let key = key.clone();
+            let get = Callback::from(move |_| desk.export(&key));
+            let what = if matches!(notice, Notice::SetAside { .. }) { "Download it" } else { "Export the original" };
+            html! { <button class="btn line" onclick={get}>{ what }</button> }
+        }
+        Notice::NewVersion => {
+            let load = Callback::from(move |_| release::load(&desk));
+            html! { <button class="btn line" onclick={load}>{ "Reload into the new version" }</button> }
+        }
+        _ => Html::default(),
+    };
+    html! {
+        <div class="notice" role="status" key={n}>
+            { icon(sign(notice), 16) }<p>{ sentence(notice) }</p>{ act }
+            <button class="tbtn" aria-label="Put this notice away" onclick={away}>{ icon("x", 14) }</button>
+        </div>
+    }
+}

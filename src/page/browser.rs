@@ -1,0 +1,7 @@
+//! Thin wrappers around browser features.
+
+pub(crate) mod clipboard;
+pub(crate) mod download;
+pub(crate) mod icons;
+pub(crate) mod keep;
+pub(crate) mod qr;

@@ -1,0 +1,48 @@
+//! Texts for the clipboard.
+
+use js_sys::{Function, Promise, Reflect};
+use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen_futures::JsFuture;
+
+/// Hands a text to the clipboard; whether it has it. Browsers refuse where the person has forbidden it, and to a page that is
+/// not served over https. Then what is selected is copied as by `Ctrl C`.
+pub(crate) async fn copy(text: &str) -> bool {
+    let is_written = match written(text) {
+        Some(promise) => JsFuture::from(promise).await.is_ok(),
+        None => false,
+    };
+    is_written || copy_selected().unwrap_or(false)
+}
+
+fn get(of: &JsValue, name: &str) -> Option<JsValue> {
+    Reflect::get(of, &name.into()).ok().filter(|value| !value.is_undefined() && !value.is_null())
+}
+
+fn written(text: &str) -> Option<Promise> {
+    let clipboard = get(&get(&gloo::utils::window(), "navigator")?, "clipboard")?;
+    let write: Function = get(&clipboard, "writeText")?.dyn_into().ok()?;
+    write.call1(&clipboard, &text.into()).ok()?.dyn_into().ok()
+}
+
+fn copy_selected() -> Option<bool> {
+    let document = gloo::utils::document();
+    let act: Function = get(&document, "execCommand")?.dyn_into().ok()?;
+    act.call1(&document, &"copy".into()).ok()?.as_bool()
+}
+
+/// Returns the text of a paste event.
+pub(crate) fn pasted(event: &web_sys::Event) -> Option<String> {
+    let data = Reflect::get(event, &"clipboardData".into()).ok()?;
+    let get: Function = Reflect::get(&data, &"getData".into()).ok()?.dyn_into().ok()?;
+    get.call1(&data, &"text/plain".into()).ok()?.as_string()
+}
+
+/// Whether the user has selected text on the page.
+pub(crate) fn has_selection() -> bool {
+    let window = gloo::utils::window();
+    let is_collapsed = || {
+        let get: Function = Reflect::get(&window, &"getSelection".into()).ok()?.dyn_into().ok()?;
+        Reflect::get(&get.call0(&window).ok()?, &"isCollapsed".into()).ok()?.as_bool()
+    };
+    is_collapsed() == Some(false)
+}

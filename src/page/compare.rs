@@ -1,0 +1,302 @@
+//! Two histories side by side. The view has its own playhead, frames and keys; the session stands still behind it.
+
+pub(crate) mod parts;
+pub(crate) mod stage;
+
+use crate::app::preferences::Preference;
+use crate::app::{App, Msg, navigation};
+use crate::base::SimTime;
+use crate::base::link::LONGEST_LINK;
+use crate::browser::icons::icon;
+use crate::course::lesson::panel::plain_prose;
+use crate::desk::{Desk, Phase};
+use gloo::events::{EventListener, EventListenerOptions};
+use gloo::render::{AnimationFrame, request_animation_frame};
+use gloo::utils::document;
+use parts::Fixed;
+use stage::Stage;
+use std::rc::Rc;
+use terrarium_model::address::{Address, Dialog, View};
+use terrarium_model::compare::{PairNews, PairPlayer, PairSpeed, PairWish, Sides};
+use terrarium_model::presentation::Subject;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement, HtmlInputElement};
+use yew::prelude::*;
+
+/// How many frames the canvases are drawn on after the last change: what slides comes to rest.
+const COMING_TO_REST: u32 = 40;
+
+/// What is compared, if a comparison fills the page.
+pub(super) fn sides(app: &App) -> Option<Sides> {
+    match app.address.dialog {
+        Some(Dialog::Compare(sides)) if app.desk.phase() == Phase::Open => Some(sides),
+        _ => None,
+    }
+}
+
+/// The form "What if …?" gives way to the comparison.
+pub(super) fn after_what_if(app: &mut App) {
+    if app.address.dialog == Some(Dialog::WhatIf) {
+        app.address.dialog = app.desk.branches().pair().map(|pair| Dialog::Compare(Sides::Branches(pair)));
+    }
+}
+
+/// The comparison as the whole page.
+pub(super) fn page(app: &App, ctx: &Context<App>) -> Html {
+    let Some(sides) = sides(app) else { return Html::default() };
+    let (present, dark, still) = (app.address.present, app.preferences.dark, app.preferences.still);
+    let around = Around {
+        sides,
+        present,
+        dark,
+        still,
+        size: (app.canvas.width, app.canvas.height),
+        link: app.desk.shared().map(|it| it.link),
+    };
+    html! { <Compare desk={app.desk.clone()} app={ctx.link().callback(|msg: Msg| msg)} {around} /> }
+}
+
+/// What the rest of the page decides.
+#[derive(PartialEq)]
+struct Around {
+    sides: Sides,
+    present: bool,
+    dark: bool,
+    still: bool,
+    size: (f64, f64),
+    link: Option<String>,
+}
+
+#[derive(Properties)]
+struct Props {
+    desk: Rc<Desk>,
+    app: Callback<Msg>,
+    around: Around,
+}
+
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        self.around == other.around && Rc::ptr_eq(&self.desk, &other.desk)
+    }
+}
+
+enum Do {
+    /// The worker says something; nothing: it has another session.
+    Hear(Option<PairNews>),
+    Frame(f64),
+    Toggle,
+    Seek(SimTime),
+    /// Go to the next difference, or to the one before.
+    Beside(bool),
+    Speed(PairSpeed),
+    /// Show this, or the whole cluster.
+    Show(Option<Subject>),
+    Share,
+    Present,
+    Leave,
+}
+
+#[derive(Default)]
+struct Compare {
+    player: Option<PairPlayer>,
+    refused: Option<String>,
+    /// What does not move with the playhead.
+    fixed: Fixed,
+    stages: [Stage; 2],
+    shares: bool,
+    /// Whether it was opened in a presentation: that goes on when it is left.
+    in_presentation: bool,
+    heading: NodeRef,
+    /// The difference that was scrolled to last.
+    revealed: Option<usize>,
+    last_ms: f64,
+    resting: u32,
+    frame: Option<AnimationFrame>,
+    _keys: Option<EventListener>,
+}
+
+impl Component for Compare {
+    type Message = Do;
+    type Properties = Props;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        ctx.link().send_message_batch(vec![Do::Hear(None), Do::Frame(0.0)]);
+        Self { in_presentation: ctx.props().around.present, _keys: Some(keys(ctx)), ..Self::default() }
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, old: &Props) -> bool {
+        if ctx.props().around.sides != old.around.sides || !Rc::ptr_eq(&ctx.props().desk, &old.desk) {
+            self.open(ctx);
+        }
+        self.renew(ctx);
+        true
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, wish: Do) -> bool {
+        let Props { desk, app, around } = ctx.props();
+        match (wish, &mut self.player) {
+            (Do::Frame(now), _) => return self.frame(ctx, now),
+            (Do::Hear(None), _) => self.open(ctx),
+            (Do::Hear(Some(PairNews::Refused(why))), _) => (self.player, self.refused) = (None, Some(why)),
+            (Do::Hear(Some(news @ PairNews::Opened(..))), _) => {
+                self.player = PairPlayer::new(news);
+                self.renew(ctx);
+            }
+            (Do::Share, _) => {
+                self.shares = !self.shares;
+                desk.share();
+            }
+            (Do::Leave, _) if !around.present || self.in_presentation => app.emit(Msg::Close),
+            (Do::Present | Do::Leave, _) => app.emit(Msg::Present),
+            (_, None) => {}
+            (Do::Hear(Some(news)), Some(player)) => player.hear(news),
+            (Do::Toggle, Some(player)) => player.toggle(),
+            (Do::Seek(at), Some(player)) => player.seek(at),
+            (Do::Beside(next), Some(player)) => player.seek(player.beside(next)),
+            (Do::Speed(speed), Some(player)) => player.speed = speed,
+            (Do::Show(subject), Some(player)) => {
+                player.comparison.subject = subject;
+                self.renew(ctx);
+            }
+        }
+        self.resting = COMING_TO_REST;
+        true
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let around = &ctx.props().around;
+        let (sentence, detail) = match &self.player {
+            Some(player) => (player.comparison.sentence.as_str(), player.comparison.detail.as_str()),
+            None => (self.refused.as_deref().unwrap_or("Running both to the end…"), ""),
+        };
+        html! {
+            <div class={classes!("compare", around.present.then_some("presented"))}>
+                if !around.present { { self.top(ctx) } }
+                <main>
+                    if self.shares { { link(around) } }
+                    <div class="says" aria-live="polite">
+                        <h1 tabindex="-1" ref={self.heading.clone()}>{ plain_prose(sentence) }</h1>
+                        <p>{ plain_prose(detail) }</p>
+                    </div>
+                    if let Some(player) = &self.player {
+                        <div class="futures">{ for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n, around)) }</div>
+                        { self.fixed.contrasts(ctx, player) }
+                        { self.fixed.playback(ctx, player) }
+                    }
+                </main>
+            </div>
+        }
+    }
+
+    fn rendered(&mut self, _: &Context<Self>, first: bool) {
+        if let Some(heading) = self.heading.cast::<HtmlElement>().filter(|_| first) {
+            // An element that is gone needs no focus.
+            let _ = heading.focus();
+        }
+        let current = self.player.as_ref().and_then(PairPlayer::current);
+        if current != self.revealed && parts::reveal(current.unwrap_or(0)).is_some() {
+            self.revealed = current;
+        }
+    }
+
+    fn destroy(&mut self, ctx: &Context<Self>) {
+        ctx.props().desk.ask_pair(PairWish::Close);
+    }
+}
+
+impl Compare {
+    fn open(&mut self, ctx: &Context<Self>) {
+        let Props { desk, around, .. } = ctx.props();
+        (self.player, self.refused) = (None, None);
+        desk.stand_still();
+        desk.hear_pair(ctx.link().callback(Do::Hear));
+        desk.ask_pair(PairWish::Open(around.sides));
+    }
+
+    /// Size, theme or subject are new.
+    fn renew(&mut self, ctx: &Context<Self>) {
+        self.fixed = self.player.as_ref().map(|player| self.fixed.next(ctx, player)).unwrap_or_default();
+        self.stages.iter_mut().for_each(Stage::forget);
+        (self.resting, self.revealed) = (COMING_TO_REST, None);
+    }
+
+    /// One frame of the screen; whether the playhead has moved.
+    fn frame(&mut self, ctx: &Context<Self>, now: f64) -> bool {
+        let link = ctx.link().clone();
+        self.frame = Some(request_animation_frame(move |now| link.send_message(Do::Frame(now))));
+        let ms = (now - std::mem::replace(&mut self.last_ms, now)).clamp(0.0, 100.0);
+        let Some(player) = &mut self.player else { return false };
+        let played = player.playing();
+        player.tick(ms).into_iter().for_each(|wish| ctx.props().desk.ask_pair(wish));
+        self.resting = if played { COMING_TO_REST } else { self.resting.saturating_sub(1) };
+        if self.resting > 0 && player.comparison.subject.is_none() {
+            for (stage, side) in self.stages.iter_mut().zip(player.players()) {
+                stage.paint(side, ctx.props().around.still, ms);
+            }
+        }
+        played
+    }
+
+    fn top(&self, ctx: &Context<Self>) -> Html {
+        let Props { desk, app, around } = ctx.props();
+        let lesson = desk.lesson().map(|told| told.title.clone());
+        let back = if lesson.is_some() { "Back to the lesson" } else { "Back to one" };
+        let button = |name, label: &'static str, onclick: Callback<MouseEvent>| {
+            html! { <button class={classes!("btn", format!("to-{name}"))} {onclick} aria-label={label}>{ icon(name, 18) }<span>{ label }</span></button> }
+        };
+        html! {
+            <header class="topbar">
+                <span class="brand">{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></span>
+                <span class="sep"></span>
+                <b class="of-session">{ plain_prose(&lesson.unwrap_or_else(|| desk.title())) }</b>
+                { button("left", back, ctx.link().callback(|_| Do::Leave)) }
+                if matches!(around.sides, Sides::Branches(_) | Sides::Modes) && !desk.is_for_lessons() { { button("share", "Share", ctx.link().callback(|_| Do::Share)) } }
+                { button("theme", "Theme", app.reform(|_| Msg::Preference(Preference::Theme))) }
+                { button("screen", "Present", ctx.link().callback(|_| Do::Present)) }
+            </header>
+        }
+    }
+}
+
+/// The link that opens this comparison.
+fn link(around: &Around) -> Html {
+    let Some(link) = &around.link else { return Html::default() };
+    let address = Address { view: View::Sandbox, dialog: Some(Dialog::Compare(around.sides)), ..Address::default() };
+    let value = format!("{}#session={link}", navigation::page_at(&address));
+    if value.len() > LONGEST_LINK {
+        return html! { <p class="its-link" role="status">{ "This session is too long for a link. Go back, and share it as a file." }</p> };
+    }
+    let onfocus = Callback::from(|event: FocusEvent| event.target_unchecked_into::<HtmlInputElement>().select());
+    html! { <label class="its-link">{ "Link to this comparison" }<input class="mono" readonly=true {value} {onfocus} /></label> }
+}
+
+fn keys(ctx: &Context<Compare>) -> EventListener {
+    let link = ctx.link().clone();
+    EventListener::new_with_options(
+        &document(),
+        "keydown",
+        EventListenerOptions::enable_prevent_default(),
+        move |event| {
+            if let Some(wish) = event.dyn_ref::<KeyboardEvent>().and_then(meaning) {
+                event.prevent_default();
+                link.send_message(wish);
+            }
+        },
+    )
+}
+
+fn meaning(event: &KeyboardEvent) -> Option<Do> {
+    let tag = event.target_dyn_into::<Element>().map(|it| it.tag_name()).unwrap_or_default();
+    Some(match event.key().as_str() {
+        _ if event.ctrl_key() || event.meta_key() || event.alt_key() => return None,
+        "Escape" => Do::Leave,
+        " " if tag != "BUTTON" && tag != "SELECT" => Do::Toggle,
+        _ if tag == "INPUT" || tag == "SELECT" => return None,
+        "ArrowRight" | "PageDown" => Do::Beside(true),
+        "ArrowLeft" | "PageUp" => Do::Beside(false),
+        "Home" => Do::Seek(SimTime::ZERO),
+        "End" => Do::Seek(SimTime(u64::MAX)),
+        "f" | "F" => Do::Present,
+        _ => return None,
+    })
+}

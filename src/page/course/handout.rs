@@ -1,0 +1,201 @@
+//! A module of the course on paper: the front asks, the back answers. The pictures are those of each lesson's run, which is made
+//! here once.
+
+pub(crate) mod picture;
+
+use super::lesson::panel::plain_prose;
+use crate::app::navigation;
+use crate::base::SimTime;
+use crate::browser::icons::icon;
+use crate::browser::qr;
+use crate::desk::{Desk, Event, Phase};
+use gloo::utils::window;
+use std::rc::Rc;
+use terrarium_course::Outline;
+use terrarium_course::{Module, modules};
+use terrarium_model::address::{Address, View};
+use terrarium_model::lesson::{Told, ToldChoice, letter};
+use terrarium_model::playback::Player;
+use terrarium_model::presentation::Hall;
+use yew::prelude::*;
+
+/// The run that is printed: the first that a learner sees.
+const SEED: u64 = 1;
+
+/// Below a picture that is no higher there is room to write.
+const LOW: f64 = 125.0;
+
+/// A lesson as it is printed.
+struct Printed {
+    told: Rc<Told>,
+    before: Hall,
+    after: Hall,
+    deeds: Vec<String>,
+}
+
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    /// The module's number.
+    pub(crate) number: u32,
+    /// Leads back to the course.
+    pub(crate) back: Callback<MouseEvent>,
+}
+
+/// What can happen to it.
+pub(crate) enum Msg {
+    /// A lesson stands at its bet.
+    Opened,
+    /// Another moment may be there.
+    Changed,
+}
+
+/// The page of a module.
+pub(crate) struct Handout {
+    module: Option<Module>,
+    /// Runs one lesson after the other.
+    desk: Rc<Desk>,
+    ready: Vec<Printed>,
+    /// The picture at the bet of the lesson that is on its way to its end.
+    before: Option<Hall>,
+}
+
+impl Component for Handout {
+    type Message = Msg;
+    type Properties = Props;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let (desk, link) = (Desk::for_lessons(), ctx.link().clone());
+        desk.listen(move |event| {
+            link.send_message(if *event == Event::Opened { Msg::Opened } else { Msg::Changed });
+        });
+        let module = modules().into_iter().find(|module| module.number == ctx.props().number);
+        let handout = Self { module, desk, ready: Vec::new(), before: None };
+        handout.begin();
+        handout
+    }
+
+    fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
+        let Some(told) = self.desk.lesson().filter(|_| self.desk.phase() == Phase::Open) else { return true };
+        match msg {
+            Msg::Opened => {
+                let seen = |player: &Player| {
+                    let (scene, now) = (player.scene(), player.now());
+                    match told.asks_why {
+                        true => Hall::from_outside(&told.stage, scene),
+                        false => Hall::new(&told.stage, scene, player.waits(), &[], now),
+                    }
+                };
+                self.before = self.desk.with(seen);
+                self.desk.rest_at(told.moments.end);
+            }
+            Msg::Changed => {
+                let end = |player: &Player| {
+                    let is_there = SimTime(player.now() as u64) >= told.moments.end;
+                    is_there.then(|| Hall::new(&told.stage, player.scene(), player.waits(), &[], player.now()))
+                };
+                if let Some(after) = self.desk.with(end).flatten()
+                    && self.next().is_some()
+                    && let Some(before) = self.before.take()
+                {
+                    let deeds = self.desk.lesson_details().commands;
+                    self.ready.push(Printed { told, before, after, deeds });
+                    self.begin();
+                }
+            }
+        }
+        true
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let Some(module) = &self.module else { return Html::default() };
+        let (done, all) = (self.ready.len(), module.lessons.len());
+        let print = Callback::from(|_| {
+            // Refused only where nothing can be printed.
+            let _ = window().print();
+        });
+        html! {
+            <div class="handout">
+                <header class="topbar">
+                    <button class="btn" onclick={ctx.props().back.clone()}>{ icon("left", 18) }{ "Course" }</button>
+                    <span class="grow"></span>
+                    if done < all { <p role="status">{ format!("Lesson {} of {all} runs for its pictures…", done + 1) }</p> }
+                    <button class="btn primary" onclick={print} disabled={done < all}>{ icon("print", 18) }{ "Print" }</button>
+                </header>
+                <main>
+                    <section class="side" aria-label="Front">
+                        { head(module, "What will happen? Bet before you look.") }
+                        { for self.ready.iter().map(front) }
+                    </section>
+                    <section class="side" aria-label="Back">
+                        { head(module, "What happened") }
+                        { for self.ready.iter().map(back) }
+                    </section>
+                </main>
+            </div>
+        }
+    }
+}
+
+impl Handout {
+    /// The lesson whose pictures are not there yet.
+    fn next(&self) -> Option<&'static Outline> {
+        self.module.as_ref()?.lessons.get(self.ready.len()).copied()
+    }
+
+    fn begin(&self) {
+        if let Some(lesson) = self.next() {
+            self.desk.teach(&lesson.id, SEED, true);
+        }
+    }
+}
+
+fn head(module: &Module, says: &'static str) -> Html {
+    html! { <header><h1>{ format!("{} {}", module.number, module.title) }</h1><p>{ says }</p></header> }
+}
+
+/// A lesson's question, with room for a guess.
+fn front(it: &Printed) -> Html {
+    let told = &it.told;
+    let address = navigation::page_at(&Address {
+        view: View::Lesson(told.id.clone()),
+        seed: Some(told.seed),
+        ..Address::default()
+    });
+    let option = |(n, choice): (usize, &ToldChoice)| html! { <li><i>{ letter(n) }</i><span>{ plain_prose(&choice.answer) }</span></li> };
+    let (picture, height) = picture::picture(&it.before);
+    let (below, beside) = if height < LOW { (Some(guess()), None) } else { (None, Some(guess())) };
+    html! {
+        <article key={told.id.clone()}>
+            <h2><span>{ told.id.clone() }</span>{ plain_prose(&told.title) }</h2>
+            <div>{ picture }{ for below }</div>
+            <div>
+                { qr::code(&address, format!("A code that opens lesson {}", told.id)) }
+                <p>{ plain_prose(&told.text.join(" ")) }</p>
+                <p><b>{ plain_prose(&told.question) }</b></p>
+                <ol>{ for told.choices.iter().enumerate().map(option) }</ol>
+                { for beside }
+            </div>
+        </article>
+    }
+}
+
+fn guess() -> Html {
+    html! { <p class="guess">{ "I think so because" }</p> }
+}
+
+/// What came out of it.
+fn back(it: &Printed) -> Html {
+    let told = &it.told;
+    let held = told.choices.iter().enumerate().find(|(_, choice)| choice.holds);
+    html! {
+        <article key={told.id.clone()}>
+            <h2><span>{ told.id.clone() }</span>{ plain_prose(&told.result()) }</h2>
+            <div>{ picture::picture(&it.after).0 }</div>
+            <div>
+                if let Some((n, choice)) = held { <ol><li><i>{ letter(n) }</i><span>{ plain_prose(&choice.answer) }</span></li></ol> }
+                { for told.explanation.iter().take(1).map(|text| html! { <p>{ plain_prose(text) }</p> }) }
+                <pre>{ it.deeds.join("\n") }</pre>
+            </div>
+        </article>
+    }
+}

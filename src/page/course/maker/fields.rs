@@ -1,0 +1,123 @@
+//! The fields of the form.
+
+use super::{Make, id};
+use crate::app::{App, Msg};
+use crate::browser::icons::icon;
+use crate::course::lesson::panel::plain_prose;
+use terrarium_model::lesson::{Fact, Field};
+use wasm_bindgen::JsCast;
+use web_sys::{HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement};
+use yew::prelude::*;
+
+/// What a field holds.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// A line.
+    Line,
+    /// Texts, one a line.
+    Texts,
+    /// A piece of a script.
+    Code,
+}
+
+/// A field with its label.
+pub(super) fn field(app: &App, ctx: &Context<App>, of: Field, kind: Kind, label: &str, hint: &str) -> Html {
+    html! { <label class="made">{ label.to_owned() }{ bare(app, ctx, of, kind, hint) }</label> }
+}
+
+/// A field without one.
+pub(super) fn bare(app: &App, ctx: &Context<App>, of: Field, kind: Kind, hint: &str) -> Html {
+    let (value, placeholder) = (app.maker.shown(Some(of)), hint.to_owned());
+    let left = ctx.link().callback(|_: FocusEvent| Msg::Make(Make::Left));
+    let write = ctx.link().batch_callback(move |event: InputEvent| Some(Msg::Make(Make::Write(of, typed(&event)?))));
+    match kind {
+        Kind::Texts => {
+            let rows = (value.chars().count() / 52 + value.lines().count()).clamp(2, 8).to_string();
+            html! { <textarea id={id(of)} {rows} {value} {placeholder} oninput={write} onblur={left} /> }
+        }
+        _ => {
+            let class = (kind == Kind::Code).then_some("mono");
+            html! { <input id={id(of)} type="text" autocomplete="off" {class} {value} {placeholder} oninput={write} onblur={left} /> }
+        }
+    }
+}
+
+/// What somebody has typed.
+pub(super) fn typed(event: &InputEvent) -> Option<String> {
+    let target = event.target()?;
+    let input = target.dyn_ref::<HtmlInputElement>().map(HtmlInputElement::value);
+    input.or_else(|| target.dyn_ref::<HtmlTextAreaElement>().map(HtmlTextAreaElement::value))
+}
+
+/// A choice of values, each with its words; `none` stands for an empty value.
+pub(super) fn choice(
+    app: &App,
+    ctx: &Context<App>,
+    of: Field,
+    label: &str,
+    none: &str,
+    all: &[(String, String)],
+) -> Html {
+    let now = app.maker.shown(Some(of));
+    let is_known = now.is_empty() || all.iter().any(|(_, value)| *value == now);
+    let one = |(words, value): &(String, String)| {
+        html! { <option value={value.clone()} selected={*value == now}>{ words.replace('`', "") }</option> }
+    };
+    html! {
+        <label class="made">{ label.to_owned() }
+            <select id={id(of)} onchange={chosen(ctx, of)}>
+                if !none.is_empty() { <option value="" selected={now.is_empty()}>{ none.to_owned() }</option> }
+                if !is_known { <option value={now.clone()} selected=true>{ now.clone() }</option> }
+                { for all.iter().map(one) }
+            </select>
+        </label>
+    }
+}
+
+/// What has no value of its own in a list of predicates.
+const BY_HAND: &str = "?";
+
+fn chosen(ctx: &Context<App>, of: Field) -> Callback<Event> {
+    ctx.link().batch_callback(move |event: Event| {
+        let value = event.target()?.dyn_into::<HtmlSelectElement>().ok()?.value();
+        Some(Msg::Make(if value == BY_HAND { Make::ByHand } else { Make::Write(of, value) }))
+    })
+}
+
+/// A predicate: chosen in words, or written by hand. `held`: whether it was so at the end of the run.
+pub(super) fn predicate(app: &App, ctx: &Context<App>, of: Field, label: &str, held: Option<bool>) -> Html {
+    let (made, now) = (app.desk.made(), app.maker.shown(Some(of)));
+    let facts = &made.offers.facts;
+    let is_known = now.is_empty() || facts.iter().any(|fact| fact.predicate == now);
+    let by_hand = app.maker.by_hand || !is_known;
+    let one = |fact: &Fact| {
+        let selected = fact.predicate == now;
+        html! { <option value={fact.predicate.clone()} {selected}>{ fact.words.replace('`', "") }</option> }
+    };
+    let group = |holds: bool| facts.iter().filter(move |fact| fact.holds == holds).map(one);
+    let result = held.filter(|_| !now.is_empty()).map(|held| {
+        let (class, words) =
+            if held { ("so", "True at the end of the run") } else { ("otherwise", "Not true at the end of the run") };
+        html! { <small class={class}>if held { { icon("check", 13) } }{ words }</small> }
+    });
+    html! {
+        <>
+            <label class="made">{ label.to_owned() }
+                <select id={id(of)} onchange={chosen(ctx, of)}>
+                    <option value="" selected={now.is_empty()}>{ "Choose…" }</option>
+                    <optgroup label="True at the end of the run">{ for group(true) }</optgroup>
+                    <optgroup label="Not true at the end of the run">{ for group(false) }</optgroup>
+                    <option value={BY_HAND} selected={!is_known}>{ "Something else: write it yourself" }</option>
+                </select>
+            </label>
+            if by_hand { <div class="made">{ bare(app, ctx, of, Kind::Code, "delivered(billing) = 0") }</div> }
+            { result }
+        </>
+    }
+}
+
+/// A button of the form.
+pub(super) fn button(ctx: &Context<App>, label: impl Into<AttrValue>, wish: Make) -> Html {
+    let press = ctx.link().callback(move |_: MouseEvent| Msg::Make(wish.clone()));
+    html! { <button class="btn line" onclick={press}>{ plain_prose(&label.into()) }</button> }
+}

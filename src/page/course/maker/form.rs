@@ -1,0 +1,263 @@
+//! The form: its parts, and below them what is still missing.
+
+use super::fields::{Kind, bare, button, choice, field, predicate, typed};
+use super::{Make, Sheet};
+use crate::app::preferences::Preference;
+use crate::app::{App, Msg};
+use crate::browser::icons::icon;
+use crate::course::go;
+use crate::course::lesson::panel::plain_prose;
+use crate::course::lesson::stage;
+use terrarium_model::address::{Dialog, View};
+use terrarium_model::lesson::{Elsewhere, Field, LEFT_OUT, Phase, Wrong, letter};
+use yew::prelude::*;
+
+/// The view.
+pub(crate) fn maker(app: &App, ctx: &Context<App>) -> Html {
+    let told = app.desk.lesson();
+    html! {
+        <div class="lesson maker">
+            { top(app, ctx) }
+            <main class="lesson-panel">
+                { sheets(app, ctx) }
+                <div class="lesson-body" key={format!("{:?}", app.maker.sheet)}>{ sheet(app, ctx) }</div>
+                { foot(app, ctx) }
+            </main>
+            if let Some(told) = &told {
+                { stage::stage(app, ctx, told) }
+            } else {
+                <section class="lesson-stage" aria-label="Stage"><div>{ app.news(ctx) }</div></section>
+            }
+        </div>
+    }
+}
+
+fn top(app: &App, ctx: &Context<App>) -> Html {
+    let theme = ctx.link().callback(|_| Msg::Preference(Preference::Theme));
+    let share = ctx.link().callback(|_| Msg::Open(Dialog::Share));
+    let export = ctx.link().callback(|_| Msg::Make(Make::Export));
+    html! {
+        <header class="topbar">
+            <button class="brand" onclick={go(ctx, View::Course)}>{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></button>
+            <span class="sep"></span>
+            <h1 class="crumb"><b>{ "Make a lesson" }</b></h1>
+            <span class="saved" role="status">
+                if app.maker.is_unstored { { icon("warn", 14) }{ "Not saved: export it" } } else { { icon("check", 14) }<span>{ "Saved" }</span> }
+            </span>
+            <span class="grow"></span>
+            <button class="btn" onclick={go(ctx, View::Course)}>{ icon("book", 18) }<span>{ "Course" }</span></button>
+            <button class="btn" onclick={go(ctx, View::Sandbox)}>{ icon("broker", 18) }<span>{ "Sandbox" }</span></button>
+            <button class="btn" onclick={share} aria-haspopup="dialog" title="A link to this lesson">{ icon("share", 18) }<span>{ "Share" }</span></button>
+            <button class="btn" onclick={export} title="Save the lesson as a file">{ icon("down", 18) }<span>{ "Export" }</span></button>
+            <button class="btn" onclick={theme} aria-pressed={app.preferences.dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }<span>{ "Theme" }</span></button>
+        </header>
+    }
+}
+
+fn sheets(app: &App, ctx: &Context<App>) -> Html {
+    let made = app.desk.made();
+    let one = |(sheet, name): &(Sheet, &'static str)| {
+        let (of, current) = (*sheet, *sheet == app.maker.sheet);
+        let turn = ctx.link().callback(move |_| Msg::Make(Make::Turn(of)));
+        let missing = made.wrong.iter().any(|wrong| wrong.field.is_some_and(|field| Sheet::of(field) == of));
+        let label = missing.then(|| format!("{name}, something is missing"));
+        html! {
+            <li class={current.then_some("now")}>
+                <button onclick={turn} aria-current={current.then_some("step")} aria-label={label}>{ *name }if missing { <i></i> }</button>
+            </li>
+        }
+    };
+    html! { <ol class="steps" aria-label="Parts of the lesson">{ for Sheet::ALL.iter().map(one) }</ol> }
+}
+
+fn sheet(app: &App, ctx: &Context<App>) -> Html {
+    let line = |of, label, hint| field(app, ctx, of, Kind::Line, label, hint);
+    let texts = |of, label, hint| field(app, ctx, of, Kind::Texts, label, hint);
+    let offers = &app.desk.made().offers;
+    match app.maker.sheet {
+        Sheet::SetUp => html! {
+            <>
+                { line(Field::Title, "The question of the lesson", "Can Kafka lose an order?") }
+                { texts(Field::Text, "What the reader has to know first", "Three brokers keep the orders of a shop.") }
+                { choice(app, ctx, Field::Stage, "What the reader sees", "", &offers.stages) }
+                { commands(app, ctx) }
+            </>
+        },
+        Sheet::Bet => html! {
+            <>
+                { line(Field::Question, "The question of the bet", "Broker 1 crashes. What happens to the last order?") }
+                { for (0..app.maker.draft.options().max(2)).map(|n| option(app, ctx, n)) }
+                if (2..4).contains(&app.maker.draft.options()) { { button(ctx, "Add an answer", Make::AddOption) } }
+            </>
+        },
+        Sheet::Run => html! {
+            <>
+                { line(Field::Deed, "What the button says that lets it happen", "Crash broker 1") }
+                { texts(Field::Watch, "What the reader looks at meanwhile: a heading, and below it one line for each thing", "Broker 1 crashes\nWho leads after it?") }
+            </>
+        },
+        Sheet::Outcome => html! {
+            <>
+                { line(Field::Look, "What you ask when it has happened", "What happened to the order?") }
+                { choice(app, ctx, Field::Figure, "The number that matters", "None", &offers.figures) }
+                { line(Field::Outcome, "What came out, in a sentence that follows the number", "order is lost, although Kafka had confirmed it") }
+                { choice(app, ctx, Field::Chain, "The page shows the causes of", "", &offers.chains) }
+                { texts(Field::Explanation, "What else there is to say", "With `acks=1` Kafka confirms an order as soon as the leader has it.") }
+            </>
+        },
+        Sheet::Task => task(app, ctx),
+        Sheet::Text => {
+            let write = ctx.link().batch_callback(|event: InputEvent| Some(Msg::Make(Make::Text(typed(&event)?))));
+            let left = ctx.link().callback(|_: FocusEvent| Msg::Make(Make::Left));
+            html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="The lesson’s text" value={app.maker.shown(None)} oninput={write} onblur={left} /> }
+        }
+    }
+}
+
+/// What was done, and what of it is what of the lesson.
+fn commands(app: &App, ctx: &Context<App>) -> Html {
+    let all = app.maker.draft.commands();
+    let heading = |phase| match phase {
+        Phase::SetUp => "Before the bet",
+        Phase::Act => "After the bet: this happens",
+        Phase::Task => "This solves the task",
+    };
+    let one = |(n, (phase, line)): (usize, &(Phase, String))| {
+        let is_first = n == 0 || all[n - 1].0 != *phase;
+        let is_chosen = app.maker.chosen == Some(n);
+        let choose = ctx.link().callback(move |_| Msg::Make(Make::Choose(n)));
+        let begins = |of: Phase| !(is_first && *phase == of);
+        html! {
+            <>
+                if is_first { <li class="phase">{ heading(*phase) }</li> }
+                <li class={is_chosen.then_some("on")}>
+                    <button onclick={choose} aria-expanded={is_chosen.to_string()}><code>{ line }</code></button>
+                    if is_chosen {
+                        <div>
+                            if begins(Phase::Act) { { button(ctx, "The act begins here", Make::Begin(Phase::Act)) } }
+                            if begins(Phase::Task) && *phase != Phase::SetUp { { button(ctx, "The task is solved here", Make::Begin(Phase::Task)) } }
+                            { button(ctx, "Leave it out", Make::Remove) }
+                        </div>
+                    }
+                </li>
+            </>
+        }
+    };
+    html! {
+        <section class="done-list" id="Commands" tabindex="-1" aria-label="What was done">
+            <h2>{ "What was done" }</h2>{ button(ctx, "Take it from the sandbox again", Make::Retake) }
+            <ol>{ for all.iter().enumerate().map(one) }</ol>
+        </section>
+    }
+}
+
+fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
+    let (made, draft) = (app.desk.made(), &app.maker.draft);
+    let predicate_now = draft.get(Field::Holds(n));
+    let known = || made.holds.iter().find(|(of, _)| *of == predicate_now).map(|(_, held)| *held);
+    let held = made.offers.holds(&predicate_now).or_else(known).filter(|_| !predicate_now.is_empty());
+    let is_other = held == Some(false);
+    html! {
+        <fieldset key={n}>
+            <legend><kbd>{ letter(n) }</kbd></legend>
+            { field(app, ctx, Field::Answer(n), Kind::Line, "The answer", if n == 0 { "It is lost" } else { "It is safe" }) }
+            { field(app, ctx, Field::Reason(n), Kind::Line, "Why somebody may choose it", if n == 0 { "Only broker 1 had it." } else { "Kafka has confirmed it." }) }
+            { predicate(app, ctx, Field::Holds(n), "It is right if", held) }
+            if is_other {
+                { field(app, ctx, Field::Reply(n), Kind::Texts, "What you say to somebody who chose it", "Kafka had confirmed it, but only one broker had it.") }
+                { elsewhere(app, ctx, n) }
+            }
+            if draft.options() > 2 { { button(ctx, format!("Remove {}", letter(n)), Make::RemoveOption(n)) } }
+        </fieldset>
+    }
+}
+
+/// Where an option would be right that is wrong here.
+fn elsewhere(app: &App, ctx: &Context<App>, n: usize) -> Html {
+    let (draft, searched) = (&app.maker.draft, app.desk.searched());
+    let label = format!("Where {} would be right", letter(n));
+    let is_set = !draft.get(Field::New(n)).is_empty() || !draft.get(Field::Old(n)).is_empty();
+    let found: Vec<&Elsewhere> =
+        searched.iter().flat_map(|searched| &searched.found).filter(|it| it.option == n).take(4).collect();
+    let one = |it: &&Elsewhere| {
+        let wish = Make::Take((*it).clone());
+        let words = match it.new.strip_prefix(it.old.as_str()) {
+            _ if it.new == LEFT_OUT => format!("without `{}`", it.old),
+            Some(more) => format!("with `{}` for `{}`", more.trim(), it.old.split(" --").next().unwrap_or_default()),
+            None => format!("with `{}` instead of `{}`", it.new, it.old),
+        };
+        button(ctx, words, wish)
+    };
+    let is_over = searched.as_ref().is_some_and(|searched| searched.over);
+    let by_hand = is_set || is_over && found.is_empty();
+    html! {
+        <div class="elsewhere" role="group" aria-label={label.clone()}>
+            <b>{ label }</b>
+            if by_hand {
+                if !is_set { <p class="aside">{ "No change of a setting does it. Write what stands in a command instead of what:" }</p> }
+                <div class="pair">{ bare(app, ctx, Field::New(n), Kind::Code, "acks=all") }<span>{ "for" }</span>{ bare(app, ctx, Field::Old(n), Kind::Code, "acks=1") }</div>
+                { field(app, ctx, Field::Says(n), Kind::Line, "What the reader is told of it", "With `acks=all` the order would be safe.") }
+            } else if let Some(searched) = searched.as_ref().filter(|searched| !searched.over && found.is_empty()) {
+                <p class="aside" role="status">{ format!("Other settings are tried: {} %", searched.permille / 10) }</p>
+            } else if found.is_empty() {
+                <p class="aside">{ "A good answer is right in another cluster. The page can search for one." }</p>
+                { button(ctx, "Search", Make::Search) }
+            } else {
+                <div class="found">{ for found.iter().map(one) }</div>
+            }
+        </div>
+    }
+}
+
+fn task(app: &App, ctx: &Context<App>) -> Html {
+    if !app.maker.draft.has_task() {
+        return html! {
+            <>
+                <p class="text">{ "After the causes, a reader can try something in the same cluster. This lesson has no task." }</p>
+                <p class="aside">{ "To add one, solve it in the sandbox, and take from there again what was done. Then choose the command that solves it." }</p>
+                { button(ctx, "Show what was done", Make::Go(Field::Commands)) }
+            </>
+        };
+    }
+    html! {
+        <>
+            { field(app, ctx, Field::Goal, Kind::Line, "What there is to do", "Write an order that no crash can take away") }
+            { predicate(app, ctx, Field::Reached, "It is done when", None) }
+            { field(app, ctx, Field::Hint, Kind::Line, "A hint", "Who has to have the order before Kafka confirms it?") }
+            <p class="aside">{ "The commands that solve it are there as buttons." }</p>
+            { button(ctx, "Remove the task", Make::RemoveTask) }
+        </>
+    }
+}
+
+/// What is still missing, or what the check says; and the ways out.
+fn foot(app: &App, ctx: &Context<App>) -> Html {
+    let (made, checked) = (app.desk.made(), app.desk.checked());
+    let of_check = checked.iter().flat_map(|checked| &checked.wrong);
+    let wrong: Vec<&Wrong> = if made.wrong.is_empty() { of_check.collect() } else { made.wrong.iter().collect() };
+    let one = |wrong: &&Wrong| {
+        let message = match wrong.seed {
+            Some(seed) if seed > 1 => format!("In run {seed}, where chance falls otherwise: {}", wrong.message),
+            _ => wrong.message.clone(),
+        };
+        let wish = wrong.field.map_or(Make::Turn(Sheet::Text), Make::Go);
+        let lead = ctx.link().callback(move |_| Msg::Make(wish.clone()));
+        html! { <li><button onclick={lead}>{ plain_prose(&message) }</button></li> }
+    };
+    let is_checking = checked.as_ref().is_some_and(|checked| !checked.over);
+    let state = match &checked {
+        _ if !wrong.is_empty() => format!("{} to do", wrong.len()),
+        Some(checked) if checked.over => "Every rule holds. The lesson is done.".into(),
+        Some(checked) => format!("Run {} of {}…", checked.done, checked.of),
+        None if app.desk.lesson().is_none() => String::new(),
+        None => "Nothing is missing. The check runs it twenty times.".into(),
+    };
+    html! {
+        <div class="lesson-foot">
+            <p role="status">{ state }</p>
+            <button class="btn line" onclick={go(ctx, View::Lesson(app.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
+            <button class="btn primary" onclick={ctx.link().callback(|_| Msg::Make(Make::Check))} disabled={is_checking || !made.wrong.is_empty()}>{ "Check" }</button>
+            if !wrong.is_empty() { <ul aria-label="What is to do">{ for wrong.iter().map(one) }</ul> }
+        </div>
+    }
+}

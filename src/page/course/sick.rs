@@ -1,0 +1,36 @@
+//! Sick clusters on the page. Each is a lesson that its seed writes, under the name `sick-SEED`.
+
+use crate::app::{App, Msg};
+use terrarium_model::address::View;
+use terrarium_model::lesson::case_name;
+use yew::prelude::*;
+
+/// Seeds that the page draws are short enough to tell somebody.
+const SEEDS: u64 = 9_999;
+
+/// Opens a case by chance.
+pub(crate) fn open(ctx: &Context<App>) -> Callback<MouseEvent> {
+    #[expect(clippy::disallowed_methods, reason = "a new case is chosen at random, outside any simulation")]
+    let seed = || 1 + getrandom::u64().unwrap_or_default() % SEEDS;
+    ctx.link().callback(move |_| Msg::Go(View::Lesson(case_name(seed()))))
+}
+
+/// What a sick cluster is, for whoever has not seen one.
+pub(crate) const ABOUT: &str =
+    "A customer calls. Find the cause with Kafka’s tools, then cure it. A new case every time.";
+
+/// The offer below the course.
+pub(crate) fn section(ctx: &Context<App>) -> Html {
+    html! {
+        <section class="yours" aria-label="On call">
+            <header class="heading"><h2>{ "On call" }</h2><p>{ ABOUT }</p></header>
+            <div class="ways"><button class="btn line" onclick={open(ctx)}>{ "Give me a sick cluster" }</button></div>
+        </section>
+    }
+}
+
+/// How many commands were used, beside how many are enough; nothing in other lessons.
+pub(crate) fn par(app: &App) -> Html {
+    let Some(par) = app.desk.lesson_details().par else { return Html::default() };
+    html! { <p class="aside par">{ format!("Commands used: {}. Par: {par}.", app.desk.commands_before_bet()) }</p> }
+}

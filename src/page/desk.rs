@@ -1,0 +1,314 @@
+//! The desk: everything the page knows and everything that can be done with it. Components read it, buttons, keys and
+//! the JavaScript API call it; it alone talks to the worker. Each of its files has one subject and its state.
+
+pub(crate) mod about;
+pub(crate) mod answers;
+pub(crate) mod branches;
+pub(crate) mod breakpoints;
+pub(crate) mod exploring;
+pub(crate) mod exporting;
+pub(crate) mod host;
+pub(crate) mod lessons;
+pub(crate) mod life;
+pub(crate) mod lines;
+pub(crate) mod making;
+pub(crate) mod parsing;
+mod programs;
+pub(crate) mod prompt;
+pub(crate) mod switching;
+pub(crate) mod time;
+pub(crate) mod travel;
+
+use crate::app::navigation;
+use crate::dialog::scenarios::FIRST;
+use host::Host;
+use making::{Checked, Searched};
+pub(crate) use parsing::use_parsed;
+use std::cell::{Cell, RefCell};
+use std::rc::{Rc, Weak};
+use terrarium_model::link::{Notice, Opened, ToPage, ToWorker};
+use terrarium_model::playback::Player;
+use terrarium_model::scenarios::Scenario;
+use terrarium_model::scene::Token;
+
+/// How far the page has come.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Phase {
+    /// The worker starts.
+    Starting,
+    /// The saved session is replayed: thousandths.
+    Loading(u16),
+    /// The session stands.
+    Open,
+    /// It cannot go on.
+    Failed(String),
+}
+
+type Listener = Rc<dyn Fn(&Event)>;
+
+/// See the module.
+pub(crate) struct Desk {
+    host: RefCell<Option<Host>>,
+    player: RefCell<Option<Player>>,
+    phase: RefCell<Phase>,
+    /// What a new session begins with.
+    wanted: Wanted,
+    /// The lesson, at a desk for lessons.
+    teaches: Option<lessons::Teaching>,
+    about: about::About,
+    answers: answers::Answers,
+    branching: branches::Branching,
+    breakpoints: breakpoints::Breakpoints,
+    explorer: exploring::Explorer,
+    exported: exporting::Exported,
+    life: life::Life,
+    /// Whether anybody sees the session: unseen, it stands still.
+    watched: Cell<bool>,
+    lines: lines::Lines,
+    parsing: parsing::Parsing,
+    programs: programs::Programs,
+    prompt: prompt::Prompt,
+    switch: Cell<Option<switching::Switch>>,
+    travel: travel::Travel,
+    listeners: RefCell<Vec<Listener>>,
+    me: Weak<Self>,
+}
+
+/// What the page's address asks of a session.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Wanted {
+    /// The seed of a new one.
+    pub(crate) seed: Option<u64>,
+    /// The scenario of a new one.
+    pub(crate) scenario: Option<&'static Scenario>,
+    /// Whether it has nothing to do with what the browser stores.
+    pub(crate) alone: bool,
+}
+
+/// What listeners of the desk hear.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Event {
+    /// Something that is shown has changed.
+    Changed,
+    /// The session stands.
+    Opened,
+    /// A step or the end of a computation was shown.
+    Advanced,
+    /// A what-if is computed, and its branch is open.
+    Branched,
+    /// The person should know something.
+    Notice(Notice),
+    /// Bytes to be offered as a download.
+    Download(String, Vec<u8>),
+    /// The session as a lesson, or why it cannot be one.
+    Recorded(Result<String, String>),
+}
+
+impl Desk {
+    /// A desk without a worker yet. `wants_play`: whether a new visitor's session begins to play by itself.
+    pub(crate) fn new(wants_play: bool, wanted: Wanted) -> Rc<Self> {
+        Rc::new_cyclic(|me| Self::bare(me.clone(), wants_play, wanted))
+    }
+
+    fn bare(me: Weak<Self>, wants_play: bool, wanted: Wanted) -> Self {
+        Self {
+            me,
+            host: RefCell::new(None),
+            player: RefCell::new(None),
+            phase: RefCell::new(Phase::Starting),
+            wanted,
+            teaches: None,
+            about: about::About::default(),
+            answers: answers::Answers::default(),
+            branching: branches::Branching::default(),
+            breakpoints: breakpoints::Breakpoints::default(),
+            explorer: exploring::Explorer::default(),
+            exported: exporting::Exported::default(),
+            life: life::Life::default(),
+            watched: Cell::new(true),
+            lines: lines::Lines::default(),
+            parsing: parsing::Parsing::default(),
+            programs: programs::Programs::default(),
+            prompt: prompt::Prompt::default(),
+            switch: Cell::new(None),
+            travel: travel::Travel::new(wants_play),
+            listeners: RefCell::default(),
+        }
+    }
+
+    /// Shows the hand-made scene that the address names, if it names one: `?scene=two-faults`.
+    #[cfg(feature = "gallery")]
+    fn exhibit(&self) -> bool {
+        use crate::base::{SimDuration, SimTime};
+        use terrarium_model::playback::{Frame, Position};
+        use terrarium_model::scene::fixture;
+        let query = gloo::utils::window().location().search().unwrap_or_default();
+        let name = web_sys::UrlSearchParams::new_with_str(&query).ok().and_then(|q| q.get("scene"));
+        let Some((scene, sent, now)) = name.and_then(|name| fixture::named(&name)) else { return false };
+        let position = Position { at: SimTime(now), ..Position::default() };
+        self.open(Opened {
+            title: Some("Gallery".into()),
+            scene,
+            recent: Frame { position, sent, ..Frame::default() },
+            history: fixture::two_faults_history(),
+            position,
+            hop: SimDuration(25_000),
+            seed: 0,
+            stands: true,
+        });
+        self.with_player(Player::pause);
+        true
+    }
+
+    #[cfg(feature = "gallery")]
+    fn with_player(&self, change: impl FnOnce(&mut Player)) {
+        if let Some(player) = self.player.borrow_mut().as_mut() {
+            change(player);
+        }
+    }
+
+    /// Calls `listener` with everything that happens from now on.
+    pub(crate) fn listen(&self, listener: impl Fn(&Event) + 'static) {
+        self.listeners.borrow_mut().push(Rc::new(listener));
+    }
+
+    fn say(&self, event: &Event) {
+        // A copy: a listener may add another.
+        let listeners = self.listeners.borrow().clone();
+        for listener in listeners {
+            listener(event);
+        }
+    }
+
+    fn ask(&self, message: &ToWorker) {
+        // While the page shows something else, nobody may have started it.
+        self.start_once();
+        if self.phase() == Phase::Open {
+            self.life.asked(message);
+            self.expect_switch(message);
+        }
+        self.travel.asked(message);
+        if let Some(host) = self.host.borrow().as_ref() {
+            host.ask(message);
+        }
+    }
+
+    fn enter(&self, phase: Phase) {
+        self.phase.replace(phase);
+        self.say(&Event::Changed);
+    }
+
+    fn hear(&self, message: ToPage) {
+        self.life.heard();
+        match message {
+            ToPage::Alive => {}
+            ToPage::Downloading { permille } => self.downloaded(permille),
+            ToPage::Vocabulary(vocabulary) => self.set_vocabulary(*vocabulary),
+            ToPage::Parsed(parsed) => self.parsed(parsed),
+            ToPage::LessonDetails(details) => self.set_lesson_details(details),
+            ToPage::Ready => self.ask(&self.opening()),
+            ToPage::Lesson(told) => self.taught(*told),
+            ToPage::ScriptOutput(lines) => self.show_script_output(lines),
+            ToPage::Recorded(lesson) => self.say(&Event::Recorded(lesson)),
+            ToPage::ExportedAs(format, files) => self.has_exported(format, files),
+            ToPage::Made(made) => self.is_made(*made),
+            ToPage::Checked { done, of, over, wrong } => self.is_checked(Checked { done, of, over, wrong }),
+            ToPage::Searched { permille, over, found } => self.is_searched(Searched { permille, over, found }),
+            ToPage::Loading { permille } => self.enter(Phase::Loading(permille)),
+            ToPage::Opened(opened) => self.open(*opened),
+            ToPage::Batch { frames, computed, tip, done } => {
+                if let Some(player) = self.player.borrow_mut().as_mut() {
+                    player.receive(frames, computed, tip, done);
+                }
+                self.print();
+                self.pause_at_breakpoint();
+                if done {
+                    self.done();
+                }
+                self.say(&Event::Changed);
+            }
+            ToPage::Sought { goal, sought } => self.sought(goal, sought.map(|sought| *sought)),
+            ToPage::Forgot { events } => {
+                self.answers.renumber();
+                if let Some(player) = self.player.borrow_mut().as_mut() {
+                    player.forget_after(events);
+                }
+            }
+            ToPage::Branches(list) => self.has_branches(list),
+            ToPage::Pair(news) => self.tell_pair(Some(*news)),
+            ToPage::Undoable(undoable) => self.can_undo(undoable),
+            ToPage::Commanded { id, result } => self.commanded(id, result),
+            ToPage::Saved { id, status, .. } => self.saved(id, status),
+            ToPage::Notice(notice) => self.notice(notice),
+            ToPage::Dissected(dissection) => self.dissected(dissection.map(|it| *it)),
+            ToPage::Records(records) => self.browsed(*records),
+            ToPage::Told(answer) => self.told(*answer),
+            ToPage::Judged(judgement) => self.judged(*judgement),
+            ToPage::Compared(trial, how, course) => self.trial_ran(trial, how, *course),
+            ToPage::Breakpoints(all) => self.breakpoints.set(all),
+            ToPage::SetUp(set_up) => self.has_set_up(set_up),
+            ToPage::Explored(progress) => self.explored(progress),
+            ToPage::Saves { kept, trouble } => self.has_kept(kept, trouble),
+            ToPage::Renamed { title } => self.renamed(title),
+            ToPage::Shared(shared) => self.is_shared(shared),
+            ToPage::Followed { over } => {
+                if over {
+                    navigation::leave_link();
+                }
+            }
+            ToPage::Export { key, bytes } => self.say(&Event::Download(key, bytes)),
+            ToPage::Failed { message } => self.fail(message),
+        }
+    }
+
+    /// What a worker is asked first.
+    fn opening(&self) -> ToWorker {
+        let lesson = self.teaches.as_ref().map(lessons::Teaching::wanted);
+        lesson.unwrap_or_else(|| {
+            let Wanted { seed, scenario, alone } = self.wanted;
+            let script = scenario.map_or(FIRST, |scenario| scenario.script).into();
+            ToWorker::Open { script, seed: seed.or_else(|| scenario?.seed()), alone }
+        })
+    }
+
+    fn open(&self, opened: Opened) {
+        self.about.begin(&opened);
+        let opened_to_stand = opened.stands;
+        self.branching.computes.set(false);
+        self.prompt.begin();
+        self.breakpoints.begin();
+        self.answers.begin();
+        self.programs.begin();
+        self.switch.take().into_iter().for_each(|switch| self.lines.leave_session(switch.last_line));
+        Token::forget_keys();
+        let mut player = Player::new(opened.scene, opened.position, opened.hop);
+        player.recall(opened.recent, opened.history);
+        match &self.teaches {
+            Some(teaching) => teaching.begin(&mut player),
+            None if opened_to_stand => self.travel.begin_still(&mut player),
+            None => self.travel.begin(&mut player),
+        }
+        self.player.replace(Some(player));
+        self.enter(Phase::Open);
+        self.say(&Event::Opened);
+        self.rewind_found();
+        self.tell_pair(None);
+    }
+
+    /// Looks at the player, if the session stands.
+    pub(crate) fn with<T>(&self, look: impl FnOnce(&Player) -> T) -> Option<T> {
+        self.player.borrow().as_ref().map(look)
+    }
+
+    /// How far the page has come.
+    pub(crate) fn phase(&self) -> Phase {
+        self.phase.borrow().clone()
+    }
+}
+
+/// Lets a desk be a component's property. Each desk is equal only to itself.
+impl PartialEq for Desk {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}

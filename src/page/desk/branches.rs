@@ -1,0 +1,81 @@
+//! The session's branches at the desk.
+
+use super::{Desk, Event};
+use std::cell::{Cell, RefCell};
+use terrarium_model::compare::{BranchEdit, BranchList, PairNews, PairWish, WhatIf};
+use terrarium_model::link::ToWorker;
+use terrarium_model::playback::Player;
+use yew::Callback;
+
+/// What the worker said last of the branches.
+#[derive(Default)]
+pub(super) struct Branching {
+    list: RefCell<BranchList>,
+    /// Whether a what-if is being computed.
+    pub(super) computes: Cell<bool>,
+    /// Who shows two histories side by side.
+    comparer: RefCell<Callback<Option<PairNews>>>,
+}
+
+impl Desk {
+    /// The branches. The open one grows as it plays.
+    pub(crate) fn branches(&self) -> BranchList {
+        let mut list = self.branching.list.borrow().clone();
+        if let Some(open) = list.all.iter_mut().find(|view| view.branch.id == list.open) {
+            open.end.0 = self.with(Player::end).unwrap_or_default() as u64;
+        }
+        list
+    }
+
+    pub(super) fn has_branches(&self, list: BranchList) {
+        self.branching.list.replace(list);
+        self.say(&Event::Changed);
+    }
+
+    /// Renames or removes a branch.
+    pub(crate) fn edit_branch(&self, edit: BranchEdit) {
+        self.ask(&ToWorker::EditBranch(edit));
+    }
+
+    /// From now on `comparer` gets what the worker says of two histories side by side, and `None` when another session opens.
+    pub(crate) fn hear_pair(&self, comparer: Callback<Option<PairNews>>) {
+        self.branching.comparer.replace(comparer);
+    }
+
+    pub(super) fn tell_pair(&self, news: Option<PairNews>) {
+        let comparer = self.branching.comparer.borrow().clone();
+        comparer.emit(news);
+    }
+
+    /// Asks for something about two histories side by side.
+    pub(crate) fn ask_pair(&self, wish: PairWish) {
+        self.ask(&ToWorker::Pair(wish));
+    }
+
+    /// Pauses, if it plays.
+    pub(crate) fn stand_still(&self) {
+        if self.playing() {
+            self.play(false);
+        }
+    }
+
+    /// Computes a what-if, and opens its branch.
+    pub(crate) fn what_if(&self, what: WhatIf) {
+        self.stand_still();
+        self.branching.computes.set(true);
+        self.ask(&ToWorker::WhatIf(what));
+        self.say(&Event::Changed);
+    }
+
+    /// Whether a what-if is being computed.
+    pub(crate) fn computes_what_if(&self) -> bool {
+        self.branching.computes.get()
+    }
+
+    /// Gives up the what-if that is being computed.
+    pub(crate) fn cancel_what_if(&self) {
+        if self.computes_what_if() {
+            self.pull_back();
+        }
+    }
+}

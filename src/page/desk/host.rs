@@ -1,0 +1,108 @@
+//! The page's end of the worker.
+
+pub(crate) mod durable;
+mod engine;
+mod journal;
+pub(crate) mod release;
+
+use crate::browser::keep;
+use journal::Journal;
+use std::cell::RefCell;
+use std::rc::Rc;
+use terrarium_model::link::{ToPage, ToWorker, decode, encode};
+use wasm_bindgen::prelude::*;
+use web_sys::{ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
+
+/// One of the two was loaded before a new version of the program, and one after.
+const DIFFERENT: &str = "The page and its worker are of different versions. Load the page again.";
+
+/// The worker and what listens to it.
+pub(crate) struct Host {
+    worker: Worker,
+    /// None of a worker that stores nothing.
+    journal: Option<Rc<RefCell<Journal>>>,
+    /// What was asked before the worker listens, which it does when it is asked to open the session; none from then on.
+    early: RefCell<Option<Vec<ToWorker>>>,
+    _engine: engine::Download,
+    _releases: release::Releases,
+    _on_message: Closure<dyn Fn(MessageEvent)>,
+    _on_error: Closure<dyn Fn(ErrorEvent)>,
+}
+
+impl Drop for Host {
+    fn drop(&mut self) {
+        self.worker.set_onmessage(None);
+        self.worker.set_onerror(None);
+        self.worker.terminate();
+        self.journal.iter().for_each(|journal| journal.borrow_mut().suspect());
+    }
+}
+
+impl Host {
+    /// Starts the worker. `told` gets what it says, and a [`ToPage::Failed`] if it cannot start; `stores` is whether it is to
+    /// store what is done.
+    pub(crate) fn start(told: impl Fn(ToPage) + Clone + 'static, stores: bool) -> Result<Self, JsValue> {
+        let options = WorkerOptions::new();
+        options.set_type(WorkerType::Module);
+        options.set_name(&keep::folder());
+        let worker = Worker::new_with_options(&format!("www/worker.js{}", version()), &options)?;
+        let journal = stores.then(|| Rc::new(RefCell::new(Journal::read())));
+        let hear = {
+            let (journal, told) = (journal.clone(), told.clone());
+            move |message: ToPage| {
+                journal.iter().for_each(|journal| journal.borrow_mut().hears(&message));
+                told(message);
+            }
+        };
+        let (fail, differ) = (hear.clone(), told.clone());
+        let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
+            match decode(&js_sys::Uint8Array::new(&event.data()).to_vec()) {
+                Some(message) => hear(message),
+                None => differ(ToPage::Failed { message: DIFFERENT.into() }),
+            }
+        });
+        let on_error = Closure::<dyn Fn(ErrorEvent)>::new(move |event: ErrorEvent| {
+            fail(ToPage::Failed { message: format!("The worker stopped: {}", event.message()) });
+        });
+        worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
+        worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
+        let _engine = engine::Download::hand_to(&worker, told.clone());
+        let _releases = release::Releases::listen(told);
+        let early = RefCell::new(Some(Vec::new()));
+        Ok(Self { worker, journal, early, _engine, _releases, _on_message: on_message, _on_error: on_error })
+    }
+
+    /// Asks the worker.
+    pub(crate) fn ask(&self, message: &ToWorker) {
+        let opens = message.opens();
+        if let (false, Some(early)) = (opens, self.early.borrow_mut().as_mut()) {
+            return early.push(message.clone());
+        }
+        if let Some(journal) = &self.journal {
+            if opens {
+                self.post(&journal.borrow().left());
+            }
+            journal.borrow_mut().asks(message);
+        }
+        self.post(message);
+        for message in self.early.take().into_iter().flatten() {
+            self.ask(&message);
+        }
+        if self.journal.is_some() && matches!(message, ToWorker::Command { .. }) {
+            durable::ask_once();
+        }
+    }
+
+    fn post(&self, message: &ToWorker) {
+        let bytes = js_sys::Uint8Array::from(encode(message).as_slice());
+        let handed_over = js_sys::Array::of1(&bytes.buffer());
+        // Refused only for what cannot be handed over; this can.
+        let _ = self.worker.post_message_with_transfer(&bytes, &handed_over);
+    }
+}
+
+/// What a page that is built for a host writes behind the address of each of its files, so that no two versions are mixed.
+pub(crate) fn version() -> String {
+    let version = gloo::utils::document().query_selector("meta[name=version]").ok().flatten();
+    version.and_then(|meta| meta.get_attribute("content")).map(|it| format!("?v={it}")).unwrap_or_default()
+}

@@ -1,0 +1,47 @@
+//! Hands the engine's wasm module to a worker.
+//!
+//! The script that `xtask` puts into the page downloads and compiles the engine once, and leaves a promise of the module in
+//! `window["terrarium-engine"]`. Under Trunk there is no such script, and each worker downloads the file itself.
+
+use gloo::events::EventListener;
+use gloo::utils::window;
+use js_sys::{Promise, Reflect};
+use terrarium_model::link::ToPage;
+use wasm_bindgen::JsValue;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::Worker;
+
+const MODULE: &str = "terrarium-engine";
+/// The name of both an event and the property that has the download's progress, from 0 to 1.
+const PROGRESS: &str = "terrarium-engine-progress";
+
+/// Reports the download's progress until it's dropped.
+pub(super) struct Download {
+    _listener: EventListener,
+}
+
+impl Download {
+    /// Posts the module to `worker` as its first message, as soon as it's compiled.
+    pub(super) fn hand_to(worker: &Worker, told: impl Fn(ToPage) + Clone + 'static) -> Self {
+        let (worker, failed) = (worker.clone(), told.clone());
+        spawn_local(async move {
+            let posted =
+                JsFuture::from(Promise::resolve(&global(MODULE))).await.and_then(|it| worker.post_message(&it));
+            if let Err(error) = posted {
+                let reason = js_sys::Error::from(error).message();
+                let message =
+                    format!("Cannot load the simulator ({reason}). Check your connection and reload the page.");
+                failed(ToPage::Failed { message });
+            }
+        });
+        let report = move |_: &_| {
+            let permille = (global(PROGRESS).as_f64().unwrap_or(1.0) * 1_000.0) as u16;
+            told(ToPage::Downloading { permille });
+        };
+        Self { _listener: EventListener::new(&window(), PROGRESS, report) }
+    }
+}
+
+fn global(name: &str) -> JsValue {
+    Reflect::get(&window(), &name.into()).unwrap_or_default()
+}

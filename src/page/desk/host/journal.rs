@@ -1,0 +1,141 @@
+//! The page's journal: what the person asked of the session and nobody has stored yet. It is written at once, without
+//! waiting, before the worker hears of it: a tab that closes in the next moment loses nothing.
+
+use crate::base::SimTime;
+use crate::browser::keep;
+use serde::{Deserialize, Serialize};
+use terrarium_model::link::{Entry, ToPage, ToWorker};
+use terrarium_model::playback::{Goal, Position};
+use terrarium_model::save::Mark;
+
+const KEY: &str = "terrarium-journal";
+
+/// How many pages may try to do an entry again. One that stops every worker must not stop the page for ever.
+const TRIES: u8 = 5;
+
+/// The journal as it is written down.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Written {
+    last: u64,
+    entries: Vec<Entry>,
+    /// How many pages have begun to do these entries again.
+    tries: u8,
+}
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct Journal {
+    written: Written,
+    /// The session that the worker saves. None while it is not known, or where this page saves nothing.
+    session: Option<u64>,
+    /// Where the worker stands, as far as the page knows.
+    at: SimTime,
+    steps: Option<u64>,
+    in_past: bool,
+    /// Whether the worker is opening the session, and doing again what was left.
+    opening: bool,
+    /// Commands that the worker has not answered: the page's number and the entry's.
+    unanswered: Vec<(u32, u64)>,
+}
+
+impl Journal {
+    /// What was written last, for a worker that begins.
+    pub(super) fn read() -> Self {
+        let mut written: Written = keep::get(KEY).unwrap_or_default();
+        written.tries += 1;
+        if written.tries > TRIES {
+            written.entries.clear();
+        }
+        let journal = Self { written, ..Self::default() };
+        if !journal.written.entries.is_empty() {
+            journal.write();
+        }
+        journal
+    }
+
+    /// What the worker must know before it opens the session.
+    pub(super) fn left(&self) -> ToWorker {
+        ToWorker::Journal { last: self.written.last, left: self.written.entries.clone() }
+    }
+
+    fn write(&self) {
+        keep::set(KEY, &self.written);
+    }
+
+    /// The page is about to ask this.
+    pub(super) fn asks(&mut self, message: &ToWorker) {
+        if let ToWorker::Seek { goal: Goal::Unseen(at) } = message {
+            (self.at, self.steps) = (*at, None);
+        }
+        self.opening |= matches!(message, ToWorker::Open { .. });
+        let Some(act) = message.act() else { return };
+        self.written.last += 1;
+        let number = self.written.last;
+        let anew = match message {
+            ToWorker::Command { id, anew, .. } => {
+                self.unanswered.push((*id, number));
+                *anew
+            }
+            _ => true,
+        };
+        let Some(session) = self.session else { return };
+        // In the past nothing is done that is not meant to change it.
+        if anew || !self.in_past {
+            self.written.entries.push(Entry { number, session, act, at: self.at, steps: self.steps });
+        }
+        self.write();
+    }
+
+    /// The worker has said this.
+    pub(super) fn hears(&mut self, message: &ToPage) {
+        match message {
+            ToPage::Opened(opened) => {
+                (self.session, self.opening) = (None, false);
+                self.stands(opened.position, false);
+            }
+            ToPage::Batch { computed, tip, .. } => self.stands(*computed, tip.is_some()),
+            ToPage::Sought { sought: Some(sought), .. } => self.stands(sought.frame.position, sought.tip.is_some()),
+            ToPage::Commanded { id, result } => {
+                let Some(at) = self.unanswered.iter().position(|(command, _)| command == id) else { return };
+                let (_, number) = self.unanswered.remove(at);
+                if result.is_err() {
+                    self.forget(|entry| entry.number == number);
+                }
+            }
+            ToPage::Saved { mark: Some(mark), .. } => self.stored(*mark),
+            ToPage::Failed { .. } => self.suspect(),
+            _ => {}
+        }
+    }
+
+    fn stands(&mut self, position: Position, in_past: bool) {
+        (self.at, self.steps, self.in_past) = (position.at, Some(position.steps), in_past);
+    }
+
+    fn stored(&mut self, mark: Mark) {
+        let is_news = self.session.replace(mark.session) != Some(mark.session);
+        self.written.tries = 0;
+        let forgot = self.forget(|entry| entry.session != mark.session || entry.number <= mark.up_to);
+        if is_news && !forgot {
+            self.write();
+        }
+    }
+
+    /// The worker has stopped: what it had not answered may be why, and is not done again. While it opens the session, that
+    /// may be all that was left.
+    pub(super) fn suspect(&mut self) {
+        let unanswered = std::mem::take(&mut self.unanswered);
+        let opening = self.opening;
+        self.forget(|entry| opening || unanswered.iter().any(|(_, number)| *number == entry.number));
+    }
+
+    fn forget(&mut self, is_over: impl Fn(&Entry) -> bool) -> bool {
+        let before = self.written.entries.len();
+        self.written.entries.retain(|entry| !is_over(entry));
+        let forgot = self.written.entries.len() < before;
+        if forgot {
+            self.write();
+        }
+        forgot
+    }
+}

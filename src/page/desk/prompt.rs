@@ -1,0 +1,240 @@
+//! Lines from the terminal's prompt: they run in turn, go to a tool that reads them, and have time pass while tools work.
+
+use super::lines::Typed;
+use super::{Desk, Event};
+use crate::base::{SimTime, SortedSet};
+use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
+use std::rc::Rc;
+use terrarium_model::playback::Player;
+use terrarium_model::terminal::{is_command, reads_lines, tool_called};
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Prompt {
+    /// Lines that were pasted, and wait for those before them.
+    waiting: RefCell<VecDeque<String>>,
+    /// The ID of the paste's first line.
+    pasted_from: Cell<u32>,
+    /// The lines whose output the user or a program is waiting for. Toolbox buttons don't count.
+    awaited: RefCell<SortedSet<u32>>,
+    /// Whether an errand starts as soon as the time that was asked for has passed.
+    postponed: Cell<bool>,
+    /// Whether time passes only because a tool works, and stands again when it is done.
+    errand: Cell<bool>,
+    /// The line that lets time pass at once, while it does.
+    passing: Cell<Option<u32>>,
+    /// Until when much is expected of a tool that runs: it has just started, or been typed into.
+    lively: Cell<f64>,
+}
+
+/// How much of the world, in microseconds, passes at the faster pace when a tool has started, and when it was typed into: a
+/// consumer is in its group after three seconds, and a producer sends a line after one.
+const STARTS: f64 = 5e6;
+
+const SENDS: f64 = 2e6;
+
+/// That pace, in seconds of the world in one of the person's.
+const LIVELY: f64 = 6.0;
+
+impl Prompt {
+    /// Another session begins.
+    pub(super) fn begin(&self) {
+        self.forget();
+        self.forget_errand();
+        self.passing.set(None);
+    }
+
+    /// What waits is not run any more.
+    pub(super) fn forget(&self) {
+        self.waiting.take();
+    }
+
+    /// Leaves playback to the user. Returns `true` if time was passing, or about to pass, only for a tool.
+    pub(super) fn forget_errand(&self) -> bool {
+        self.postponed.take() | self.errand.take()
+    }
+
+    /// Lets the errand continue after the time that was asked for has passed.
+    pub(super) fn postpone_errand(&self) {
+        self.postponed.set(true);
+    }
+
+    /// Stops the paste because line `id` failed. Returns a sentence for the error if that skips any lines.
+    pub(super) fn stop_paste(&self, id: u32) -> Option<String> {
+        let skipped = if id >= self.pasted_from.get() { self.waiting.take().len() } else { 0 };
+        match skipped {
+            0 => None,
+            1 => Some("\nThe paste stopped here, so 1 more command didn’t run.".into()),
+            _ => Some(format!("\nThe paste stopped here, so {skipped} more commands didn’t run.")),
+        }
+    }
+
+    /// A line lets time pass at once, or none does any more.
+    pub(super) fn pass(&self, line: Option<u32>) {
+        self.passing.set(line);
+    }
+}
+
+impl Typed {
+    /// Whether the line asks a tool for help. Kafka's tools print it and exit with an error status.
+    pub(crate) fn asks_for_help(&self) -> bool {
+        self.line.split_whitespace().any(|word| matches!(word, "--help" | "-h"))
+    }
+
+    /// Whether it is a tool that runs, and goes on until somebody stops it.
+    fn runs(&self) -> bool {
+        self.is_one_of(&["-console-", "-verifiable-"])
+    }
+
+    /// Whether it is a tool with records that runs.
+    fn has_records(&self) -> bool {
+        self.is_one_of(&["-console-", "-verifiable-", "-perf-"])
+    }
+
+    fn is_one_of(&self, kinds: &[&str]) -> bool {
+        let tool = if self.started && self.answer.is_none() { tool_called(&self.line) } else { None };
+        tool.is_some_and(|tool| kinds.iter().any(|kind| tool.contains(kind)))
+    }
+
+    /// Whether it is a tool that sends what is typed, and not what a file or another program gives it.
+    fn reads(&self) -> bool {
+        let is_typed = !self.line.contains(['<', '|']);
+        is_typed && self.runs() && reads_lines(&self.line)
+    }
+}
+
+impl Desk {
+    /// Does a line that was typed at the prompt.
+    pub(crate) fn type_in(&self, line: &str) {
+        match line.trim() {
+            "clear" => return self.clear(),
+            "help" if self.vocabulary().commands.is_empty() => {
+                return self.tell(line, "The simulator is still loading.".into());
+            }
+            "help" => return self.tell(line, self.vocabulary().help()),
+            _ => {}
+        }
+        let text = match self.reader() {
+            Some(_) if !is_command(line) => format!("input {}", line.strip_prefix('>').unwrap_or(line)),
+            _ => line.to_owned(),
+        };
+        self.await_next_line();
+        self.command(&text);
+        if self.reader().is_some() {
+            self.expect_much(SENDS);
+            self.begin_errand();
+        }
+    }
+
+    /// Runs a line for a program that waits for its output, and returns the line's ID. As at the prompt, time passes for a
+    /// tool even if playback is paused.
+    pub(crate) fn run_awaited(&self, line: &str, anew: bool) -> u32 {
+        self.watch(true);
+        self.await_next_line();
+        self.run(line, anew)
+    }
+
+    fn await_next_line(&self) {
+        self.prompt.awaited.borrow_mut().insert(self.lines.next_id());
+    }
+
+    /// Runs pasted lines one after the other, until one fails.
+    pub(crate) fn paste(&self, lines: Vec<String>) {
+        if self.prompt.waiting.borrow().is_empty() {
+            self.prompt.pasted_from.set(self.lines.next_id());
+        }
+        self.prompt.waiting.borrow_mut().extend(lines);
+        self.type_next();
+    }
+
+    /// Does the next line that waits, if those before it are done.
+    pub(super) fn type_next(&self) {
+        if self.prompt.waiting.borrow().is_empty() {
+            return;
+        }
+        let works = |typed: &Rc<Typed>| typed.answer.is_none() && !typed.runs();
+        let is_busy = self.prompt.passing.get().is_some() || self.typed().last().is_some_and(works);
+        let next = if is_busy { None } else { self.prompt.waiting.borrow_mut().pop_front() };
+        next.into_iter().for_each(|line| self.type_in(&line));
+    }
+
+    /// The tool that sends what is typed, if one runs.
+    pub(crate) fn reader(&self) -> Option<Rc<Typed>> {
+        self.typed().into_iter().rfind(|typed| typed.reads())
+    }
+
+    /// The tool that was started last and runs until somebody stops it.
+    pub(crate) fn runner(&self) -> Option<Rc<Typed>> {
+        self.typed().into_iter().rfind(|typed| typed.started && typed.answer.is_none())
+    }
+
+    /// A tool works: where the person has paused, time passes until it has answered whoever typed it.
+    pub(super) fn started(&self, typed: &Typed) {
+        self.expect_much(STARTS);
+        if self.prompt.awaited.borrow_mut().remove(&typed.id) {
+            self.begin_errand();
+        }
+    }
+
+    fn expect_much(&self, span: f64) {
+        self.prompt.lively.set(self.with(Player::now).unwrap_or_default() + span);
+    }
+
+    fn begin_errand(&self) {
+        if self.playing() || self.in_past() {
+            return;
+        }
+        if self.travel.is_busy() {
+            return self.prompt.postpone_errand();
+        }
+        self.prompt.errand.set(true);
+        self.let_play(true);
+    }
+
+    /// Starts a postponed errand if a tool is still running.
+    pub(super) fn resume_errand(&self) {
+        if self.prompt.postponed.take() && self.runner().is_some() {
+            self.begin_errand();
+        }
+    }
+
+    /// Lets time stand again, where it passed for a tool alone.
+    pub(super) fn end_errand(&self) {
+        let works = self.typed().iter().any(|typed| typed.answer.is_none());
+        if !works && self.prompt.errand.take() && self.playing() {
+            self.let_play(false);
+            self.pull_back();
+        }
+    }
+
+    /// While somebody works with a tool that runs, time passes as it does for them, and faster where much is expected.
+    pub(super) fn keep_pace(&self) {
+        let runs = self.typed().iter().any(|typed| typed.has_records());
+        let lively = self.with(Player::now).unwrap_or_default() < self.prompt.lively.get();
+        self.set_least(if !runs {
+            0.0
+        } else if lively {
+            LIVELY
+        } else {
+            1.0
+        });
+    }
+
+    /// How much of the time that a line lets pass has passed, from 0 to 1, while it does.
+    pub(crate) fn passed(&self, typed: &Typed) -> Option<f64> {
+        let until = typed.until.filter(|_| self.prompt.passing.get() == Some(typed.id))?;
+        let now = self.with(Player::now)?;
+        Some(((now - typed.at.0 as f64) / until.since(typed.at).0.max(1) as f64).clamp(0.0, 1.0))
+    }
+
+    /// Stops letting time pass at once.
+    pub(crate) fn stop_passing(&self) {
+        let Some(id) = self.prompt.passing.take() else { return };
+        self.prompt.forget();
+        self.pull_back();
+        let now = SimTime(self.with(Player::now).unwrap_or_default() as u64);
+        self.answered(id, Ok(format!("stopped at {:.1} s", now.0 as f64 / 1e6)));
+        self.say(&Event::Changed);
+    }
+}

@@ -1,0 +1,82 @@
+//! What a person does to time: playing, stepping, going to another moment. Buttons and keys ask for it with the same words.
+
+use super::Desk;
+use crate::base::SimTime;
+use terrarium_model::playback::{Goal, Player, Speed};
+
+/// A wish about time.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Time {
+    /// Play or pause.
+    Toggle,
+    /// Step one event.
+    Step,
+    /// Step one event back.
+    StepBack,
+    /// Go to the next event worth stopping at, or to the one before.
+    Mark(bool),
+    /// Go to the next moment of a presentation, or to the one before. The last is the end.
+    Slide(bool),
+    /// Go back to where a presentation begins.
+    Rewind,
+    /// Go to a moment.
+    Seek(SimTime),
+    /// Open the branch with this number.
+    Branch(u32),
+    /// Take the last command back.
+    Undo,
+    /// Do it again.
+    Redo,
+    /// Switch auto-tempo on or off.
+    AutoTempo,
+    /// Choose a speed.
+    Speed(Speed),
+    /// The next faster speed, or slower.
+    Faster(bool),
+}
+
+impl Time {
+    /// Grants it.
+    pub(crate) fn pass(self, desk: &Desk) {
+        match self {
+            Self::Toggle => desk.play(!desk.playing()),
+            Self::Step => desk.step(),
+            Self::StepBack => desk.step_back(),
+            Self::Mark(next) => desk.seek_mark(next),
+            Self::Slide(next) => slide(desk, next),
+            Self::Rewind => desk.seek(Goal::Time(desk.with(begin).unwrap_or_default())),
+            Self::Seek(at) => desk.seek(Goal::Time(at)),
+            Self::Branch(id) => desk.seek(Goal::Branch(id)),
+            Self::Undo => desk.undo(),
+            Self::Redo => desk.seek(Goal::Redo),
+            Self::AutoTempo => desk.set_auto_tempo(!desk.with(Player::auto_tempo).unwrap_or(true)),
+            Self::Speed(speed) => desk.set_speed(speed),
+            Self::Faster(faster) => {
+                let speed = desk.speed();
+                desk.set_speed(if faster { speed.faster() } else { speed.slower() });
+            }
+        }
+    }
+}
+
+/// Where a presentation begins: what the script has set up stands, and nobody has touched it yet.
+fn begin(player: &Player) -> SimTime {
+    let (ready, stops) = (player.chronicle().ready(), player.chronicle().stops());
+    if stops.first() == Some(&ready) { SimTime(ready.0.saturating_sub(1)) } else { ready }
+}
+
+fn slide(desk: &Desk, next: bool) {
+    let to = |player: &Player| {
+        let (now, stops) = (player.now(), player.chronicle().stops());
+        let mut earlier = stops.iter().rev().filter(|at| (at.0 as f64) < now.floor());
+        match next {
+            true => stops.iter().find(|at| at.0 as f64 > now).copied(),
+            false => Some(earlier.next().copied().unwrap_or_else(|| begin(player))),
+        }
+    };
+    match desk.with(to).flatten() {
+        Some(at) => desk.seek(Goal::Time(at)),
+        None if desk.playing() => desk.play(false),
+        None => {}
+    }
+}

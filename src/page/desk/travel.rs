@@ -1,0 +1,344 @@
+//! Time at the desk: playing, stepping, and going to other moments.
+
+use super::{Desk, Event};
+use crate::base::{EventId, SimDuration, SimTime};
+use crate::browser::keep;
+use js_sys::Function;
+use std::cell::{Cell, RefCell};
+use terrarium_model::link::{Refusal, ToWorker};
+use terrarium_model::playback::{Goal, Player, Printed, Sought, Speed, Undoable};
+use wasm_bindgen::JsValue;
+
+const PLAYING: &str = "terrarium-playing";
+
+const SPEED: &str = "terrarium-tempo";
+
+const AUTO_TEMPO: &str = "terrarium-auto-tempo";
+
+/// How far `the next event worth stopping at` is looked for.
+const FAR: SimDuration = SimDuration::from_secs(120);
+
+/// How the person wants time to pass, and where to it is on its way.
+pub(super) struct Travel {
+    wants_play: Cell<bool>,
+    auto_tempo: Cell<bool>,
+    /// How many tasks of the worker have no end yet.
+    outstanding: Cell<u32>,
+    until_done: RefCell<Vec<(Function, Function)>>,
+    /// The moment that the worker is on its way to, and the one that is wanted since.
+    seeking: Cell<Option<Goal>>,
+    wanted: Cell<Option<Goal>>,
+    /// The message to take apart once the moment that is sought is reached.
+    visiting: Cell<Option<EventId>>,
+    undoable: RefCell<Undoable>,
+}
+
+impl Travel {
+    /// As the person left it. `wants_play`: whether a new visitor's session begins to play by itself.
+    pub(super) fn new(wants_play: bool) -> Self {
+        Self {
+            wants_play: Cell::new(keep::get(PLAYING).unwrap_or(wants_play)),
+            auto_tempo: Cell::new(keep::get(AUTO_TEMPO).unwrap_or(true)),
+            outstanding: Cell::new(0),
+            until_done: RefCell::default(),
+            seeking: Cell::new(None),
+            wanted: Cell::new(None),
+            visiting: Cell::new(None),
+            undoable: RefCell::default(),
+        }
+    }
+
+    /// The worker has been asked something.
+    pub(super) fn asked(&self, message: &ToWorker) {
+        if matches!(
+            message,
+            ToWorker::Advance { .. }
+                | ToWorker::Find { .. }
+                | ToWorker::Step
+                | ToWorker::Seek { .. }
+                | ToWorker::WhatIf(_)
+        ) {
+            self.outstanding.set(self.outstanding.get() + 1);
+        }
+    }
+
+    /// Whether the worker is still computing time that was asked for.
+    pub(super) fn is_busy(&self) -> bool {
+        self.outstanding.get() > 0
+    }
+
+    /// Nobody will answer any more. Gives those who wait.
+    pub(super) fn forget(&self) -> Vec<(Function, Function)> {
+        self.outstanding.set(0);
+        self.until_done.take()
+    }
+
+    /// Another session begins: lets its player go as the person wants.
+    pub(super) fn begin(&self, player: &mut Player) {
+        self.seeking.take();
+        self.wanted.take();
+        player.set_auto_tempo(self.auto_tempo.get());
+        let speed = keep::get(SPEED).and_then(Speed::nth).filter(|speed| *speed != Speed::ONE);
+        speed.into_iter().for_each(|speed| player.set_speed(speed));
+        if self.wants_play.get() {
+            player.play();
+        }
+    }
+
+    /// Another session begins, as a picture of one moment: it is left paused.
+    pub(super) fn begin_still(&self, player: &mut Player) {
+        self.wants_play.set(false);
+        keep::set(PLAYING, false);
+        self.begin(player);
+    }
+}
+
+impl Desk {
+    /// Something that was asked for is computed.
+    pub(super) fn done(&self) {
+        self.prompt.pass(None);
+        self.travel.outstanding.set(self.travel.outstanding.get().saturating_sub(1));
+        if !self.playing() && !self.travel.is_busy() {
+            for (done, _) in self.travel.until_done.take() {
+                // A listener that throws is its own affair.
+                let _ = done.call0(&JsValue::NULL);
+            }
+            self.say(&Event::Advanced);
+            self.resume_errand();
+        }
+    }
+
+    /// Lets `ms` milliseconds of the person's time pass.
+    pub(crate) fn tick(&self, ms: f64) {
+        if self.waits_for_switch() {
+            return;
+        }
+        self.watch_over();
+        if !self.watched.get() {
+            return;
+        }
+        self.type_next();
+        self.keep_pace();
+        let to = self.player.borrow_mut().as_mut().and_then(|player| player.tick(ms));
+        if let Some(to) = to {
+            self.ask(&ToWorker::Advance { to });
+        }
+        self.print();
+        self.pause_at_breakpoint();
+    }
+
+    /// Gives out what tools have printed, as far as the picture has come.
+    pub(super) fn print(&self) {
+        let said = self.player.borrow_mut().as_mut().map(Player::take_said).unwrap_or_default();
+        for (id, printed) in said {
+            match printed {
+                Printed::More(from, text) => self.prints(id, from as usize, &text),
+                Printed::All(result) => {
+                    self.commanded(id, result.map(Some).map_err(|message| Refusal { message, column: None }));
+                }
+            }
+        }
+    }
+
+    /// Whether anybody sees the session from now on: unseen, it stands still.
+    pub(crate) fn watch(&self, watched: bool) {
+        self.watched.set(watched);
+    }
+
+    /// Plays or pauses.
+    pub(crate) fn play(&self, play: bool) {
+        self.watched.set(true);
+        self.prompt.forget_errand();
+        self.let_play(play);
+        self.travel.wants_play.set(play);
+        self.remember(PLAYING, play);
+        if !play {
+            self.pull_back();
+            self.ask(&ToWorker::Save { id: 0 });
+        }
+        self.say(&Event::Changed);
+    }
+
+    /// Stores a playback setting for the next visit. What happens in a lesson must not change how the sandbox plays.
+    fn remember(&self, name: &str, value: impl serde::Serialize) {
+        if self.teaches.is_none() {
+            keep::set(name, value);
+        }
+    }
+
+    /// Has at least so many seconds of the world pass in one of the person's.
+    pub(super) fn set_least(&self, seconds: f64) {
+        if let Some(player) = self.player.borrow_mut().as_mut() {
+            player.set_least(seconds);
+        }
+    }
+
+    /// Lets time pass or stand, whatever the person has chosen.
+    pub(super) fn let_play(&self, play: bool) {
+        if let Some(player) = self.player.borrow_mut().as_mut() {
+            if play { player.play() } else { player.pause() }
+        }
+    }
+
+    /// Has the worker go back to where the picture stands: what it computed ahead has not happened.
+    pub(super) fn pull_back(&self) {
+        let mut player = self.player.borrow_mut();
+        let Some(player) = player.as_mut() else { return };
+        player.hold();
+        let at = SimTime(player.now() as u64);
+        self.ask(&ToWorker::Seek { goal: Goal::Unseen(at) });
+    }
+
+    /// Goes to another moment; pauses first. While the worker is on its way to one, the last wish waits.
+    pub(crate) fn seek(&self, goal: Goal) {
+        if self.playing() {
+            self.play(false);
+        }
+        if self.travel.seeking.get().is_some() {
+            self.travel.wanted.set(Some(goal));
+        } else {
+            self.travel.seeking.set(Some(goal));
+            self.ask(&ToWorker::Seek { goal });
+        }
+    }
+
+    pub(super) fn sought(&self, goal: Goal, sought: Option<Sought>) {
+        let switched = sought.as_ref().is_some_and(|sought| sought.branch.is_some());
+        if switched {
+            self.answers.renumber();
+        }
+        if let (Some(player), Some(sought)) = (self.player.borrow_mut().as_mut(), sought) {
+            player.jump(sought);
+            if goal == Goal::Redo && !switched {
+                player.redone();
+            }
+        }
+        if goal == Goal::WhatIf {
+            self.branching.computes.set(false);
+            if switched {
+                self.say(&Event::Branched);
+            }
+        } else if !matches!(goal, Goal::Unseen(_)) {
+            self.travel.seeking.set(self.travel.wanted.take());
+            match self.travel.seeking.get() {
+                Some(goal) => self.ask(&ToWorker::Seek { goal }),
+                None => {
+                    self.travel.visiting.take().into_iter().for_each(|id| self.dissect(id));
+                    self.arrived();
+                }
+            }
+        }
+        self.done();
+        self.say(&Event::Changed);
+    }
+
+    /// Goes one step back.
+    pub(crate) fn step_back(&self) {
+        let steps = self.with(|player| player.position().steps).unwrap_or(0);
+        self.seek(Goal::Steps(steps.saturating_sub(1)));
+    }
+
+    /// Goes to the next event worth stopping at, or to the one before.
+    pub(crate) fn seek_mark(&self, next: bool) {
+        let mark = |player: &Player| {
+            let (now, chronicle) = (player.now(), player.chronicle());
+            let mark = if next { chronicle.next_mark(now) } else { chronicle.previous_mark(now) };
+            mark.map(|mark| mark.at)
+        };
+        match self.with(mark).flatten() {
+            Some(at) => self.seek(Goal::Time(at)),
+            None if next => {
+                if self.playing() {
+                    self.play(false);
+                }
+                let now = self.with(Player::now).unwrap_or_default();
+                self.ask(&ToWorker::Find { within: SimTime(now as u64) + FAR });
+            }
+            None => self.seek(Goal::Time(SimTime::ZERO)),
+        }
+    }
+
+    /// What can be undone and done again is something else now.
+    pub(super) fn can_undo(&self, undoable: Undoable) {
+        self.travel.undoable.replace(undoable);
+        self.say(&Event::Changed);
+    }
+
+    /// What can be undone and done again.
+    pub(crate) fn undoable(&self) -> Undoable {
+        let Undoable { undo, redo } = self.travel.undoable.borrow().clone();
+        Undoable { undo: undo.or_else(|| self.beginning()), redo }
+    }
+
+    /// Whether somebody has done something in this session.
+    pub(super) fn has_commands(&self) -> bool {
+        self.travel.undoable.borrow().undo.is_some()
+    }
+
+    /// Takes the last command back; where there is none, that this session was begun in place of another.
+    pub(crate) fn undo(&self) {
+        if self.has_commands() || !self.go_back() {
+            self.seek(Goal::Undo);
+        }
+    }
+
+    /// Switches running ahead and slowing down on or off.
+    pub(crate) fn set_auto_tempo(&self, auto: bool) {
+        self.travel.auto_tempo.set(auto);
+        self.remember(AUTO_TEMPO, auto);
+        if let Some(player) = self.player.borrow_mut().as_mut() {
+            player.set_auto_tempo(auto);
+        }
+        self.say(&Event::Changed);
+    }
+
+    /// Makes one step; pauses first.
+    pub(crate) fn step(&self) {
+        if self.playing() {
+            self.play(false);
+        }
+        self.ask(&ToWorker::Step);
+    }
+
+    /// Computes and shows the next `seconds` of the world at once; pauses first.
+    pub(crate) fn advance(&self, seconds: f64) {
+        let had_errand = self.prompt.forget_errand();
+        self.stand_still();
+        if had_errand {
+            self.prompt.postpone_errand();
+        }
+        let now = self.with(Player::now).unwrap_or_default();
+        let to = SimTime((now + seconds.max(0.0) * 1e6) as u64);
+        self.ask(&ToWorker::Advance { to });
+    }
+
+    /// Chooses a speed.
+    pub(crate) fn set_speed(&self, speed: Speed) {
+        if let Some(player) = self.player.borrow_mut().as_mut() {
+            player.set_speed(speed);
+        }
+        self.remember(SPEED, speed.index());
+        self.say(&Event::Changed);
+    }
+
+    /// Keeps a promise's ends until what was asked for is computed and shown.
+    pub(crate) fn promise_done(&self, done: Function, refused: Function) {
+        self.travel.until_done.borrow_mut().push((done, refused));
+    }
+
+    /// Whether it plays.
+    pub(crate) fn playing(&self) -> bool {
+        self.watched.get() && self.with(Player::playing).unwrap_or(false)
+    }
+
+    /// Its speed.
+    pub(crate) fn speed(&self) -> Speed {
+        self.with(Player::speed).unwrap_or(Speed::ONE)
+    }
+
+    /// Goes to the moment of a message, and takes it apart.
+    pub(crate) fn visit(&self, id: EventId, at: SimTime) {
+        self.travel.visiting.set(Some(id));
+        self.seek(Goal::Time(at));
+    }
+}

@@ -1,0 +1,201 @@
+//! Dialogs: what must be answered or closed before the page goes on. At most one is open, as the address says.
+
+pub(crate) mod compose;
+pub(crate) mod configs;
+pub(crate) mod explorer;
+pub(crate) mod export;
+pub(crate) mod import;
+pub(crate) mod rebalancing;
+pub(crate) mod scenarios;
+pub(crate) mod script;
+pub(crate) mod sessions;
+pub(crate) mod share;
+pub(crate) mod what_if;
+
+use crate::app::{App, Msg, help};
+use crate::desk::{Desk, Phase};
+use crate::panels::branches;
+use crate::stage::{breakpoints, laws};
+use crate::{stage, terms};
+use compose::Compose;
+use configs::Configs;
+use explorer::Explorer;
+use terrarium_model::address::Dialog;
+use terrarium_model::compare::Sides;
+use terrarium_model::forms::{Addition, Draft};
+use terrarium_model::link::{Format, Question, ToWorker};
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
+use yew::prelude::*;
+
+/// What a dialog leads on to. The address names the dialog, so a reload comes back to that.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Step {
+    /// From the choice of a new cluster: a config that somebody brings.
+    Import,
+    /// Opens a script. Reached from the New cluster dialog.
+    Script,
+    /// From the sessions: the open one as files to take home.
+    Export(Format),
+}
+
+impl Step {
+    /// Asks the worker for what it shows, and gives the dialog that it belongs to.
+    pub(crate) fn begin(self, desk: &Desk) -> Dialog {
+        match self {
+            Self::Import | Self::Script => Dialog::Cluster,
+            Self::Export(format) => {
+                desk.export_as(format);
+                Dialog::Sessions
+            }
+        }
+    }
+}
+
+/// Asks the worker for what a dialog shows when it opens.
+pub(super) fn ask(dialog: &Dialog, desk: &Desk) {
+    match dialog {
+        Dialog::Keys | Dialog::Terms | Dialog::Cluster | Dialog::Laws | Dialog::Breakpoints => {}
+        Dialog::Explorer => desk.ask_for_set_up(),
+        Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => desk.stand_still(),
+        Dialog::Sessions => desk.about_saves(&ToWorker::Saves),
+        Dialog::Share if desk.is_for_lessons() => {}
+        Dialog::Share => desk.share(),
+        Dialog::Judgement => desk.judge(),
+        Dialog::Rebalancing(change) => desk.run_trial(rebalancing::trial(*change)),
+        Dialog::New => desk.forget_verdict(),
+        Dialog::Configs(owner) => {
+            desk.forget_verdict();
+            desk.question(Question::Catalogue(owner.clone()));
+            desk.question(Question::Settings(owner.clone()));
+        }
+    }
+}
+
+/// The dialog that is open.
+pub(super) fn dialogs(app: &App, ctx: &Context<App>) -> Html {
+    let open = app.address.dialog.as_ref().filter(|_| app.desk.phase() == Phase::Open);
+    open.map(|dialog| self::dialog(dialog, app, ctx)).unwrap_or_default()
+}
+
+fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
+    let (run, ask) = (ctx.link().callback(Msg::Do), ctx.link().callback(Msg::Ask));
+    let close = ctx.link().callback(|()| Msg::Close);
+    let verdict = app.desk.verdict();
+    match (dialog, app.step) {
+        (Dialog::Cluster, Some(Step::Import)) => return import::dialog(app, ctx),
+        (Dialog::Cluster, Some(Step::Script)) => return script::dialog(app, ctx),
+        (Dialog::Sessions, Some(Step::Export(format))) => return export::dialog(format, app, ctx),
+        _ => {}
+    }
+    match dialog {
+        Dialog::Keys => help::help(ctx),
+        Dialog::Terms => terms::list(close),
+        Dialog::Cluster => scenarios::dialog(ctx),
+        Dialog::Branches => branches::dialog(app, ctx),
+        Dialog::WhatIf => {
+            let modes = ctx.link().callback(|_| Msg::Open(Dialog::Compare(Sides::Modes)));
+            html! { <what_if::Form desk={app.desk.clone()} {close} {modes} /> }
+        }
+        // It takes the place of the view.
+        Dialog::Compare(_) => Html::default(),
+        Dialog::Sessions => sessions::sessions(app, ctx),
+        Dialog::Share => share::share(app, ctx),
+        Dialog::Laws => laws::dialog(app, ctx),
+        Dialog::Breakpoints => breakpoints::dialog(app, ctx),
+        Dialog::Explorer => {
+            html! { <Explorer desk={app.desk.clone()} set_up={app.desk.set_up()} progress={app.desk.search_progress()} {close} /> }
+        }
+        Dialog::Judgement => laws::judgement(app, ctx),
+        Dialog::Rebalancing(change) => rebalancing::dialog(*change, app, ctx),
+        Dialog::New => html! { <Compose desk={app.desk.clone()} drafts={drafts(app)} {verdict} {ask} {run} {close} /> },
+        Dialog::Configs(owner) => {
+            let (settings, catalogue) = (app.desk.settings(), app.desk.catalogue());
+            html! { <Configs owner={owner.clone()} {settings} {catalogue} {verdict} {ask} {run} {close} /> }
+        }
+    }
+}
+
+/// Everything that the form for something new can begin with.
+fn drafts(app: &App) -> Vec<Draft> {
+    let topic = app.partition().map(|tp| tp.topic.to_string());
+    let draft = |addition| app.desk.with(|p| Draft::new(addition, p.scene(), topic.as_deref())).flatten();
+    Addition::ALL.into_iter().filter_map(draft).collect()
+}
+
+/// A dialog with a title; `close` is called on Escape and on a press beside it.
+pub(super) fn frame(title: &str, close: Callback<()>, body: Html, buttons: Html) -> Html {
+    let escape = {
+        let close = close.clone();
+        Callback::from(move |event: KeyboardEvent| {
+            // What is a key of the whole page is none in a dialog.
+            event.stop_propagation();
+            if event.key() == "Escape" {
+                close.emit(());
+            }
+        })
+    };
+    html! {
+        <>
+            <div class="shade dim" onclick={close.reform(|_: MouseEvent| ())}></div>
+            <div class="dialog" role="dialog" aria-modal="true" aria-label={title.to_owned()} onkeydown={escape}>
+                <h2>{ title }</h2>
+                <div class="body" tabindex="0">{ body }</div>
+                <div class="acts row">{ buttons }</div>
+            </div>
+        </>
+    }
+}
+
+/// What lies on top, if a dialog is open.
+pub(super) fn top(app: &App) -> Option<Dialog> {
+    app.address.dialog.clone().filter(|_| app.desk.phase() == Phase::Open)
+}
+
+/// Follows what lies on top with the focus, and brings it back.
+#[derive(Default)]
+pub(super) struct Focus {
+    top: Option<Dialog>,
+    /// What had the focus before the first dialog opened.
+    before: Option<HtmlElement>,
+    /// The dialog has gone on to a step, and what had the focus is gone.
+    pub(crate) has_stepped: bool,
+}
+
+impl Focus {
+    /// Something else may lie on top now.
+    pub(crate) fn settle(&mut self, top: Option<Dialog>, canvas: &NodeRef) {
+        let has_stepped = std::mem::take(&mut self.has_stepped);
+        if top == self.top {
+            if has_stepped {
+                focus_first();
+            }
+            return;
+        }
+        let focused = gloo::utils::document().active_element().and_then(|e| e.dyn_into::<HtmlElement>().ok());
+        if self.top.is_none() {
+            self.before = focused;
+        }
+        self.top = top;
+        if self.top.is_some() {
+            focus_first();
+            return;
+        }
+        let before = self.before.take().filter(|element| element.is_connected() && element.tag_name() != "BODY");
+        match before {
+            // An element that is gone needs no focus.
+            Some(element) => drop(element.focus()),
+            None => stage::focus(canvas),
+        }
+    }
+}
+
+/// Gives the first answer of the dialog the focus.
+fn focus_first() {
+    let all = gloo::utils::document().query_selector_all(".dialog .first").ok();
+    let last = all.and_then(|all| all.get(all.length().checked_sub(1)?));
+    if let Some(first) = last.and_then(|e| e.dyn_into::<HtmlElement>().ok()) {
+        // An element that is gone needs no focus.
+        let _ = first.focus();
+    }
+}

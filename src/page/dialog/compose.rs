@@ -1,0 +1,122 @@
+//! The form for something new: a broker, a topic, a client, a group. It shows the line that it types, and what is wrong
+//! with it as it is filled in: that the worker knows.
+
+use crate::desk::{Desk, use_parsed};
+use crate::dialog;
+use std::rc::Rc;
+use terrarium_model::forms::{Blank, Draft, Verdict};
+use terrarium_model::link::Question;
+use terrarium_model::link::{Parse, Parsed};
+use wasm_bindgen::JsCast;
+use web_sys::{EventTarget, HtmlInputElement, HtmlSelectElement};
+use yew::prelude::*;
+
+/// What the form begins with.
+#[derive(Properties, PartialEq)]
+pub(crate) struct Props {
+    /// Checks topic configs.
+    pub(crate) desk: Rc<Desk>,
+    /// What can be new.
+    pub(crate) drafts: Vec<Draft>,
+    /// What the worker said last of a line.
+    pub(crate) verdict: Option<Rc<Verdict>>,
+    /// Asks the worker.
+    pub(crate) ask: Callback<Question>,
+    /// Types a line.
+    pub(crate) run: Callback<String>,
+    /// Closes the form.
+    pub(crate) close: Callback<()>,
+}
+
+/// The form for something new.
+#[function_component(Compose)]
+pub(crate) fn compose(props: &Props) -> Html {
+    let drafts = use_state(|| props.drafts.clone());
+    let chosen = use_state(|| 0_usize);
+    // The line that was submitted before the worker had said whether it is right.
+    let submitted = use_state(|| None::<String>);
+    let line = drafts.get(*chosen).map(Draft::line).unwrap_or_default();
+    let ask = props.ask.clone();
+    use_effect_with(line.clone(), move |line| ask.emit(Question::Line(line.clone())));
+    let known = props.verdict.as_ref().filter(|verdict| verdict.text == line);
+    // What the form knows by itself it says at once.
+    let configs = drafts.get(*chosen).and_then(Draft::topic_configs);
+    let (parsed, is_current) = use_parsed(&props.desk, configs.map(|(_, text)| Parse::TopicConfigs(text.into())));
+    let bad_config = match (configs, parsed) {
+        (Some((field, _)), Some(Parsed::TopicConfigs(Some(message)))) => Some((field, message)),
+        _ => None,
+    };
+    let amiss = drafts.get(*chosen).and_then(Draft::mistake).or(bad_config);
+    let right =
+        if amiss.is_some() { Some(false) } else { known.filter(|_| is_current).map(|verdict| verdict.wrong.is_none()) };
+    let (run, close) = (props.run.clone(), props.close.clone());
+    use_effect_with(((*submitted).clone(), line.clone(), right), move |(submitted, line, right)| {
+        if *right == Some(true) && submitted.as_ref() == Some(line) {
+            close.emit(());
+            run.emit(line.clone());
+        }
+    });
+    let Some(draft) = drafts.get(*chosen).cloned() else { return Html::default() };
+    // What was wrong stays until it is known to be right: it shall not come and go with every letter.
+    let refused = || props.verdict.as_ref().and_then(|verdict| verdict.wrong.clone());
+    let wrong = amiss.as_ref().map(|(_, text)| text.clone()).or_else(refused);
+    let at_fault = amiss.map(|(n, _)| n);
+    let kinds = drafts.iter().enumerate().map(|(n, draft)| {
+        let choose = chosen.clone();
+        let pressed = (n == *chosen).to_string();
+        html! { <button type="button" aria-pressed={pressed} onclick={Callback::from(move |_| choose.set(n))}>{ draft.addition.label() }</button> }
+    });
+    let field = |(n, field): (usize, &Blank)| {
+        let (drafts, chosen) = (drafts.clone(), *chosen);
+        let edit = Callback::from(move |text: String| {
+            let mut all = (*drafts).clone();
+            all[chosen].fields[n].value = text;
+            drafts.set(all);
+        });
+        html! { <label key={field.label}><code>{ field.label }</code>{ input(field, edit, at_fault == Some(n)) }</label> }
+    };
+    let submit = {
+        let line = line.clone();
+        Callback::from(move |event: SubmitEvent| {
+            event.prevent_default();
+            submitted.set(Some(line.clone()));
+        })
+    };
+    let body = html! {
+        <form class="compose" id="compose" onsubmit={submit}>
+            <div class="seg" role="group" aria-label="What is new">{ for kinds }</div>
+            <div class="fields" key={*chosen}>{ for draft.fields.iter().enumerate().map(field) }</div>
+            <p class="line"><code>{ line }</code></p>
+            if let Some(wrong) = &wrong { <p class="bad" role="alert">{ wrong }</p> }
+        </form>
+    };
+    let shut = props.close.reform(|_: MouseEvent| ());
+    let buttons = html! {
+        <>
+            <button class="btn line" onclick={shut}>{ "Cancel" }</button>
+            <button class="btn line first" type="submit" form="compose" disabled={right == Some(false)}>{ format!("Add {}", draft.addition.label().to_lowercase()) }</button>
+        </>
+    };
+    dialog::frame("Something new", props.close.clone(), body, buttons)
+}
+
+fn input(field: &Blank, edit: Callback<String>, wrong: bool) -> Html {
+    if field.choices.is_empty() {
+        let typed = Callback::from(move |event: InputEvent| edit.emit(value(event.target())));
+        return html! { <input class="mono" autocomplete="off" value={field.value.clone()} oninput={typed} aria-invalid={wrong.to_string()} /> };
+    }
+    let picked = Callback::from(move |event: Event| edit.emit(value(event.target())));
+    let option = |choice: &String| {
+        html! { <option value={choice.clone()} selected={*choice == field.value}>{ choice }</option> }
+    };
+    html! { <select onchange={picked}>{ for field.choices.iter().map(option) }</select> }
+}
+
+/// What a field holds.
+pub(crate) fn value(target: Option<EventTarget>) -> String {
+    let Some(target) = target else { return String::new() };
+    match target.dyn_into::<HtmlInputElement>() {
+        Ok(input) => input.value(),
+        Err(other) => other.dyn_into::<HtmlSelectElement>().map(|select| select.value()).unwrap_or_default(),
+    }
+}

@@ -1,0 +1,72 @@
+//! The choice of what a session begins with: plain clusters first, then stories with a picture of what happens in them.
+
+use crate::app::{App, Msg};
+use crate::course::sick;
+use crate::dialog;
+use crate::panels::timeline;
+use std::cell::OnceCell;
+use terrarium_model::scenarios::{SCENARIOS, Scenario};
+use terrarium_model::timeline::Timeline;
+use yew::prelude::*;
+
+/// The scenario of a visitor's first session.
+pub(crate) const FIRST: &str = include_str!("../../../www/scenarios/first.terra");
+
+/// The stories' pictures by name, as a test has made them from their runs.
+const PICTURES: &str = include_str!("../../../www/scenarios/pictures.json");
+
+thread_local! {
+    static ALL: OnceCell<Vec<(String, Timeline)>> = const { OnceCell::new() };
+}
+
+/// A story's picture.
+fn picture(name: &str) -> Html {
+    let read = || {
+        let value = js_sys::JSON::parse(PICTURES).ok();
+        value.and_then(|value| serde_wasm_bindgen::from_value(value).ok()).unwrap_or_default()
+    };
+    ALL.with(|all| {
+        let drawn = all.get_or_init(read).iter().find(|(of, _)| of == name);
+        drawn.map(|(_, picture)| timeline::picture(picture)).unwrap_or_default()
+    })
+}
+
+/// The choice of a new cluster.
+pub(crate) fn dialog(ctx: &Context<App>) -> Html {
+    let one = |scenario: &'static Scenario| {
+        let begin = ctx.link().callback(move |_| Msg::Begin(scenario));
+        let is_first = scenario.name == SCENARIOS[0].name;
+        html! {
+            <button key={scenario.name} class={classes!("scenario", is_first.then_some("first"))} onclick={begin}>
+                <b>{ scenario.title() }</b><span>{ scenario.text() }</span>
+                if scenario.group.is_some() { { picture(scenario.name) } }
+            </button>
+        }
+    };
+    let group = |all: &'static [Scenario]| {
+        html! {
+            <>
+                if let Some(title) = all[0].group { <h3>{ title }</h3> }
+                <div class="scenarios">{ for all.iter().map(one) }</div>
+            </>
+        }
+    };
+    let body = html! {
+        <>
+            <p class="q">{ "What you choose takes the place of the session that is open. Undo brings that back." }</p>
+            { for SCENARIOS.chunk_by(|a, b| a.group == b.group).map(group) }
+        </>
+    };
+    let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
+    let bring = ctx.link().callback(|_: MouseEvent| Msg::Step(dialog::Step::Import));
+    let script = ctx.link().callback(|_: MouseEvent| Msg::EditScript(dialog::script::Source::default()));
+    let buttons = html! {
+        <>
+            <button class="btn line" onclick={script} title="Run a .terra file or a script that you paste">{ "Open a script" }</button>
+            <button class="btn line" onclick={bring} title="A docker-compose.yml or a server.properties">{ "Bring your config" }</button>
+            <button class="btn line" onclick={sick::open(ctx)} title={sick::ABOUT}>{ "Give me a sick cluster" }</button>
+            <button class="btn line" onclick={shut}>{ "Cancel" }</button>
+        </>
+    };
+    dialog::frame("New cluster", ctx.link().callback(|()| Msg::Close), body, buttons)
+}

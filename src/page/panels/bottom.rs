@@ -1,0 +1,203 @@
+//! Below the stage: playback, the timeline and lists; on a phone also the choice of the partition.
+
+use super::records::Browser;
+use super::{applications, branches, details, groups, metrics, timeline, transport};
+use crate::app::{App, Msg};
+use crate::base::TopicPartition;
+use crate::browser::icons::icon;
+use crate::stage::choice::Choose;
+use crate::{panels, terminal};
+use terrarium_model::address::Tab;
+use terrarium_model::forms::free_client;
+use terrarium_model::stage::Selection;
+use yew::prelude::*;
+
+/// Below this width the details are a tab.
+const DETAILS: f64 = 1280.0;
+
+/// What a tab says.
+fn label(tab: Tab) -> &'static str {
+    match tab {
+        Tab::Timeline => "Timeline",
+        Tab::Inspector => "Inspector",
+        Tab::Log => "Event log",
+        Tab::Messages => "Messages",
+        Tab::ZooKeeper => "ZooKeeper",
+        Tab::Groups => "Groups",
+        Tab::Applications => "Applications",
+        Tab::Records => "Records",
+        Tab::Schemas => "Schemas",
+        Tab::Metrics => "Metrics",
+        Tab::Tables => "Tables",
+        Tab::Terminal => "Terminal",
+    }
+}
+
+/// The lists that there is a tab for.
+pub(crate) fn offered(app: &App) -> Vec<Tab> {
+    let has_registry = app.desk.with(|player| player.scene().registry.is_some()).unwrap_or_default();
+    let has_applications = app.desk.with(|player| !player.scene().processes.is_empty()).unwrap_or_default();
+    Tab::ALL
+        .into_iter()
+        .filter(|tab| *tab != Tab::Applications || has_applications)
+        .filter(|tab| *tab != Tab::ZooKeeper || branches::has_zookeeper(app))
+        .filter(|tab| *tab != Tab::Schemas || has_registry)
+        .filter(|tab| *tab != Tab::Inspector || app.canvas.width < DETAILS)
+        .collect()
+}
+
+/// The lower panel.
+pub(crate) fn bottom(app: &App, ctx: &Context<App>) -> Html {
+    let offered = offered(app);
+    let shown = if offered.contains(&app.address.tab) { app.address.tab } else { Tab::Timeline };
+    let made = timeline::made(app);
+    let content = match shown {
+        Tab::Timeline => timeline::lanes(made.as_ref()),
+        Tab::Log => panels::log(app, ctx),
+        Tab::Messages => panels::messages(app, ctx),
+        Tab::ZooKeeper => super::znodes::znodes(app),
+        Tab::Groups => groups::groups(app, ctx),
+        Tab::Applications => applications::applications(app, ctx),
+        Tab::Records => browser(app, ctx),
+        Tab::Schemas => super::schemas::schemas(app),
+        Tab::Metrics => metrics::metrics(app),
+        Tab::Tables => panels::tables(app, ctx),
+        Tab::Inspector => details::details(app, ctx),
+        // It has a place of its own.
+        Tab::Terminal => Html::default(),
+    };
+    let height = format!("min-height: {:.0}px", if is_tall(app) { tall(app) } else { least(app) });
+    html! {
+        <section class="bottom" aria-label="Playback and lists">
+            <div class="tabs">{ tabs(ctx, &offered, shown) }{ branches::buttons(app, ctx) }if shown != Tab::Terminal { { room(app, ctx) } }</div>
+            { transport::transport(app, ctx) }
+            { timeline::track(app, ctx, made.as_ref()) }
+            { branches::lines(app, ctx, made.as_ref()) }
+            if shown != Tab::Terminal {
+                <div class="panel" role="tabpanel" id="panel" aria-labelledby={tab_id(shown)} tabindex="0" style={height}>{ content }</div>
+            }
+            { terminal::refusal(app, ctx) }
+        </section>
+    }
+}
+
+/// The height that a list has at least, where the stage needs the rest.
+pub(crate) fn least(app: &App) -> f64 {
+    (app.canvas.height * 0.2).clamp(130.0, 220.0)
+}
+
+/// The height of a list that is read rather than glanced at: it covers a part of the stage.
+fn tall(app: &App) -> f64 {
+    app.canvas.height * 0.45
+}
+
+/// Whether the list is tall: as the person wants it, else where a long one would have little room.
+fn is_tall(app: &App) -> bool {
+    let tab = app.address.tab;
+    let is_long = matches!(
+        tab,
+        Tab::Messages | Tab::Groups | Tab::Records | Tab::Schemas | Tab::Metrics | Tab::Tables | Tab::Inspector
+    );
+    app.tall.unwrap_or(is_long && app.canvas.height < 1_000.0)
+}
+
+/// The button that makes the list taller, or gives the stage its room back.
+fn room(app: &App, ctx: &Context<App>) -> Html {
+    let is_tall = is_tall(app);
+    let change = ctx.link().callback(move |_| Msg::Tall(!is_tall));
+    let label = if is_tall { "More room for the stage" } else { "More room for the list" };
+    html! {
+        <button class={classes!("tbtn", "room", is_tall.then_some("tall"))} onclick={change} aria-expanded={is_tall.to_string()}
+            aria-controls="panel" aria-label="Tall list" title={label}>{ icon("down", 16) }</button>
+    }
+}
+
+fn browser(app: &App, ctx: &Context<App>) -> Html {
+    let look = |p: &terrarium_model::playback::Player| {
+        let scene = p.scene();
+        let partitions: Vec<TopicPartition> = scene.partitions.keys().cloned().collect();
+        (partitions, scene.producers.keys().cloned().collect::<Vec<_>>(), free_client(scene, "me"))
+    };
+    let (partitions, producers, me) = app.desk.with(look).unwrap_or_default();
+    let ask = {
+        let desk = app.desk.clone();
+        Callback::from(move |query| desk.browse(query))
+    };
+    let send = ctx.link().callback(Msg::Do);
+    let see = ctx.link().callback(|it| Choose::Record(Some(it)));
+    html! { <Browser {partitions} selected={app.partition()} {producers} {me} records={app.desk.records()} {ask} {send} {see} /> }
+}
+
+/// The message that opens a tab. The terminal also takes the focus, or typing would trigger shortcuts.
+pub(crate) fn open(tab: Tab) -> Msg {
+    if tab == Tab::Terminal { Msg::Typing(terminal::Typing::Begin) } else { Msg::Tab(tab) }
+}
+
+fn tabs(ctx: &Context<App>, offered: &[Tab], shown: Tab) -> Html {
+    let at = offered.iter().position(|tab| *tab == shown).unwrap_or(0);
+    let beside = |n: usize| offered[n % offered.len()];
+    let (next, before) = (beside(at + 1), beside(at + offered.len() - 1));
+    let keys = ctx.link().batch_callback(move |event: KeyboardEvent| {
+        let tab = match event.key().as_str() {
+            "ArrowRight" => next,
+            "ArrowLeft" => before,
+            _ => return None,
+        };
+        event.prevent_default();
+        event.stop_propagation();
+        focus(tab);
+        Some(Msg::Tab(tab))
+    });
+    let one = |tab: &Tab| {
+        let tab = *tab;
+        let choose = ctx.link().callback(move |_| open(tab));
+        html! {
+            <button class="tab" role="tab" id={tab_id(tab)} aria-controls="panel" aria-selected={(tab == shown).to_string()}
+                tabindex={if tab == shown { "0" } else { "-1" }} onclick={choose}>{ label(tab) }</button>
+        }
+    };
+    html! { <div class="list" role="tablist" aria-label="Lists" onkeydown={keys}>{ for offered.iter().map(one) }</div> }
+}
+
+fn tab_id(tab: Tab) -> String {
+    format!("tab-{}", tab.word())
+}
+
+fn focus(tab: Tab) {
+    use wasm_bindgen::JsCast;
+    let element = gloo::utils::document().get_element_by_id(&tab_id(tab));
+    if let Some(element) = element.and_then(|e| e.dyn_into::<web_sys::HtmlElement>().ok()) {
+        // An element that is gone needs no focus.
+        let _ = element.focus();
+    }
+}
+
+/// On a phone: which partition the stage shows.
+pub(crate) fn segments(app: &App, ctx: &Context<App>) -> Html {
+    if !app.canvas.narrow {
+        return Html::default();
+    }
+    let selected = app.partition();
+    let around = |scene: &terrarium_model::scene::Scene| {
+        let own = |tp: &&crate::base::TopicPartition| {
+            !terrarium_model::scene::is_system_topic(&tp.topic) || selected.as_ref() == Some(*tp)
+        };
+        let all: Vec<_> = scene.partitions.keys().filter(own).collect();
+        let at = selected.as_ref().and_then(|tp| all.iter().position(|of| *of == tp)).unwrap_or(0);
+        all.into_iter().skip(at.saturating_sub(12)).take(25).cloned().collect::<Vec<_>>()
+    };
+    let partitions = app.desk.with(|p| around(p.scene())).unwrap_or_default();
+    let one = |tp: crate::base::TopicPartition| {
+        let chosen = selected.as_ref() == Some(&tp);
+        let name = tp.to_string();
+        let class = format!("part p{}", tp.partition.rem_euclid(8));
+        let label = format!("P{}", tp.partition);
+        let choose = ctx.link().callback(move |_| Choose::This(Selection::Partition(tp.clone())));
+        html! {
+            <button key={name.clone()} aria-pressed={chosen.to_string()} onclick={choose}>
+                <span {class}>{ label }</span><span class={(!chosen).then_some("vh")}>{ name }</span>
+            </button>
+        }
+    };
+    html! { <div class="pseg" role="group" aria-label="Partition">{ for partitions.into_iter().map(one) }</div> }
+}

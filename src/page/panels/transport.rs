@@ -1,0 +1,111 @@
+//! Play, pause, step, speed, and the world's clock.
+
+use crate::app::App;
+use crate::browser::icons::icon;
+use crate::desk::time::Time;
+use crate::stage::breakpoints;
+use terrarium_model::playback::{Player, Speed};
+use yew::prelude::*;
+
+/// The transport bar.
+pub(crate) fn transport(app: &App, ctx: &Context<App>) -> Html {
+    let playing = app.desk.playing();
+    let (name, label) = if playing { ("pause", "Pause") } else { ("play", "Play") };
+    let step_main = app.preferences.still && !playing;
+    let button = |msg: fn() -> Time, name, label: &'static str, hint, key: &'static str, class| {
+        let act = ctx.link().callback(move |_| msg());
+        html! {
+            <button class={classes!("tbtn", class)} onclick={act} aria-label={label} title={format!("{label} ({hint})")}
+                aria-keyshortcuts={key}>{ icon(name, 20) }</button>
+        }
+    };
+    html! {
+        <div class="transport" role="group" aria-label="Playback">
+            { button(|| Time::Mark(false), "first", "Previous event worth stopping at", "Shift ←", "Shift+ArrowLeft", Some("far")) }
+            { button(|| Time::StepBack, "stepb", "Step back one event", "←", "ArrowLeft", None) }
+            { button(|| Time::Toggle, name, label, "Space", "Space", (!step_main).then_some("main")) }
+            { button(|| Time::Step, "stepf", "Step one event", "→", "ArrowRight", step_main.then_some("main")) }
+            { button(|| Time::Mark(true), "live", "Next event worth stopping at", "Shift →", "Shift+ArrowRight", Some("far")) }
+            { clock(app) }
+            { speeds(app, ctx) }
+            { auto_tempo(app, ctx) }
+            <span class="grow"></span>
+            { undo(app, ctx) }
+            { breakpoints::button(app, ctx) }
+        </div>
+    }
+}
+
+fn clock(app: &App) -> Html {
+    let (now, events) = app.desk.with(|p: &Player| (p.now(), p.position().steps)).unwrap_or_default();
+    let of = app.desk.with(|p| p.tip().map(|tip| tip.steps)).flatten();
+    html! {
+        <>
+            <span class="clock" role="timer" aria-label="World clock, seconds since start" aria-live="off">
+                { format!("{:.3}", now / 1e6) }<small>{ " s" }</small>
+            </span>
+            <span class="evn">{ format!("event {events}") }{ of.map(|of| format!(" of {of}")) }</span>
+        </>
+    }
+}
+
+fn speeds(app: &App, ctx: &Context<App>) -> Html {
+    let chosen = app.desk.speed();
+    let one = |n: usize| {
+        let speed = Speed::nth(n)?;
+        let choose = ctx.link().callback(move |_| Time::Speed(speed));
+        let label = format!("Speed {}", speed.label());
+        let title = app.desk.with(|p| speed_text(p, speed));
+        Some(html! {
+            <button onclick={choose} aria-pressed={(speed == chosen).to_string()} aria-label={label} {title}>{ speed.label() }</button>
+        })
+    };
+    html! { <div class="seg" role="group" aria-label="Speed" aria-keyshortcuts="[ ]">{ for (0..Speed::ALL.len()).filter_map(one) }</div> }
+}
+
+/// What a speed means here.
+fn speed_text(player: &Player, speed: Speed) -> String {
+    let hop = if speed == Speed::ONE { "A message takes 0.7 s on its way. " } else { "" };
+    match player.seconds_at(speed) {
+        s if s < 1.0 => format!("{hop}One second of the cluster takes {:.0} s here.", (1.0 / s).max(1.0)),
+        s => format!("{hop}{s:.1} seconds of the cluster take 1 s here."),
+    }
+}
+
+/// How fast the cluster's time passes: `1 s takes 28 s`, `3 s per second`.
+fn tempo(seconds_per_second: f64) -> String {
+    match seconds_per_second {
+        s if s <= 0.0 => String::new(),
+        s if s < 0.95 => format!("1 s takes {:.0} s", (1.0 / s).max(2.0)),
+        s => format!("{s:.0} s per second"),
+    }
+}
+
+fn auto_tempo(app: &App, ctx: &Context<App>) -> Html {
+    let (auto, seconds) = app.desk.with(|p| (p.auto_tempo(), p.seconds_per_second())).unwrap_or((true, 0.0));
+    let switch = ctx.link().callback(|_| Time::AutoTempo);
+    html! {
+        <button class="auto" role="switch" aria-checked={auto.to_string()} onclick={switch} aria-keyshortcuts="A" aria-label="Auto-tempo"
+            title="Hurry while the cluster waits, slow down for what matters (A)">
+            <i aria-hidden="true"></i><span>{ "Auto-tempo" }</span>
+            <small aria-hidden="true">{ tempo(seconds) }</small>
+        </button>
+    }
+}
+
+fn undo(app: &App, ctx: &Context<App>) -> Html {
+    let undoable = app.desk.undoable();
+    let button = |line: Option<String>, name, label: &'static str, key: &'static str, msg: fn() -> Time| {
+        let act = ctx.link().callback(move |_| msg());
+        let title = line.as_ref().map_or(format!("{label}: nothing"), |line| format!("{label}: {line} ({key})"));
+        html! {
+            <button class="tbtn" onclick={act} disabled={line.is_none()} aria-label={label} {title}>{ icon(name, 18) }</button>
+        }
+    };
+    html! {
+        <>
+            { button(undoable.undo, "undo", "Undo the last command", "Ctrl Z", || Time::Undo) }
+            { button(undoable.redo, "redo", "Redo", "Ctrl Shift Z", || Time::Redo) }
+        </>
+    }
+}

@@ -1,0 +1,340 @@
+//! Speaker notes: a window for the laptop, while the hall sees the presentation. It has no stage of its own. Where a
+//! presentation is open in the same browser, it follows that and drives it; elsewhere it is turned by hand.
+
+pub(crate) mod lesson;
+pub(crate) mod line;
+
+use crate::app::navigation;
+use crate::app::preferences::{Preference, Preferences};
+use crate::base::SimTime;
+use crate::browser::icons::icon;
+use crate::desk::time::Time;
+use crate::desk::{Desk, Phase, Wanted};
+use crate::stage::caption::sentence;
+use crate::stage::speech::Speech;
+use gloo::events::{EventListener, EventListenerOptions};
+use gloo::timers::callback::{Interval, Timeout};
+use gloo::utils::{document, window};
+use js_sys::Date;
+use line::{Line, Said, Shown};
+use std::rc::Rc;
+use terrarium_course::lesson as known;
+use terrarium_model::address::{Address, View};
+use terrarium_model::lesson::{Slide, Step, Told};
+use terrarium_model::presentation::Cues;
+use terrarium_model::scenarios::Scenario;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, KeyboardEvent};
+use yew::prelude::*;
+
+/// A presentation that has not answered after so many milliseconds is closed.
+const ANSWER_MS: u32 = 1_500;
+
+/// The keys that go to the presentation: those of a clicker, and those that call a letter.
+const KEYS: [&str; 12] = [" ", "PageDown", "PageUp", "ArrowRight", "ArrowLeft", "Home", "b", ".", "1", "2", "3", "4"];
+
+/// What can happen to the notes.
+pub(crate) enum Msg {
+    /// Something that is shown has changed.
+    Changed,
+    /// A presentation says something.
+    Heard(Said),
+    /// A key of a clicker, or the button that does the same.
+    Press(String),
+    /// No presentation has heard that key.
+    Alone(String),
+    /// Count the time from now on.
+    Restart,
+    /// The other theme.
+    Theme,
+}
+
+/// The window.
+pub(crate) struct Notes {
+    view: View,
+    /// Runs the lesson to know what comes out, or has the session that a link holds.
+    desk: Rc<Desk>,
+    slide: Slide,
+    called: Option<usize>,
+    cues: Option<Cues>,
+    speech: Speech,
+    /// Whether a presentation is open that turns them.
+    follows: bool,
+    /// Since when time is counted, and what a presentation has said of that.
+    since: (f64, f64),
+    preferences: Preferences,
+    line: Option<Line>,
+    answer: Option<Timeout>,
+    _clock: Interval,
+    _listeners: [EventListener; 2],
+}
+
+impl Component for Notes {
+    type Message = Msg;
+    type Properties = ();
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let address = Address::parse(&window().location().search().unwrap_or_default());
+        let link = ctx.link().clone();
+        let line = Line::open(move |said| link.send_message(Msg::Heard(said)));
+        let refresh = ctx.link().clone();
+        let step = Step::ALL.iter().find(|(step, _)| Some(step.word()) == address.step.as_deref());
+        let now = Date::now();
+        let mut notes = Self {
+            view: View::Sandbox,
+            desk: Desk::for_lessons(),
+            slide: Slide { step: step.map_or(Step::SetUp, |(step, _)| *step), reasons: 0 },
+            called: None,
+            cues: None,
+            speech: Speech::new(),
+            follows: false,
+            since: (now, now),
+            preferences: Preferences::new(),
+            line,
+            answer: None,
+            _clock: Interval::new(1_000, move || refresh.send_message(Msg::Changed)),
+            _listeners: [pressed(ctx), left()],
+        };
+        notes.listen(ctx);
+        match (address.view, navigation::link()) {
+            (View::Lesson(id), _) => notes.learn(ctx, &id, address.seed.unwrap_or(1)),
+            (_, Some(link)) => notes.recall(ctx, link),
+            _ => {}
+        }
+        notes.say(&Said::Open);
+        notes
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
+        match msg {
+            Msg::Changed => self.look(ctx),
+            Msg::Heard(said) => return self.hear(ctx, said),
+            Msg::Press(key) if self.follows => {
+                self.say(&Said::Pressed(key.clone()));
+                let link = ctx.link().clone();
+                self.answer = Some(Timeout::new(ANSWER_MS, move || link.send_message(Msg::Alone(key))));
+                return false;
+            }
+            Msg::Press(key) => self.turn(&key),
+            Msg::Alone(key) => {
+                self.follows = false;
+                self.turn(&key);
+            }
+            Msg::Restart => self.since.0 = Date::now(),
+            Msg::Theme => self.preferences.update(Preference::Theme),
+        }
+        true
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let told = self.desk.lesson().filter(|_| self.desk.phase() == Phase::Open);
+        html! {
+            <div class="notes">
+                { self.top(ctx) }
+                <main>
+                    { match (&self.view, &told, &self.cues) {
+                        (View::Lesson(_), Some(told), _) => lesson::notes(self, ctx, told),
+                        (View::Lesson(_), None, _) => html! { <p class="waits" role="status">{ self.news() }</p> },
+                        (_, _, Some(cues)) => story(cues),
+                        _ => nothing(),
+                    } }
+                </main>
+                { self.foot(ctx, told.as_deref()) }
+            </div>
+        }
+    }
+}
+
+impl Notes {
+    fn say(&self, said: &Said) {
+        self.line.iter().for_each(|line| line.say(said));
+    }
+
+    /// Prepares the notes of a lesson: its run says what comes out.
+    fn learn(&mut self, ctx: &Context<Self>, id: &str, seed: u64) {
+        if known(id).is_none() {
+            return;
+        }
+        if !self.desk.is_for_lessons() {
+            self.desk = Desk::for_lessons();
+            self.listen(ctx);
+        }
+        self.view = View::Lesson(id.to_owned());
+        self.desk.teach(id, seed, true);
+        navigation::rename(&Address { seed: Some(seed), ..self.address() });
+    }
+
+    /// Opens the session that a link holds, to go through its story by hand.
+    fn recall(&mut self, ctx: &Context<Self>, link: String) {
+        self.desk = Desk::new(false, Wanted { alone: true, ..Wanted::default() });
+        self.listen(ctx);
+        self.desk.start();
+        self.desk.follow(link);
+    }
+
+    fn listen(&self, ctx: &Context<Self>) {
+        let link = ctx.link().clone();
+        self.desk.listen(move |_| link.send_message(Msg::Changed));
+    }
+
+    fn address(&self) -> Address {
+        Address { view: self.view.clone(), notes: true, ..Address::default() }
+    }
+
+    /// Looks at a session of its own.
+    fn look(&mut self, ctx: &Context<Self>) {
+        if !self.follows && !self.desk.is_for_lessons() && self.desk.phase() == Phase::Open {
+            let link = ctx.link().clone();
+            self.speech.hear(&self.desk, move || link.send_message(Msg::Changed));
+            self.cues = self.desk.with(|player| Cues::new(&self.desk.title(), self.speech.caption(), player));
+        }
+    }
+
+    fn hear(&mut self, ctx: &Context<Self>, said: Said) -> bool {
+        match said {
+            Said::Shown(shown, since) => {
+                self.answer = None;
+                if !std::mem::replace(&mut self.follows, true) {
+                    self.say(&Said::Open);
+                }
+                if self.since.1 != since {
+                    self.since = (since, since);
+                }
+                match shown {
+                    Shown::Lesson { id, seed, slide, called } => {
+                        let is_open = self.desk.lesson().is_some_and(|told| told.id == id && told.seed == seed);
+                        if !is_open || self.view != View::Lesson(id.clone()) {
+                            self.learn(ctx, &id, seed);
+                        }
+                        (self.slide, self.called) = (slide, called);
+                    }
+                    Shown::Caption(cues) => (self.view, self.cues) = (View::Sandbox, Some(cues)),
+                }
+            }
+            Said::Over => self.follows = false,
+            // Notes in another window.
+            Said::Open | Said::Closed | Said::Pressed(_) => return false,
+        }
+        true
+    }
+
+    /// Turns them by hand.
+    fn turn(&mut self, key: &str) {
+        let next = match key {
+            " " | "PageDown" | "ArrowRight" => true,
+            "PageUp" | "ArrowLeft" => false,
+            _ => return,
+        };
+        match self.desk.lesson() {
+            Some(told) => self.slide = self.slide.turn(next, told.reasons().count()),
+            None if !self.desk.is_for_lessons() => Time::Slide(next).pass(&self.desk),
+            None => {}
+        }
+    }
+
+    fn news(&self) -> String {
+        match self.desk.phase() {
+            Phase::Failed(message) => message,
+            _ => "The lesson runs, to see what comes out…".into(),
+        }
+    }
+
+    fn top(&self, ctx: &Context<Self>) -> Html {
+        let theme = ctx.link().callback(|_| Msg::Theme);
+        let title = match (&self.view, &self.cues) {
+            (View::Lesson(id), _) => known(id).map(|lesson| format!("{id} {}", lesson.title)),
+            (_, cues) => cues.as_ref().map(|cues| cues.title.clone()),
+        };
+        let state = match (self.follows, &self.view, &self.cues) {
+            (true, ..) => "Follows the presentation",
+            (false, View::Sandbox, None) => "Waits for a presentation",
+            _ => "Turned by hand",
+        };
+        html! {
+            <header class="topbar">
+                { icon("logo", 24) }
+                <b class="title">{ title.unwrap_or_else(|| "Speaker notes".into()) }</b>
+                <span class="grow"></span>
+                <span class={classes!("state", self.follows.then_some("on"))} role="status">{ state }</span>
+                <button class="btn" onclick={theme} aria-pressed={self.preferences.dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }</button>
+            </header>
+        }
+    }
+
+    fn foot(&self, ctx: &Context<Self>, told: Option<&Told>) -> Html {
+        let press = |key: &'static str| ctx.link().callback(move |_| Msg::Press(key.to_owned()));
+        let restart = ctx.link().callback(|_| Msg::Restart);
+        let minutes = told.and_then(|told| known(&told.id)).map(|lesson| lesson.minutes);
+        let seconds = ((Date::now() - self.since.0) / 1e3).max(0.0) as u32;
+        let is_late = minutes.is_some_and(|minutes| seconds > minutes * 60);
+        html! {
+            <footer>
+                <button class="btn big line" onclick={press("PageUp")}>{ icon("left", 18) }{ "Back" }</button>
+                <button class={classes!("clock", is_late.then_some("late"))} onclick={restart} title="Count from now on">
+                    <b role="timer" aria-live="off">{ format!("{}:{:02}", seconds / 60, seconds % 60) }</b>
+                    if let Some(minutes) = minutes { <small>{ format!("of {minutes} minutes") }</small> }
+                </button>
+                <button class="btn big primary" onclick={press("PageDown")}>{ "Next" }{ icon("right", 18) }</button>
+            </footer>
+        }
+    }
+}
+
+/// A story: the sentence now, and what comes next.
+fn story(cues: &Cues) -> Html {
+    let about = Scenario::titled(&cues.title).map(Scenario::text);
+    let seconds = |at: SimTime| at.0 as f64 / 1e6;
+    let next = |(at, text): &(SimTime, String)| {
+        let wait = seconds(*at) - seconds(cues.now);
+        html! { <li><span class="mono">{ format!("{:.1} s", seconds(*at)) }<small>{ format!("in {wait:.1} s") }</small></span><p>{ sentence(text) }</p></li> }
+    };
+    html! {
+        <>
+            <section class="now">
+                <h2>{ "The hall reads" }<span class="mono">{ format!("{:.1} s", seconds(cues.now)) }</span></h2>
+                <h1>{ sentence(&cues.said.0) }</h1>
+                <p>{ sentence(&cues.said.1) }</p>
+                if let Some(about) = about { <h2>{ "This story" }</h2><p>{ about }</p> }
+            </section>
+            <section class="next">
+                <h2>{ "What comes next" }</h2>
+                if cues.next.is_empty() { <p>{ "Nothing is known yet. Let it run, or break something." }</p> }
+                <ol class="times">{ for cues.next.iter().map(next) }</ol>
+            </section>
+        </>
+    }
+}
+
+fn nothing() -> Html {
+    html! {
+        <section class="now">
+            <h1>{ "Nothing is presented" }</h1>
+            <p>{ "Open a lesson or the sandbox in this browser, and press " }<kbd>{ "F" }</kbd>{ ". Its notes appear here." }</p>
+        </section>
+    }
+}
+
+/// Keys of a clicker, wherever the focus is.
+fn pressed(ctx: &Context<Notes>) -> EventListener {
+    let link = ctx.link().clone();
+    let options = EventListenerOptions::enable_prevent_default();
+    EventListener::new_with_options(&document(), "keydown", options, move |event| {
+        let Some(event) = event.dyn_ref::<KeyboardEvent>() else { return };
+        let tag = event.target().and_then(|it| it.dyn_into::<Element>().ok()).map(|it| it.tag_name().to_lowercase());
+        // What has the focus takes the space bar for itself.
+        let is_taken = event.key() == " " && matches!(tag.as_deref(), Some("button" | "a" | "summary"));
+        if !(is_taken || event.ctrl_key() || event.meta_key() || event.alt_key()) && KEYS.contains(&&*event.key()) {
+            event.prevent_default();
+            link.send_message(Msg::Press(event.key()));
+        }
+    })
+}
+
+/// The presentation shows the way to its notes again when they are closed.
+fn left() -> EventListener {
+    EventListener::new(&window(), "pagehide", |_| {
+        if let Some(line) = Line::open(|_| {}) {
+            line.say(&Said::Closed);
+        }
+    })
+}

@@ -1,0 +1,134 @@
+//! A presentation and who speaks: it tells the notes in another window what the hall sees, and does what is pressed there.
+
+use super::notes::line::{Line, Said, Shown};
+use crate::app::{App, Msg, navigation};
+use crate::desk::Phase;
+use gloo::utils::window;
+use js_sys::Date;
+use terrarium_model::address::View;
+use terrarium_model::presentation::Cues;
+use yew::prelude::*;
+
+/// While a story runs, its notes are told so often, in milliseconds.
+const OFTEN_MS: f64 = 200.0;
+
+/// How the notes' window is opened: beside the page, not as a tab over it.
+const BESIDE: &str = "popup,width=1180,height=760";
+
+/// See the module.
+pub(crate) struct Speaker {
+    line: Option<Line>,
+    /// What the notes were told last, and when.
+    told: Option<(Shown, f64)>,
+    /// What is presented, and since when.
+    since: Option<(View, f64)>,
+    /// Whether notes are open.
+    has_notes: bool,
+}
+
+impl Speaker {
+    /// Listens to notes.
+    pub(crate) fn new(ctx: &Context<App>) -> Self {
+        let link = ctx.link().clone();
+        let line = Line::open(move |said| link.send_message(Msg::Noted(said)));
+        Self { line, told: None, since: None, has_notes: false }
+    }
+
+    /// Hears what the notes say. Gives the key that was pressed there.
+    pub(crate) fn hear(&mut self, said: Said) -> Option<String> {
+        match said {
+            Said::Open => self.has_notes = true,
+            Said::Closed => self.has_notes = false,
+            Said::Pressed(key) => {
+                self.told = None;
+                return Some(key);
+            }
+            // Another page presents something, too.
+            Said::Shown(..) | Said::Over => return None,
+        }
+        self.told = None;
+        None
+    }
+
+    /// Tells the notes what is presented now.
+    pub(crate) fn tell(&mut self, view: &View, shown: Option<Shown>) {
+        let (Some(line), now) = (&self.line, Date::now()) else { return };
+        let Some(shown) = shown else {
+            if self.told.take().is_some() {
+                line.say(&Said::Over);
+            }
+            return;
+        };
+        let since = match &self.since {
+            Some((of, since)) if of == view => *since,
+            _ => now,
+        };
+        self.since = Some((view.clone(), since));
+        if self.told.as_ref().is_none_or(|(before, _)| *before != shown) {
+            line.say(&Said::Shown(shown.clone(), since));
+            self.told = Some((shown, now));
+        }
+    }
+
+    /// Whether it is too early to say more of a story that runs.
+    fn waits(&self) -> bool {
+        self.told.as_ref().is_some_and(|(_, at)| Date::now() < at + OFTEN_MS)
+    }
+}
+
+impl App {
+    /// Tells the notes what the hall sees.
+    pub(crate) fn tell_notes(&mut self) {
+        let is_open = self.desk.phase() == Phase::Open;
+        if self.address.present && (!is_open || self.desk.playing() && self.speaker.waits()) {
+            return;
+        }
+        let shown = if self.address.present { self.presented() } else { None };
+        self.speaker.tell(&self.address.view, shown);
+    }
+
+    fn presented(&self) -> Option<Shown> {
+        if !self.desk.is_for_lessons() {
+            let cues = |player: &_| Cues::new(&self.desk.title(), self.speech.caption(), player);
+            return self.desk.with(cues).map(Shown::Caption);
+        }
+        let told = self.desk.lesson()?;
+        let (slide, called) = self.learner.slide();
+        Some(Shown::Lesson { id: told.id.clone(), seed: told.seed, slide, called })
+    }
+
+    /// The address of the notes of what is presented.
+    fn notes(&self) -> String {
+        let seed = self.desk.lesson().map(|told| told.seed);
+        navigation::address_of_notes(&self.address.view, seed)
+    }
+
+    /// Opens the notes in a window of their own, if the browser lets it. There is a link, too.
+    pub(crate) fn open_notes(&self) {
+        open(&self.notes());
+    }
+}
+
+/// Whether a window has opened.
+fn open(address: &str) -> bool {
+    let opened = window().open_with_url_and_target_and_features(address, "terrarium-notes", BESIDE);
+    opened.ok().flatten().is_some()
+}
+
+/// The way to the notes, as long as they are not open: the hall need not see it.
+pub(crate) fn button(app: &App) -> Html {
+    if app.speaker.has_notes || app.speaker.line.is_none() {
+        return Html::default();
+    }
+    let address = app.notes();
+    let press = {
+        let address = address.clone();
+        // Where no window may open, the link opens a tab.
+        Callback::from(move |event: MouseEvent| {
+            if open(&address) {
+                event.prevent_default();
+            }
+        })
+    };
+    html! { <a class="to-notes" href={address} target="terrarium-notes" onclick={press} title="What to say, in a window that the hall does not see (N)">{ "Notes" }</a> }
+}

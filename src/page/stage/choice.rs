@@ -1,0 +1,185 @@
+//! What a person has chosen on the stage, and what the next press there means: a tool may wait for the other end of a link,
+//! a menu may be open.
+
+use super::canvas::Canvas;
+use super::menu;
+use super::menu::Menu;
+use crate::base::{EventId, SimTime, TopicPartition};
+use crate::desk::Desk;
+use std::sync::Arc;
+use terrarium_model::link::Question;
+use terrarium_model::scene::Scene;
+use terrarium_model::stage::{Selection, Tool, Toward, tool_offer};
+
+/// A wish about what is chosen.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Choose {
+    /// This.
+    This(Selection),
+    /// What lies in a direction from it on the stage.
+    Toward(Toward),
+    /// What lies at a place of the stage.
+    At(f64, f64),
+    /// A message, at its moment.
+    Visit(EventId, SimTime),
+    /// A record to be inspected, or none any more.
+    Record(Option<(TopicPartition, i64)>),
+    /// What can be done to the thing at a place of the stage, or without a place to what is chosen.
+    Menu(Option<(f64, f64)>),
+    /// What can be done to a thing, at a place of the window.
+    MenuOf(Selection, f64, f64),
+    /// Close the menu.
+    CloseMenu,
+    /// Use a tool on it.
+    Tool(Tool),
+}
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Choice {
+    chosen: Option<Selection>,
+    /// The record that is inspected.
+    pub(crate) record: Option<(TopicPartition, i64)>,
+    /// The group that was chosen.
+    pub(crate) group: Option<Arc<str>>,
+    /// The menu that is open.
+    pub(crate) menu: Option<Menu>,
+    /// The tool that waits for the other end of a link, and what it was used on.
+    pub(crate) armed: Option<(Tool, u32)>,
+    /// Why nothing was done, told once.
+    pub(crate) hint: Option<String>,
+}
+
+impl Choice {
+    /// Grants a wish.
+    pub(crate) fn update(&mut self, wish: Choose, desk: &Desk, canvas: &Canvas) {
+        match wish {
+            Choose::This(selection) => self.choose(selection, desk),
+            Choose::Toward(toward) => {
+                let Some(from) = self.selected(desk) else { return };
+                let to = canvas.with_layout(desk, |player, layout| from.moved(toward, player.scene(), layout));
+                if let Some(to) = to.flatten() {
+                    self.choose(to, desk);
+                }
+            }
+            Choose::At(x, y) => {
+                self.menu = None;
+                if let Some(hit) = canvas.hit(desk, x, y) {
+                    self.choose(hit, desk);
+                }
+            }
+            Choose::Visit(id, at) => {
+                (self.chosen, self.record) = (Some(Selection::Packet(id)), None);
+                desk.visit(id, at);
+            }
+            Choose::Record(record) => {
+                if let Some((tp, offset)) = record.clone() {
+                    desk.question(Question::Record(tp, offset));
+                }
+                self.record = record;
+            }
+            Choose::Menu(place) => self.open_menu(place, desk, canvas),
+            Choose::MenuOf(of, x, y) => {
+                self.choose(of.clone(), desk);
+                self.menu = Some(Menu { of, x, y });
+            }
+            Choose::CloseMenu => self.menu = None,
+            Choose::Tool(tool) => self.tool(tool, desk),
+        }
+    }
+
+    /// Leaves the menu and the tool; says whether there was one.
+    pub(crate) fn leave(&mut self) -> bool {
+        self.hint = None;
+        let menu = self.menu.take().is_some();
+        self.armed.take().is_some() || menu
+    }
+
+    /// What is selected: what was chosen while it is there, else the first partition, or the first node.
+    pub(crate) fn selected(&self, desk: &Desk) -> Option<Selection> {
+        let is_there = |s: &Selection| desk.with(|p| s.is_there(p.scene(), p.flights())).unwrap_or(false);
+        // A message that has arrived is looked at until something else is chosen.
+        let seen = |s: &Selection| match s {
+            Selection::Packet(id) => desk.with(|p| p.messages().iter().any(|m| m.id == *id)).unwrap_or(false),
+            _ => false,
+        };
+        let first = || desk.with(|p| first(p.scene())).flatten();
+        self.chosen.clone().filter(|s| is_there(s) || seen(s)).or_else(first)
+    }
+
+    /// The partition that is selected, or that has something to do with what is selected, or the first.
+    pub(crate) fn partition(&self, desk: &Desk) -> Option<TopicPartition> {
+        let selected = self.selected(desk).and_then(|s| s.partition().cloned());
+        selected.or_else(|| desk.with(|p| first_partition(p.scene())).flatten())
+    }
+
+    /// Chooses something; where a tool waits for the other end of a link, that tool is used.
+    fn choose(&mut self, selection: Selection, desk: &Desk) {
+        (self.hint, self.record) = (None, None);
+        if let Selection::Packet(id) = selection {
+            desk.dissect(id);
+        }
+        let host = desk.with(|p| selection.host(p.scene())).flatten();
+        match (self.armed.take(), host) {
+            (Some((tool, from)), Some(to)) if from != to => {
+                let link = Selection::link(from, to);
+                self.chosen = Some(link.clone());
+                self.tool_on(tool, &link, desk);
+            }
+            _ => self.chosen = Some(selection),
+        }
+    }
+
+    /// Uses a tool on the selection. One for links waits for the other end when one host is selected.
+    fn tool(&mut self, tool: Tool, desk: &Desk) {
+        (self.hint, self.menu) = (None, None);
+        if self.armed.take().is_some_and(|(armed, _)| armed == tool) {
+            return;
+        }
+        let Some(selected) = self.selected(desk) else {
+            self.hint = Some("There is nothing yet to use this on.".into());
+            return;
+        };
+        let host = desk.with(|p| selected.host(p.scene())).flatten();
+        match host.filter(|_| tool.wants_link()) {
+            Some(host) => self.armed = Some((tool, host)),
+            None => self.tool_on(tool, &selected, desk),
+        }
+    }
+
+    fn tool_on(&mut self, tool: Tool, selection: &Selection, desk: &Desk) {
+        match desk.with(|p| tool_offer(tool, selection, p.scene())).flatten() {
+            Some(offer) => desk.command(&offer.line),
+            None => {
+                let name = desk.with(|p| selection.name(p.scene())).unwrap_or_default();
+                self.hint = Some(menu::no_use(tool, &name));
+            }
+        }
+    }
+
+    fn open_menu(&mut self, place: Option<(f64, f64)>, desk: &Desk, canvas: &Canvas) {
+        if let Some(hit) = place.and_then(|(x, y)| canvas.hit(desk, x, y)) {
+            self.armed = None;
+            self.choose(hit, desk);
+        }
+        let Some(selected) = self.selected(desk) else { return };
+        let (x, y) = place.unwrap_or_else(|| canvas.place_of(desk, &selected));
+        self.menu = Some(Menu { of: selected, x, y });
+    }
+}
+
+/// What is looked at before anybody chooses.
+fn first(scene: &Scene) -> Option<Selection> {
+    let broker = || scene.brokers.keys().next().map(|id| Selection::Broker(*id));
+    let controller = || scene.controllers.keys().next().map(|id| Selection::Controller(*id));
+    first_partition(scene).map(Selection::Partition).or_else(broker).or_else(controller)
+}
+
+/// The first partition that somebody made.
+fn first_partition(scene: &Scene) -> Option<TopicPartition> {
+    let own = scene
+        .partitions
+        .keys()
+        .find(|tp| !terrarium_model::scene::is_system_topic(&tp.topic) && !scene.hides(&tp.topic));
+    own.or_else(|| scene.partitions.keys().next()).cloned()
+}

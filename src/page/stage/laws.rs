@@ -1,0 +1,132 @@
+//! The laws strip: what checkers watch, and whether it holds; and what Jepsen would say of the whole history.
+
+use crate::app::{App, Msg};
+use crate::base::reports::{Judgement, KindOfAnomaly, Told};
+use crate::base::{SimTime, Sort};
+use crate::browser::icons::icon;
+use crate::desk::time::Time;
+use crate::dialog;
+use crate::terms;
+use terrarium_model::address::Dialog;
+use terrarium_model::scene::LawView;
+use yew::prelude::*;
+
+/// The laws strip.
+pub(crate) fn laws(app: &App, ctx: &Context<App>) -> Html {
+    let laws = sorted(app);
+    let list = app.desk.branches();
+    let branch = list.get(list.open).filter(|_| list.all.len() > 1).map(|branch| format!(" in {}", branch.name));
+    let explore = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Explorer));
+    let judge = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Judgement));
+    html! {
+        <section class="laws" aria-label="Laws">
+            <b>{ "Laws" }{ branch }</b>
+            <ul tabindex="0" aria-label="Laws">{ for laws.iter().map(law) }</ul>
+            <button class="btn line explore" onclick={explore} aria-haspopup="dialog">{ "Find what breaks it" }</button>
+            <button class="btn line judge" onclick={judge} aria-haspopup="dialog">{ "Judge" }<span class="long">{ " the history" }</span></button>
+        </section>
+    }
+}
+
+/// The laws, those that are broken first.
+fn sorted(app: &App) -> Vec<LawView> {
+    let mut laws = app.desk.with(|p| p.scene().laws.clone()).unwrap_or_default();
+    laws.order_by_key(|law| law.holds);
+    laws
+}
+
+/// All laws in a few words, where there is no room for the strip.
+pub(crate) fn chip(app: &App, ctx: &Context<App>) -> Html {
+    let broken = sorted(app).iter().filter(|law| !law.holds).count();
+    let (name, text) = match broken {
+        0 => ("check", "All laws hold".to_owned()),
+        1 => ("x", "1 law is broken".to_owned()),
+        n => ("x", format!("{n} laws are broken")),
+    };
+    let open = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Laws));
+    html! {
+        <button class={classes!("btn", "laws-chip", (broken > 0).then_some("broken"))} onclick={open} aria-haspopup="dialog" title={text.clone()}>
+            { icon(name, 16) }<span>{ text }</span>
+        </button>
+    }
+}
+
+/// The laws one below the other.
+pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
+    let close = ctx.link().callback(|()| Msg::Close);
+    let explore = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Explorer));
+    let judge = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Judgement));
+    let shut = close.reform(|_: MouseEvent| ());
+    let body = html! {
+        <>
+            <p>{ "Promises that Kafka makes. They are checked after every event." }</p>
+            <ul class="laws-list">{ for sorted(app).iter().map(law) }</ul>
+        </>
+    };
+    let buttons = html! {
+        <>
+            <button class="btn line" onclick={explore}>{ "Find what breaks it" }</button>
+            <button class="btn line" onclick={judge}>{ "Judge the history" }</button>
+            <button class="btn line first" onclick={shut}>{ "Close" }</button>
+        </>
+    };
+    dialog::frame("Laws", close, body, buttons)
+}
+
+fn law(law: &LawView) -> Html {
+    let detail = law.detail.clone().map(|detail| format!(": {detail}")).unwrap_or_default();
+    let said = if law.holds { "holds" } else { "broken" };
+    html! {
+        <li class={classes!("law", (!law.holds).then_some("broken"))} key={law.name.clone()}>
+            { icon(if law.holds { "check" } else { "x" }, 14) }
+            <span>{ terms::law(&law.name, &law.title) }</span><span class="vh">{ format!(" {said}") }</span>
+            if !law.holds { <span>{ detail }</span> }
+        </li>
+    }
+}
+
+/// What Jepsen's checker says of what clients sent and read.
+pub(crate) fn judgement(app: &App, ctx: &Context<App>) -> Html {
+    let close = ctx.link().callback(|()| Msg::Close);
+    let body = match app.desk.judgement() {
+        None => html! { <p role="status">{ "Playing the session again from its start…" }</p> },
+        Some(judgement) => judged(ctx, &judgement),
+    };
+    let shut = close.reform(|_: MouseEvent| ());
+    let buttons = html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> };
+    dialog::frame("The history, as Jepsen judges it", close, body, buttons)
+}
+
+fn judged(ctx: &Context<App>, it: &Judgement) -> Html {
+    let promised = if it.is_good() { "It keeps all of Kafka’s promises." } else { "It has anomalies." };
+    let kind = |kind: &KindOfAnomaly| {
+        let allowed = kind.allowed();
+        html! {
+            <section class="sec" key={kind.name.clone()}>
+                <h3 class={(!kind.is_allowed).then_some("bad")}>{ format!("{}: {}{allowed}", kind.name, kind.count) }</h3>
+                <p class="q">{ &kind.meaning }</p>
+                <ul>{ for kind.examples.iter().map(|it| told(ctx, it)) }</ul>
+            </section>
+        }
+    };
+    html! {
+        <div class="judged">
+            <p>{ format!("{} values were acknowledged, and polls brought {}. In the end every partition was read from its beginning. ", it.sent, it.read) }
+                <b>{ promised }</b></p>
+            if let Some(us) = it.until_us { <p class="warn">{ format!("The history is long: it was judged up to {}.", SimTime(us)) }</p> }
+            { for it.kinds.iter().map(kind) }
+            if let Some(lag) = &it.worst_lag { <ul>{ told(ctx, lag) }</ul> }
+            { for it.out_of_reach.iter().map(|key| html! { <p class="q">{ format!("{key} cannot be read now, so nobody can say whether it lost records.") }</p> }) }
+        </div>
+    }
+}
+
+/// One anomaly, with links to when its operations ended.
+fn told(ctx: &Context<App>, it: &Told) -> Html {
+    let link = |us: &u64| {
+        let at = SimTime(*us);
+        let go = ctx.link().batch_callback(move |_: MouseEvent| vec![Msg::Close, Time::Seek(at).into()]);
+        html! { <>{ " " }<button class="link mono" onclick={go} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button></> }
+    };
+    html! { <li>{ &it.text }{ for it.times_us.iter().map(link) }</li> }
+}

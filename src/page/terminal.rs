@@ -1,0 +1,355 @@
+//! The terminal: what was typed and what came of it, and the line to type in.
+
+pub(crate) mod block;
+pub(crate) mod earlier;
+pub(crate) mod prompt;
+
+use crate::app::{App, Msg};
+use crate::base::SimTime;
+use crate::base::syntax::goes_on;
+use crate::browser::clipboard;
+use crate::browser::icons::icon;
+use crate::desk::lines::{Typed, plain};
+use crate::dialog::script::{Source, starts_cluster};
+use block::{Block, seconds};
+use std::rc::Rc;
+use terrarium_model::address::Tab;
+use terrarium_model::playback::Player;
+use terrarium_model::terminal::complete;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlInputElement};
+use yew::prelude::*;
+
+/// Something that a person does in the terminal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Typing {
+    /// Go there.
+    Begin,
+    /// The line is another.
+    Changed,
+    /// Run it.
+    Submit,
+    /// Fill in an earlier line, or with `false` a later one.
+    Recall(bool),
+    /// Fill in the next way to go on.
+    Next,
+    /// Fill in this way to go on.
+    Take(usize),
+    /// Search the earlier lines; once more for the next that is found.
+    Search,
+    /// Show no ways to go on.
+    Escape,
+    /// Go back to the stage.
+    Leave,
+    /// Ctrl+C: stop the tool that runs, or leave the line empty.
+    Interrupt,
+    /// Ctrl+D: a tool that reads lines gets no more.
+    End,
+    /// Take in a text of several lines.
+    Paste(String),
+    /// Remove what was said so far.
+    Clear,
+    /// Let no more time pass at once.
+    Stop,
+    /// Put the terminal there.
+    Place(Place),
+    /// Put away why the last line could not be done.
+    Read,
+}
+
+impl Typing {
+    /// Whether it concerns nothing but the terminal.
+    pub(crate) fn stays_inside(&self) -> bool {
+        !matches!(self, Self::Begin | Self::Leave | Self::Place(_) | Self::Read)
+    }
+}
+
+/// Where the terminal is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Place {
+    /// Beside the stage.
+    Right,
+    /// Below it.
+    Below,
+    /// In its place.
+    Full,
+}
+
+impl Place {
+    const ALL: [Self; 3] = [Self::Right, Self::Below, Self::Full];
+
+    /// Its name, for what is kept and for the style.
+    pub(crate) fn word(self) -> &'static str {
+        match self {
+            Self::Right => "right",
+            Self::Below => "below",
+            Self::Full => "full",
+        }
+    }
+}
+
+/// Whether the terminal is there, and where.
+pub(super) fn place(app: &App) -> Option<Place> {
+    let is_open = app.address.tab == Tab::Terminal && !app.address.embed && !app.address.present;
+    is_open.then(|| app.prompt.place(app.canvas.width, app.canvas.height))
+}
+
+/// Moves the focus to the prompt. Returns `false` if no prompt is visible.
+pub(super) fn focus_prompt() -> bool {
+    let document = gloo::utils::document();
+    let Some(prompt) = document.get_element_by_id("line") else { return false };
+    // A hidden prompt ignores this.
+    let _ = prompt.unchecked_ref::<HtmlInputElement>().focus();
+    document.active_element() == Some(prompt)
+}
+
+/// The commands of a text that was copied somewhere, without comments and blank lines.
+fn commands(text: &str) -> Vec<String> {
+    let mut all: Vec<String> = Vec::new();
+    let mut open = String::new();
+    for line in text.lines() {
+        if open.is_empty() && (line.trim().is_empty() || line.trim_start().starts_with('#')) {
+            continue;
+        }
+        open += line;
+        if goes_on(&open) {
+            open.push('\n');
+        } else {
+            all.push(std::mem::take(&mut open).replace("\\\n", " "));
+        }
+    }
+    all.extend(Some(open).filter(|open| !open.trim().is_empty()));
+    all
+}
+
+/// The terminal, if it is open.
+pub(super) fn terminal(app: &App, ctx: &Context<App>) -> Html {
+    let Some(place) = place(app) else { return Html::default() };
+    // Where the stage is not to be seen, this is what the page is about.
+    let landmark = if place == Place::Full { "main" } else { "aside" };
+    // As in any terminal, a click puts the cursor at the prompt. Dragging selects text instead.
+    let focus = ctx.link().batch_callback(|event: MouseEvent| {
+        let is_on_button = event.target_dyn_into::<Element>()?.closest("button").ok()?.is_some();
+        (!is_on_button && !clipboard::has_selection()).then_some(Msg::Typing(Typing::Begin))
+    });
+    html! {
+        <@{landmark} class="tm" aria-label="Terminal" onclick={focus}>
+            <div role="tabpanel" id="panel" aria-labelledby="tab-terminal">
+                { head(ctx, place) }
+                <div class="tscroll" ref={app.prompt.scroll.clone()}>
+                    <div>{ said(app, ctx) }{ line(app, ctx) }{ offers(app, ctx) }</div>
+                </div>
+                { keys(app, ctx) }
+            </div>
+        </@>
+    }
+}
+
+/// The terminal as a part of another view: what was typed, and the line to type in.
+pub(super) fn within(app: &App, ctx: &Context<App>) -> Html {
+    html! {
+        <div class="tscroll" ref={app.prompt.scroll.clone()}>
+            <div>{ said(app, ctx) }{ line(app, ctx) }{ offers(app, ctx) }</div>
+        </div>
+    }
+}
+
+fn head(ctx: &Context<App>, place: Place) -> Html {
+    let one = |to: Place| {
+        let label = match to {
+            Place::Right => "Right",
+            Place::Below => "Below",
+            Place::Full => "Full",
+        };
+        let put = ctx.link().callback(move |_| Msg::Typing(Typing::Place(to)));
+        html! { <button aria-pressed={(to == place).to_string()} onclick={put}>{ label }</button> }
+    };
+    let close = ctx.link().callback(|_| Msg::Tab(Tab::Timeline));
+    html! {
+        <div class="head">
+            <h2>{ "Terminal" }</h2>
+            <span class="q">{ "Kafka’s own tools, and commands such as " }<code>{ "crash broker 2" }</code></span>
+            <span class="grow"></span>
+            <span class="seg" role="group" aria-label="Place of the terminal">{ for Place::ALL.map(one) }</span>
+            <button class="tbtn" aria-label="Close the terminal" onclick={close}>{ icon("x", 16) }</button>
+        </div>
+    }
+}
+
+/// What was typed so far, the newest last.
+fn said(app: &App, ctx: &Context<App>) -> Html {
+    let typed = app.desk.typed();
+    let go = ctx.link().callback(Msg::from);
+    let one = |typed: &Rc<Typed>| {
+        let passing = app.desk.passed(typed).map(|part| passing(ctx, typed, part));
+        html! { <li key={typed.id}><Block typed={typed.clone()} go={go.clone()} />{ passing }</li> }
+    };
+    html! {
+        <div role="log" aria-label="What was typed, and what it said">
+            if typed.is_empty() {
+                <p class="empty">
+                    { "Type as a tutorial says: " }<code>{ "bin/kafka-topics.sh --list" }</code>{ ". Or change the cluster: " }
+                    <code>{ "crash broker 2" }</code>{ ". The page’s buttons type here, too. " }<code>{ "help" }</code>{ " lists what there is." }
+                </p>
+            } else {
+                <ol class="term">{ for typed.iter().map(one) }</ol>
+            }
+        </div>
+    }
+}
+
+/// How far a line is that lets time pass.
+fn passing(ctx: &Context<App>, typed: &Typed, part: f64) -> Html {
+    let stop = ctx.link().callback(|_| Msg::Typing(Typing::Stop));
+    let until = typed.until.unwrap_or_default();
+    let whole = until.since(typed.at).0 as f64 / 1e6;
+    html! {
+        <div class="passing">
+            <progress max="100" value={format!("{:.0}", part * 100.0)} aria-label="Time that has passed"></progress>
+            <span class="mono">{ format!("{} of {}", span(whole * part), span(whole)) }</span>
+            <button class="btn line" onclick={stop}>{ "Stop" }</button>
+        </div>
+    }
+}
+
+/// A span as it is said: `3 min 20 s`.
+fn span(seconds: f64) -> String {
+    let seconds = seconds as u64;
+    let (hours, minutes, rest) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
+    match (hours, minutes) {
+        (0, 0) => format!("{rest} s"),
+        (0, _) if rest == 0 => format!("{minutes} min"),
+        (0, _) => format!("{minutes} min {rest} s"),
+        (_, 0) => format!("{hours} h"),
+        _ => format!("{hours} h {minutes} min"),
+    }
+}
+
+/// The line to type in.
+fn line(app: &App, ctx: &Context<App>) -> Html {
+    let submit = ctx.link().callback(|event: SubmitEvent| {
+        event.prevent_default();
+        Msg::Typing(Typing::Submit)
+    });
+    let changed = ctx.link().callback(|_: InputEvent| Msg::Typing(Typing::Changed));
+    let opens_scripts = !app.desk.is_for_lessons() && app.desk.reader().is_none();
+    let paste = ctx.link().batch_callback(move |event: Event| {
+        let text = clipboard::pasted(&event).filter(|text| text.trim_end_matches('\r').contains('\n'))?;
+        event.prevent_default();
+        Some(match opens_scripts && starts_cluster(&text) {
+            true => Msg::Script(Source::pasted(text)),
+            false => Msg::Typing(Typing::Paste(text)),
+        })
+    });
+    let (desk, searches, offers) = (app.desk.clone(), app.prompt.searches, app.prompt.goes_on());
+    let keys = ctx.link().batch_callback(move |event: KeyboardEvent| {
+        let input: HtmlInputElement = event.target_dyn_into()?;
+        let goes_on = |line: &str| {
+            desk.with(|player| !complete(line, player.scene(), &desk.vocabulary()).items.is_empty()).unwrap_or(false)
+        };
+        let typing = meaning(&event, &input, searches || offers, goes_on)?;
+        event.prevent_default();
+        event.stop_propagation();
+        Some(Msg::Typing(typing))
+    });
+    let (sign, hint) = match app.desk.reader() {
+        _ if searches => ("?", "search earlier lines"),
+        Some(_) => (">", "a record to send; $ before a command"),
+        None => ("$", ""),
+    };
+    let now = SimTime(app.desk.with(Player::now).unwrap_or_default() as u64);
+    let chosen = (app.prompt.goes_on()).then(|| format!("offer-{}", app.prompt.taken.unwrap_or(0)));
+    html! {
+        <form class="cmd now" onsubmit={submit}>
+            <span class="mono" aria-hidden="true">{ seconds(now) }</span>
+            <label for="line"><i aria-hidden="true">{ sign }</i><span class="vh">{ "Command line" }</span></label>
+            <input id="line" ref={app.prompt.input.clone()} class="mono" autocomplete="off" autocapitalize="off" autocorrect="off"
+                spellcheck="false" enterkeyhint="go" aria-autocomplete="list" aria-controls="offers" aria-activedescendant={chosen}
+                placeholder={hint} oninput={changed} onkeydown={keys} onpaste={paste} />
+            <button class="btn line" type="submit">{ "Run" }</button>
+        </form>
+    }
+}
+
+/// What a key does in the line; `offers` says whether ways to go on are shown.
+fn meaning(
+    event: &KeyboardEvent,
+    input: &HtmlInputElement,
+    offers: bool,
+    goes_on: impl Fn(&str) -> bool,
+) -> Option<Typing> {
+    let (line, key) = (input.value(), event.key());
+    Some(match key.as_str() {
+        "c" if event.ctrl_key() && input.selection_start() == input.selection_end() => Typing::Interrupt,
+        "d" if event.ctrl_key() => Typing::End,
+        "l" if event.ctrl_key() => Typing::Clear,
+        "r" if event.ctrl_key() => Typing::Search,
+        _ if event.ctrl_key() || event.meta_key() || event.alt_key() => return None,
+        "ArrowUp" => Typing::Recall(true),
+        "ArrowDown" => Typing::Recall(false),
+        "Tab" if !event.shift_key() && (offers || !line.trim().is_empty() && goes_on(&line)) => Typing::Next,
+        "Escape" if offers => Typing::Escape,
+        "Escape" => Typing::Leave,
+        _ => return None,
+    })
+}
+
+/// How the line may go on.
+fn offers(app: &App, ctx: &Context<App>) -> Html {
+    let items = &app.prompt.offers.items;
+    if items.is_empty() {
+        return html! { <div id="offers" role="listbox" aria-label="Ways to go on" hidden=true></div> };
+    }
+    let chosen = app.prompt.taken.unwrap_or(0);
+    let one = |(at, item): (usize, &terrarium_model::terminal::Completion)| {
+        let take = ctx.link().callback(move |_: MouseEvent| Msg::Typing(Typing::Take(at)));
+        html! {
+            <li id={format!("offer-{at}")} role="option" aria-selected={(at == chosen).to_string()} onclick={take}>
+                <code>{ &item.text }</code><span>{ &item.about }</span>
+                if at == chosen { <kbd>{ "Tab" }</kbd> }
+            </li>
+        }
+    };
+    html! { <ul id="offers" class="comp" role="listbox" aria-label="Ways to go on">{ for items.iter().take(60).enumerate().map(one) }</ul> }
+}
+
+/// The keys that work in the line, as buttons for those who have none.
+fn keys(app: &App, ctx: &Context<App>) -> Html {
+    let one = |key: &'static str, what: &'static str, typing: Typing| {
+        let press = ctx.link().callback(move |_: MouseEvent| Msg::Typing(typing.clone()));
+        html! { <button class="btn" onclick={press}><kbd>{ key }</kbd>{ what }</button> }
+    };
+    html! {
+        <div class="tkeys">
+            if app.desk.runner().is_some() { { one("Ctrl C", "stop the tool", Typing::Interrupt) } }
+            if app.desk.reader().is_some() { { one("Ctrl D", "no more lines", Typing::End) } }
+            { one("Tab", "complete", Typing::Next) }
+            { one("↑", "earlier commands", Typing::Recall(true)) }
+            { one("Ctrl R", "search", Typing::Search) }
+            { one("Ctrl L", "clear", Typing::Clear) }
+            { one("Esc", "back to the stage", Typing::Leave) }
+        </div>
+    }
+}
+
+/// Why the last line could not be done, if it could not. What a tool says at length stands in the terminal.
+pub(super) fn refusal(app: &App, ctx: &Context<App>) -> Html {
+    let typed = app.desk.typed();
+    let shown = typed.last().filter(|typed| app.prompt.read != Some(typed.id) && app.address.tab != Tab::Terminal);
+    let Some((line, refusal)) = shown.and_then(|typed| Some((&typed.line, typed.answer.as_ref()?.as_ref().err()?)))
+    else {
+        return Html::default();
+    };
+    let text = plain(refusal);
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    let first = lines.next().unwrap_or_default().trim().to_owned();
+    let (away, read) =
+        (ctx.link().callback(|_| Msg::Typing(Typing::Read)), ctx.link().callback(|_| Msg::Typing(Typing::Begin)));
+    html! {
+        <div class="refusal" role="alert">
+            <p><code>{ line }</code>{ " " }{ first }</p>
+            if lines.next().is_some() { <button class="btn line" onclick={read}>{ "Read all of it" }</button> }
+            <button class="tbtn" aria-label="Put this message away" onclick={away}>{ icon("x", 14) }</button>
+        </div>
+    }
+}

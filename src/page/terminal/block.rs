@@ -1,0 +1,109 @@
+//! A line that was typed, and what it said.
+
+use crate::base::SimTime;
+use crate::browser::clipboard;
+use crate::browser::icons::icon;
+use crate::desk::lines::{Typed, plain};
+use crate::desk::time::Time;
+use std::rc::Rc;
+use terrarium_model::link::Refusal;
+use yew::prelude::*;
+
+#[derive(Properties)]
+pub(super) struct Props {
+    pub(super) typed: Rc<Typed>,
+    /// Goes to a moment.
+    pub(super) go: Callback<Time>,
+}
+
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.typed, &other.typed)
+    }
+}
+
+/// Lines of so many characters fit into every window.
+const NARROW: usize = 40;
+
+/// A line and its answer. It is made again only when that comes.
+#[function_component(Block)]
+pub(super) fn block(props: &Props) -> Html {
+    let typed = &props.typed;
+    let at = typed.at;
+    let go = props.go.reform(move |_: MouseEvent| Time::Seek(at));
+    let said = match &typed.answer {
+        None => typed.printed.clone(),
+        Some(Ok(text)) => text.clone(),
+        Some(Err(refusal)) => plain(refusal),
+    };
+    let copied = said.clone();
+    let copy = Callback::from(move |_: MouseEvent| {
+        let text = copied.clone();
+        wasm_bindgen_futures::spawn_local(async move {
+            // Refused where the person has forbidden it.
+            let _ = clipboard::copy(&text).await;
+        });
+    });
+    html! {
+        <>
+            <div class="cmd">
+                <button class="link mono" onclick={go} title="Go to this moment">{ seconds(at) }</button>
+                <pre><i>{ "$ " }</i>{ typed.line.strip_prefix("$ ").unwrap_or(&typed.line) }</pre>
+                if !said.trim().is_empty() { <button class="copy" aria-label="Copy what it said" onclick={copy}>{ icon("copy", 15) }</button> }
+            </div>
+            if !typed.typed.is_empty() { <pre class="out typed">{ for typed.typed.iter().map(|line| format!("> {line}\n")) }</pre> }
+            { answer(typed, said) }
+        </>
+    }
+}
+
+/// A moment as the terminal has it.
+pub(super) fn seconds(at: SimTime) -> String {
+    format!("{:.1} s", at.0 as f64 / 1e6)
+}
+
+fn answer(typed: &Typed, said: String) -> Html {
+    if let Some((since, pieces)) = &typed.changed {
+        let piece = |(changed, text): &(bool, String)| match changed {
+            true => html! { <mark>{ text }</mark> },
+            false => html! { { text } },
+        };
+        return html! {
+            <>
+                { printed(&said, html! { { for pieces.iter().map(piece) } }) }
+                <p class="since">{ format!("Marked: what has changed since {}.", seconds(*since)) }</p>
+            </>
+        };
+    }
+    match &typed.answer {
+        None if said.is_empty() && typed.typed.is_empty() => html! { <pre class="out q">{ "…" }</pre> },
+        _ if said.trim().is_empty() => Html::default(),
+        None => printed(&said, html! { { said.trim_end() } }),
+        Some(Ok(_)) => printed(&said, html! { { said.trim_end() } }),
+        Some(Err(refusal)) => {
+            let column = refusal.column.map(|column| " ".repeat(column.saturating_sub(1) as usize + 2) + "^");
+            html! { <>{ column.map(|caret| html! { <pre class="caret" aria-hidden="true">{ caret }</pre> }) }{ refused(typed, refusal) }</> }
+        }
+    }
+}
+
+/// Why something was not done: the first line says it, the rest is what a tool adds, such as its options. Help that was asked
+/// for is no refusal, though Kafka's tools end as if it were.
+fn refused(typed: &Typed, refusal: &Refusal) -> Html {
+    let said = plain(refusal);
+    let text = said.trim_end();
+    if refusal.column.is_some() {
+        return html! { <p class="refused">{ text }</p> };
+    }
+    if typed.asks_for_help() {
+        return printed(text, html! { { text } });
+    }
+    let end = text.find('\n').unwrap_or(text.len());
+    printed(text, html! { <><b class="bad">{ &text[..end] }</b>{ &text[end..] }</> })
+}
+
+/// What a tool printed: its columns stand as it set them, and lines that are too long are scrolled to.
+fn printed(text: &str, html: Html) -> Html {
+    let is_wide = text.lines().any(|line| line.chars().count() > NARROW);
+    html! { <pre class="out" tabindex={is_wide.then_some("0")}>{ html }</pre> }
+}

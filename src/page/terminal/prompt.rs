@@ -1,0 +1,225 @@
+//! The line to type in: what its keys do, and how it may go on.
+
+use super::earlier::Earlier;
+use super::{Place, Typing};
+use crate::browser::keep;
+use crate::desk::Desk;
+use gloo::utils::document;
+use terrarium_model::terminal::{Completion, Completions, complete, is_command};
+use web_sys::{Element, HtmlInputElement};
+use yew::prelude::*;
+
+const PLACE: &str = "terrarium-terminal";
+
+/// See the module.
+pub(crate) struct Prompt {
+    pub(super) input: NodeRef,
+    pub(super) scroll: NodeRef,
+    earlier: Earlier,
+    /// How the line may go on.
+    pub(super) offers: Completions,
+    /// Which of those stands in the line, after the Tab key.
+    pub(super) taken: Option<usize>,
+    /// Whether earlier lines are searched for what is typed.
+    pub(super) searches: bool,
+    /// Where the person wants the terminal.
+    place: Option<Place>,
+    /// Whether it is to have the focus once it is there.
+    begins: bool,
+    /// The last line whose refusal was put away.
+    pub(super) read: Option<u32>,
+    /// Whether the terminal is open.
+    is_there: bool,
+}
+
+impl Prompt {
+    /// As earlier visits left it.
+    pub(crate) fn new() -> Self {
+        Self {
+            input: NodeRef::default(),
+            scroll: NodeRef::default(),
+            earlier: Earlier::new(),
+            offers: Completions::default(),
+            taken: None,
+            searches: false,
+            place: keep::get::<String>(PLACE)
+                .and_then(|word| Place::ALL.into_iter().find(|place| place.word() == word)),
+            begins: false,
+            read: None,
+            is_there: false,
+        }
+    }
+
+    /// Where it is in a window of this size.
+    pub(crate) fn place(&self, width: f64, height: f64) -> Place {
+        match self.place {
+            _ if width < 768.0 || height < 560.0 => Place::Full,
+            Some(place) => place,
+            None if width < 1_200.0 => Place::Below,
+            None => Place::Right,
+        }
+    }
+
+    /// Does it.
+    pub(crate) fn update(&mut self, typing: Typing, desk: &Desk) {
+        // After a click on one of the terminal's buttons, typing continues at the prompt.
+        self.begins |= !matches!(typing, Typing::Leave | Typing::Read);
+        match typing {
+            Typing::Begin => {}
+            Typing::Read => self.read = desk.typed().last().map(|typed| typed.id),
+            Typing::Stop => desk.stop_passing(),
+            Typing::Place(place) => {
+                self.place = Some(place);
+                keep::set(PLACE, place.word());
+            }
+            Typing::Clear => desk.clear(),
+            _ => {
+                if let Some(input) = self.input.cast::<HtmlInputElement>() {
+                    self.edit(typing, &input, desk);
+                }
+            }
+        }
+    }
+
+    fn edit(&mut self, typing: Typing, input: &HtmlInputElement, desk: &Desk) {
+        let line = input.value();
+        match typing {
+            Typing::Changed => self.look(&line, desk),
+            Typing::Submit if self.searches => {
+                let found = self.offers.items.get(self.taken.unwrap_or(0)).map(|item| item.text.clone());
+                self.fill(input, &found.unwrap_or(line), desk);
+                self.submit(input, desk);
+            }
+            Typing::Submit => self.submit(input, desk),
+            Typing::Recall(back) => {
+                let other = self.earlier.step(back, &line);
+                self.fill(input, &other, desk);
+                self.offers = Completions::default();
+            }
+            Typing::Next => self.take_next(input, &line, desk),
+            Typing::Take(at) => self.take(at, input, &line, desk),
+            Typing::Search => {
+                if self.searches && !self.offers.items.is_empty() {
+                    self.taken = Some((self.taken.unwrap_or(0) + 1) % self.offers.items.len());
+                } else {
+                    self.searches = true;
+                    self.look(&line, desk);
+                }
+            }
+            Typing::Escape => {
+                self.searches = false;
+                (self.offers, self.taken) = (Completions::default(), None);
+            }
+            Typing::Interrupt if desk.runner().is_some() => desk.command("interrupt"),
+            Typing::Interrupt => self.fill(input, "", desk),
+            Typing::End if desk.reader().is_some() && line.is_empty() => desk.command("input --end"),
+            Typing::Paste(text) => self.paste(&text, input, &line, desk),
+            _ => {}
+        }
+    }
+
+    /// Looks how the line may go on, or which earlier ones hold it.
+    fn look(&mut self, line: &str, desk: &Desk) {
+        self.taken = None;
+        self.offers = if self.searches {
+            let found = self.earlier.search(line).into_iter();
+            Completions { from: 0, items: found.map(|text| Completion { text, about: String::new() }).collect() }
+        } else if desk.reader().is_some() && !is_command(line) {
+            Completions::default()
+        } else {
+            desk.with(|player| complete(line, player.scene(), &desk.vocabulary())).unwrap_or_default()
+        };
+    }
+
+    /// Whether the line may go on, so that the Tab key has something to do.
+    pub(super) fn goes_on(&self) -> bool {
+        !self.offers.items.is_empty()
+    }
+
+    fn fill(&mut self, input: &HtmlInputElement, line: &str, desk: &Desk) {
+        input.set_value(line);
+        self.searches = false;
+        self.look(line, desk);
+    }
+
+    /// Fills in the first way to go on, or the one after that which stands there.
+    fn take_next(&mut self, input: &HtmlInputElement, line: &str, desk: &Desk) {
+        if self.searches || self.offers.items.len() == 1 {
+            return self.take(self.taken.unwrap_or(0), input, line, desk);
+        }
+        let Some(at) = self
+            .offers
+            .items
+            .len()
+            .checked_sub(1)
+            .map(|last| self.taken.map_or(0, |at| if at == last { 0 } else { at + 1 }))
+        else {
+            return;
+        };
+        input.set_value(&format!("{}{}", &line[..self.offers.from], self.offers.items[at].text));
+        self.taken = Some(at);
+    }
+
+    /// Fills in a way to go on, for good.
+    fn take(&mut self, at: usize, input: &HtmlInputElement, line: &str, desk: &Desk) {
+        let Some(item) = self.offers.items.get(at) else { return };
+        let (before, text) = (line.get(..self.offers.from).unwrap_or_default(), &item.text);
+        // A config's value follows without a blank.
+        let end = if self.searches || text.ends_with('=') { "" } else { " " };
+        let whole = format!("{before}{text}{end}");
+        self.fill(input, &whole, desk);
+    }
+
+    fn submit(&mut self, input: &HtmlInputElement, desk: &Desk) {
+        let line = input.value().trim_end().to_owned();
+        input.set_value("");
+        (self.offers, self.taken) = (Completions::default(), None);
+        self.show_end();
+        self.enter(&line, desk);
+    }
+
+    fn enter(&mut self, line: &str, desk: &Desk) {
+        // A tool takes an empty line for a record.
+        if line.trim().is_empty() && desk.reader().is_none() {
+            return;
+        }
+        self.earlier.add(line);
+        desk.type_in(line);
+    }
+
+    /// Several lines are run in turn; the last stays to be looked at where no line end follows it.
+    fn paste(&mut self, text: &str, input: &HtmlInputElement, line: &str, desk: &Desk) {
+        let (from, to) = (input.selection_start(), input.selection_end());
+        let place =
+            |at: Result<Option<u32>, _>| at.ok().flatten().map_or(line.encode_utf16().count(), |at| at as usize);
+        let units: Vec<u16> = line.encode_utf16().collect();
+        let (from, to) = (place(from).min(units.len()), place(to).min(units.len()));
+        let whole = String::from_utf16_lossy(&units[..from]) + text + &String::from_utf16_lossy(&units[to..]);
+        let mut commands = super::commands(&whole);
+        let last = if whole.ends_with('\n') { String::new() } else { commands.pop().unwrap_or_default() };
+        self.show_end();
+        commands.iter().for_each(|command| self.earlier.add(command));
+        desk.paste(commands);
+        self.fill(input, &last, desk);
+    }
+
+    /// Scrolls to the newest output. It stays in sight from there: the style has the list grow upwards.
+    fn show_end(&self) {
+        self.scroll.cast::<Element>().into_iter().for_each(|scroll| scroll.set_scroll_top(0));
+    }
+
+    /// Takes the focus, if it is to have it.
+    pub(crate) fn settle(&mut self) {
+        if let Some(input) = self.input.cast::<HtmlInputElement>().filter(|_| std::mem::take(&mut self.begins)) {
+            // An element that is gone needs no focus.
+            let _ = input.focus();
+        }
+        let is_there = self.scroll.get().is_some();
+        if is_there && !std::mem::replace(&mut self.is_there, is_there) {
+            // Its tab is the last of a list that may be longer than the room for it.
+            let tabs = document().get_element_by_id("tab-terminal").and_then(|tab| tab.parent_element());
+            tabs.into_iter().for_each(|tabs| tabs.set_scroll_left(tabs.scroll_width()));
+        }
+        self.is_there = is_there;
+    }
+}

@@ -1,0 +1,72 @@
+//! A term's card: what it is, how it is now, and the setting behind it.
+
+use super::figure::figure;
+use super::{By, Explain, Open, moment};
+use crate::app::{App, Msg};
+use crate::browser::icons::icon;
+use terrarium_model::playback::Player;
+use terrarium_model::terms::Figure;
+use yew::prelude::*;
+
+/// The card, if one is open.
+pub(crate) fn card(app: &App, ctx: &Context<App>) -> Html {
+    let Some(open) = &app.terms.open else { return Html::default() };
+    let look = |player: &Player| {
+        let moment = moment(player, open.about.as_ref());
+        (open.term.now(&moment), open.term.figure(&moment))
+    };
+    // Where somebody looks for a cause, it may be what a card would show.
+    let hides = app.hides_causes();
+    let (now, picture) = app.desk.with(look).filter(|_| !hides).unwrap_or_default();
+    let close = ctx.link().callback(|_: MouseEvent| Msg::Explain(Explain::Close));
+    let body = html! {
+        <>
+            <svg class="term-line" aria-hidden="true"><path ref={app.terms.line.clone()} /></svg>
+            <div class="card" ref={app.terms.card.clone()} role="dialog" aria-label={open.term.name}>
+                <div class="title">
+                    <h2>{ open.term.name }</h2>
+                    if let Some(short) = open.term.short { <span class="mono">{ short }</span> }
+                    <button class="tbtn" aria-label="Close" onclick={close}>{ icon("x", 16) }</button>
+                </div>
+                { said(app, open, now, picture) }
+            </div>
+        </>
+    };
+    create_portal(body, open.layer.clone())
+}
+
+/// What the card says; it is read out when somebody has asked for it.
+fn said(app: &App, open: &Open, now: Option<String>, picture: Option<Figure>) -> Html {
+    let asked = (open.by == By::Press).then_some("polite");
+    html! {
+        <>
+            <p class="what" aria-live={asked}>{ open.term.text }</p>
+            { for picture.as_ref().map(figure) }
+            if !app.hides_causes() {
+                <p class="now"><b>{ "Now" }</b>{ now.unwrap_or_else(|| "There is none in this cluster.".into()) }</p>
+            }
+            { setting(app, open) }
+        </>
+    }
+}
+
+fn setting(app: &App, open: &Open) -> Html {
+    let Some((_, name)) = open.term.setting else {
+        return html! { <div class="setting"><p>{ open.term.effect }</p></div> };
+    };
+    if app.hides_causes() {
+        return html! { <div class="setting"><code>{ name }</code></div> };
+    }
+    let known = open.owner.as_ref().and_then(|owner| app.desk.setting(owner, name));
+    let (value, effect) = match &known {
+        None => ("…".to_owned(), open.term.effect(None)),
+        Some(None) => ("not set".to_owned(), open.term.effect(None)),
+        Some(Some(value)) => (value.to_string(), open.term.effect(Some(value))),
+    };
+    html! {
+        <div class="setting">
+            <code>{ name }</code><b class="mono">{ value }</b>
+            <p>{ effect.unwrap_or_else(|| "…".into()) }</p>
+        </div>
+    }
+}

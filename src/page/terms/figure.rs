@@ -1,0 +1,194 @@
+//! The pictures on the cards, with the marks of the stage.
+
+use std::f64::consts::TAU;
+use terrarium_model::scene::{Shape, Token};
+use terrarium_model::terms::{Beat, Copy as ReplicaMark, Figure, Flag, Share, Tape, Tapes};
+use yew::prelude::*;
+
+/// The picture's width; its height depends on what is in it.
+const WIDTH: f64 = 316.0;
+
+/// How high a log is, and how far from the next.
+const HIGH: f64 = 20.0;
+
+const STEP: f64 = 25.0;
+
+/// The same of a log that stands alone.
+const ALONE: f64 = 38.0;
+
+/// Draws a picture.
+pub(super) fn figure(figure: &Figure) -> Html {
+    let (height, drawn) = match figure {
+        Figure::Tapes(all) => tapes(all),
+        Figure::InSync(all) => (50.0, all.iter().enumerate().map(replica).collect()),
+        Figure::Group(all) => (all.len() as f64 * 28.0 + 2.0, all.iter().enumerate().map(share).collect()),
+        Figure::Heartbeats(all) => (62.0, all.iter().enumerate().map(beat).collect()),
+    };
+    html! { <svg class="picture" viewBox={format!("0 0 {WIDTH} {height}")} aria-hidden="true">{ drawn }</svg> }
+}
+
+/// A text of a picture.
+pub(crate) fn text(x: f64, y: f64, class: &'static str, said: impl ToString) -> Html {
+    html! { <text x={px(x)} y={px(y)} {class}>{ said.to_string() }</text> }
+}
+
+/// A length or a place in a picture.
+pub(crate) fn px(value: f64) -> String {
+    format!("{value:.1}")
+}
+
+fn line(class: &'static str, path: String) -> Html {
+    html! { <path {class} d={path} /> }
+}
+
+fn tapes(all: &Tapes) -> (f64, Html) {
+    let alone = all.tapes.len() == 1;
+    let left = if alone { 4.0 } else { 30.0 };
+    let cell = ((WIDTH - left - 8.0) / all.room as f64).min(40.0);
+    let high = if alone { ALONE } else { HIGH };
+    let x = |tape: &Tape, offset: i64| left + (offset - tape.first).clamp(0, all.room) as f64 * cell;
+    let mut out = Vec::new();
+    for (n, tape) in all.tapes.iter().enumerate() {
+        let y = 6.0 + n as f64 * STEP;
+        out.push(text(0.0, y + 14.5, "label", &tape.label));
+        out.extend(tape.cells.iter().map(|record| self::cell(tape, record, (x(tape, record.offset), y, cell, high))));
+        let (from, to) = (x(tape, tape.first), x(tape, tape.end));
+        let class = if tape.leads { "edge leads" } else { "edge" };
+        out.push(line(class, format!("M{from:.1} {y}H{to:.1}V{:.1}H{from:.1}", y + high)));
+        for pair in tape.cells.windows(2).filter(|pair| pair[0].epoch != pair[1].epoch) {
+            let at = x(tape, pair[1].offset);
+            out.push(line("epoch", format!("M{at:.1} {:.1}V{:.1}", y - 4.0, y + high + 4.0)));
+        }
+    }
+    let mut height = 12.0 + (all.tapes.len() as f64 - 1.0) * STEP + high;
+    if let (true, Some(leader)) = (all.water, all.tapes.first()) {
+        let at = x(leader, leader.water);
+        out.push(line("water", format!("M{at:.1} 1V{:.1}", height - 1.0)));
+    }
+    if let (Some(flag), Some(tape)) = (&all.flag, all.tapes.first()) {
+        out.push(reads(flag, (x(tape, flag.at), x(tape, tape.water)), height));
+        height += 20.0;
+    }
+    (height, out.into_iter().collect())
+}
+
+/// Where somebody goes on reading, and how much is left.
+fn reads(flag: &Flag, (at, end): (f64, f64), y: f64) -> Html {
+    let left = format!("{} reads {} from {}: {} left", flag.name, flag.tp, flag.at, flag.left);
+    let x = at.min(WIDTH - left.len() as f64 * 6.4).max(0.0);
+    html! {
+        <>
+            { line("reads", format!("M{at:.1} {:.1}V{:.1}M{at:.1} {:.1}H{end:.1}", y - 6.0, y + 3.0, y)) }
+            { text(x, y + 15.0, "reader", left) }
+        </>
+    }
+}
+
+fn cell(tape: &Tape, record: &terrarium_model::scene::Cell, (x, y, w, h): (f64, f64, f64, f64)) -> Html {
+    let committed = record.offset < tape.water;
+    let token = Token::of(record.key.as_deref());
+    let numbered = h > HIGH;
+    let middle = if numbered { y + 13.0 } else { y + h / 2.0 };
+    let class = classes!("token", format!("k{}", token.0), (!committed).then_some("open"));
+    html! {
+        <>
+            <rect class={if committed { "cell" } else { "cell open" }} x={px(x)} y={px(y)} width={px(w)} height={px(h)} />
+            <path {class} d={shape(token.shape(), x + w / 2.0, middle, if numbered { 5.5 } else { 4.6 })} />
+            if numbered { { text(x + w / 2.0, y + h - 6.0, "offset", record.offset) } }
+        </>
+    }
+}
+
+/// A key's shape around a point.
+pub(crate) fn shape(shape: Shape, x: f64, y: f64, r: f64) -> String {
+    let polygon = |points: &[(f64, f64)]| {
+        let points: Vec<String> =
+            points.iter().map(|(dx, dy)| format!("{:.1} {:.1}", x + dx * r, y + dy * r)).collect();
+        format!("M{}Z", points.join("L"))
+    };
+    let arm = 0.36;
+    match shape {
+        Shape::Circle => format!("M{:.1} {y:.1}a{r} {r} 0 1 0 {} 0a{r} {r} 0 1 0 -{} 0Z", x - r, 2.0 * r, 2.0 * r),
+        Shape::Square => polygon(&[(-0.88, -0.88), (0.88, -0.88), (0.88, 0.88), (-0.88, 0.88)]),
+        Shape::Triangle => polygon(&[(0.0, -1.08), (1.05, 0.85), (-1.05, 0.85)]),
+        Shape::Diamond => polygon(&[(0.0, -1.2), (1.2, 0.0), (0.0, 1.2), (-1.2, 0.0)]),
+        Shape::BowTie => polygon(&[(-1.1, -0.9), (0.0, -0.3), (1.1, -0.9), (1.1, 0.9), (0.0, 0.3), (-1.1, 0.9)]),
+        Shape::Plus => polygon(&[
+            (-arm, -1.1),
+            (arm, -1.1),
+            (arm, -arm),
+            (1.1, -arm),
+            (1.1, arm),
+            (arm, arm),
+            (arm, 1.1),
+            (-arm, 1.1),
+            (-arm, arm),
+            (-1.1, arm),
+            (-1.1, -arm),
+            (-arm, -arm),
+        ]),
+        Shape::Bar => polygon(&[(-1.0, -0.4), (1.0, -0.4), (1.0, 0.4), (-1.0, 0.4)]),
+    }
+}
+
+fn replica((n, it): (usize, &ReplicaMark)) -> Html {
+    let x = 2.0 + n as f64 * 52.0;
+    let (class, word) = match (it.is_up, it.in_sync) {
+        (_, true) => ("pip in", "in sync"),
+        (true, false) => ("pip out", "behind"),
+        (false, false) => ("pip gone", "down"),
+    };
+    html! {
+        <>
+            <rect {class} x={px(x + 9.0)} y="3" width="26" height="24" rx="4.5" />
+            { text(x + 22.0, 19.5, if it.in_sync { "number on" } else { "number" }, it.broker) }
+            if it.leads { { line("edge leads", format!("M{:.1} 31H{:.1}", x + 9.0, x + 35.0)) } }
+            { text(x + 22.0, 45.0, "word", if it.leads { "leads" } else { word }) }
+        </>
+    }
+}
+
+fn share((n, member): (usize, &Share)) -> Html {
+    let y = 3.0 + n as f64 * 28.0;
+    let chip = |(n, partition): (usize, &i32)| {
+        let x = 150.0 + n as f64 * 27.0;
+        html! {
+            <>
+                <rect class={format!("chip p{}", partition.rem_euclid(8))} x={px(x)} y={px(y + 3.0)} width="24" height="17" rx="3" />
+                { text(x + 12.0, y + 16.0, "number on", format!("P{partition}")) }
+            </>
+        }
+    };
+    html! {
+        <>
+            <rect class="member" x="1" y={px(y)} width="136" height="23" rx="4" />
+            { text(10.0, y + 16.0, "label", &member.name) }
+            { for member.partitions.iter().enumerate().map(chip) }
+            if member.partitions.is_empty() { { text(150.0, y + 16.0, "quiet", "no partitions") } }
+        </>
+    }
+}
+
+fn beat((n, it): (usize, &Beat)) -> Html {
+    let (x, y, r) = (38.0 + n as f64 * 78.0, 22.0, 16.0);
+    let ring = it.silent.map(|part| {
+        let angle = part.clamp(0.02, 0.98) * TAU;
+        let (to_x, to_y) = (x + r * libm::sin(angle), y - r * libm::cos(angle));
+        let large = u8::from(part > 0.5);
+        line("late", format!("M{x:.1} {:.1}A{r} {r} 0 {large} 1 {to_x:.1} {to_y:.1}", y - r))
+    });
+    let (class, word) = match (it.out, it.silent) {
+        (Some(word), _) => ("pulse gone", word),
+        (_, Some(_)) => ("pulse late", "silent"),
+        _ => ("pulse", "alive"),
+    };
+    let path = if it.out.is_some() { "h5m4 0h5m4 0h4" } else { "h5l3-7 5 13 3-6h6" };
+    html! {
+        <>
+            <circle class="ring" cx={px(x)} cy={px(y)} r={px(r)} />
+            { for ring }
+            { line(class, format!("M{:.1} {:.1}{path}", x - 11.0, y + 0.5)) }
+            { text(x, 56.0, "word", format!("{} {word}", it.broker)) }
+        </>
+    }
+}

@@ -1,0 +1,99 @@
+//! Branches in the worker: what-ifs, and two histories side by side.
+
+use super::Worker;
+use crate::computing::SLICE_MS;
+use gloo::timers::callback::Timeout;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use terrarium_model::compare::{BranchEdit, PairNews, PairWish, Sides, WhatIf};
+use terrarium_model::link::ToPage;
+use terrarium_model::playback::Goal;
+use terrarium_watch::compare::Pair;
+use terrarium_watch::lesson::Lesson;
+
+/// What is compared.
+#[derive(Default)]
+pub(super) struct Pairing {
+    /// The lesson that is taken, with its seed.
+    pub(super) lesson: RefCell<Option<(Lesson, u64)>>,
+    pair: RefCell<Option<Pair>>,
+    prepares: Cell<bool>,
+}
+
+impl Worker {
+    /// Tells which branches there are.
+    pub(super) fn tell_branches(&self) {
+        if let Some(run) = self.run.borrow().as_ref() {
+            self.tell(&ToPage::Branches(run.branches.list()));
+        }
+    }
+
+    /// Begins to compute a what-if.
+    pub(super) fn what_if(self: Rc<Self>, what: &WhatIf) {
+        self.finish_seeking();
+        self.run.borrow_mut().iter_mut().for_each(|run| run.branches.what_if(what));
+        self.seek(Goal::WhatIf);
+    }
+
+    /// Renames or removes a branch.
+    pub(super) fn edit_branch(&self, edit: &BranchEdit) {
+        self.finish_seeking();
+        if let Some(run) = self.run.borrow_mut().as_mut() {
+            run.branches.edit(edit);
+            self.tell(&ToPage::Undoable(run.undoable()));
+        }
+        self.tell_branches();
+    }
+
+    /// Does what the page asks of two histories side by side.
+    pub(super) fn pair(self: Rc<Self>, wish: PairWish) {
+        match wish {
+            PairWish::Open(sides) => {
+                let pair = self.pair_of(sides).map_err(|why| self.tell_pair(PairNews::Refused(why)));
+                self.pairing.pair.replace(pair.ok());
+                self.pairing.prepares.set(true);
+                self.prepare_pair();
+            }
+            // It was meant for the pair before this one.
+            PairWish::Advance(_) | PairWish::Seek(_) if self.pairing.prepares.get() => {}
+            PairWish::Advance(to) | PairWish::Seek(to) => {
+                if let Some(pair) = self.pairing.pair.borrow_mut().as_mut() {
+                    self.tell_pair(pair.go(to, wish == PairWish::Seek(to)));
+                }
+            }
+            PairWish::Close => drop(self.pairing.pair.take()),
+        }
+    }
+
+    fn pair_of(&self, sides: Sides) -> Result<Pair, String> {
+        self.finish_seeking();
+        match (sides, &*self.pairing.lesson.borrow()) {
+            (Sides::Bet(option), Some((lesson, seed))) => lesson.beside(option, *seed),
+            (Sides::Bet(_), None) => Err("No lesson is open.".into()),
+            (Sides::Modes, _) => {
+                Pair::of_modes(self.run.borrow().as_ref().ok_or("No session is open.")?.branches.open())
+            }
+            (Sides::Branches(ids), _) => {
+                let pair = self.run.borrow().as_ref().and_then(|run| Pair::of_branches(&run.branches, ids));
+                pair.ok_or_else(|| "This session does not have these two branches.".into())
+            }
+        }
+    }
+
+    fn prepare_pair(self: Rc<Self>) {
+        let begun = self.clock_ms();
+        while self.clock_ms() - begun < SLICE_MS {
+            let mut pair = self.pairing.pair.borrow_mut();
+            let Some(pair) = pair.as_mut().filter(|_| self.pairing.prepares.get()) else { return };
+            if let Some(opened) = pair.prepare() {
+                self.pairing.prepares.set(false);
+                return self.tell_pair(opened);
+            }
+        }
+        Timeout::new(0, move || self.prepare_pair()).forget();
+    }
+
+    fn tell_pair(&self, news: PairNews) {
+        self.tell(&ToPage::Pair(Box::new(news)));
+    }
+}

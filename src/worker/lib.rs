@@ -1,0 +1,211 @@
+//! The worker: owns the session and computes it; answers the page.
+//!
+//! It computes in slices of a few milliseconds, so that a message of the page never waits long, saves by itself every
+//! few seconds, and runs outside a worker (under Node) only what is exported.
+
+mod branches;
+mod computing;
+mod exploring;
+mod journal;
+mod lock;
+mod making;
+mod opening;
+mod programs;
+mod run;
+mod saves;
+mod saving;
+mod sharing;
+mod storage;
+mod typing;
+
+use crate::session::{Observation, Rebalancing, Session, Trial};
+use computing::Task;
+use journal::Journal;
+use run::Run;
+use saving::Saver;
+use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
+use std::rc::Rc;
+use terrarium_base as base;
+use terrarium_model::link::{ToPage, ToWorker, decode, encode};
+use terrarium_sim::{explore, script, session, sim};
+use terrarium_watch::history::Judging;
+use terrarium_watch::queries::{parse, vocabulary};
+use wasm_bindgen::prelude::*;
+use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
+
+/// A change of a group, and the ways in which it is still to be played.
+type RunningTrial = (Trial, VecDeque<(Rebalancing, Observation)>);
+
+/// What the worker works with.
+struct Worker {
+    scope: DedicatedWorkerGlobalScope,
+    run: RefCell<Option<Run>>,
+    task: RefCell<Option<Task>>,
+    /// The history that is being judged.
+    judging: RefCell<Option<Judging>>,
+    /// The change of a group that is being compared.
+    trial: RefCell<Option<RunningTrial>>,
+    /// The copy in which who takes a lesson looks around before the bet.
+    aside: RefCell<Option<Session>>,
+    /// Whether the lesson is a troubleshooting case, where only Kafka's tools are allowed before the prediction.
+    is_case: Cell<bool>,
+    saver: RefCell<Option<Rc<Saver>>>,
+    journal: Journal,
+    /// Two histories side by side.
+    pairing: branches::Pairing,
+    /// A lesson that somebody makes.
+    maker: making::Maker,
+    /// What was asked before the session stood; none once it does.
+    early: RefCell<Option<Vec<ToWorker>>>,
+    /// Whether the page wants the explorer to stop.
+    stops_exploring: Cell<bool>,
+    /// Whether the page knows that the script cannot go on.
+    stopped: Cell<bool>,
+}
+
+/// Starts the worker, if this program runs in one.
+pub fn start() {
+    let Some(scope) = scope() else { return };
+    std::panic::set_hook(Box::new(our_fault));
+    let worker = Rc::new(Worker {
+        scope,
+        run: RefCell::new(None),
+        task: RefCell::new(None),
+        judging: RefCell::new(None),
+        trial: RefCell::new(None),
+        aside: RefCell::new(None),
+        is_case: Cell::new(false),
+        saver: RefCell::new(None),
+        journal: Journal::default(),
+        pairing: branches::Pairing::default(),
+        maker: making::Maker::default(),
+        early: RefCell::new(Some(Vec::new())),
+        stops_exploring: Cell::new(false),
+        stopped: Cell::new(false),
+    });
+    let listener = {
+        let worker = worker.clone();
+        Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
+            let bytes = js_sys::Uint8Array::new(&event.data()).to_vec();
+            match decode(&bytes) {
+                Some(message) => worker.clone().handle(message),
+                None => worker.tell(&ToPage::Failed { message: "The worker does not understand the page.".into() }),
+            }
+        })
+    };
+    worker.scope.set_onmessage(Some(listener.as_ref().unchecked_ref()));
+    // Listens as long as the worker lives.
+    listener.forget();
+    worker.tell(&ToPage::Vocabulary(Box::new(vocabulary().clone())));
+    worker.tell(&ToPage::Ready);
+}
+
+fn scope() -> Option<DedicatedWorkerGlobalScope> {
+    js_sys::global().dyn_into().ok()
+}
+
+/// The folder of its host in which the page lies, as a path: the page names its worker after it.
+fn folder() -> String {
+    js_sys::Reflect::get(&js_sys::global(), &"name".into()).ok().and_then(|it| it.as_string()).unwrap_or_default()
+}
+
+fn post(scope: &DedicatedWorkerGlobalScope, message: &ToPage) {
+    let bytes = js_sys::Uint8Array::from(encode(message).as_slice());
+    let handed_over = js_sys::Array::of1(&bytes.buffer());
+    // Refused only for what cannot be handed over; this can.
+    let _ = scope.post_message_with_transfer(&bytes, &handed_over);
+}
+
+/// A panic is a fault of ours: the page says so, and what was saved last is still there.
+fn our_fault(panic: &std::panic::PanicHookInfo<'_>) {
+    let place = panic.location().map(|place| format!(" ({place})")).unwrap_or_default();
+    let what = panic.payload_as_str().unwrap_or("an internal check failed");
+    let message = format!("A fault of our own stopped the world: {what}{place}. What was saved last is still there.");
+    if let Some(scope) = scope() {
+        post(&scope, &ToPage::Failed { message });
+    }
+}
+
+impl Worker {
+    /// Tells the page.
+    fn tell(&self, message: &ToPage) {
+        post(&self.scope, message);
+    }
+
+    fn handle(self: Rc<Self>, message: ToWorker) {
+        let begins =
+            message.opens() || matches!(message, ToWorker::Journal { .. } | ToWorker::Ping | ToWorker::Parse(_));
+        if let (false, Some(early)) = (begins, self.early.borrow_mut().as_mut()) {
+            return early.push(message);
+        }
+        let act = message.act();
+        self.clone().answer_to(message);
+        if let Some(act) = act {
+            self.count_entry(&act);
+            self.save_soon();
+        }
+    }
+
+    fn answer_to(self: Rc<Self>, message: ToWorker) {
+        match message {
+            ToWorker::Journal { last, left } => {
+                self.journal.last.set(last);
+                self.journal.left.replace(left);
+            }
+            ToWorker::Open { script, seed, alone } => {
+                wasm_bindgen_futures::spawn_local(self.open(script, seed, alone));
+            }
+            ToWorker::Teach { id, seed, still, text } => self.teach(&id, seed, still, text),
+            ToWorker::Record => self.record(),
+            ToWorker::Make { text, at_end } => self.make(text, at_end),
+            ToWorker::CheckLesson { text } => self.check_lesson(text),
+            ToWorker::Search { text } => self.search(&text),
+            ToWorker::LookAround { id, line } => self.look_around(id, &line),
+            ToWorker::Restart { script, seed } => self.restart(&script, seed),
+            ToWorker::ScriptOutput => self.tell_script_output(),
+            ToWorker::Advance { to } => self.begin(Task::Advance(to)),
+            ToWorker::Find { within } => self.begin(Task::Find(within)),
+            ToWorker::Step => self.begin(Task::Step),
+            ToWorker::Seek { goal } => self.seek(goal),
+            ToWorker::Command { id, line, anew } => self.command(id, &line, anew),
+            ToWorker::WhatIf(what) => self.what_if(&what),
+            ToWorker::EditBranch(edit) => self.edit_branch(&edit),
+            ToWorker::Pair(wish) => self.pair(wish),
+            ToWorker::Save { id } => wasm_bindgen_futures::spawn_local(self.save(Some(id))),
+            ToWorker::Dissect { id } => {
+                let dissection = self.run.borrow().as_ref().and_then(|run| run.dissect(id));
+                self.tell(&ToPage::Dissected(dissection.map(Box::new)));
+            }
+            ToWorker::Browse(query) => {
+                let records = self.run.borrow().as_ref().map(|run| run.browse(&query));
+                self.tell(&ToPage::Records(Box::new(records.unwrap_or_default())));
+            }
+            ToWorker::Allow { id, source } => wasm_bindgen_futures::spawn_local(self.allow(id, source)),
+            ToWorker::Parse(request) => self.tell(&ToPage::Parsed(parse(&request))),
+            ToWorker::Ping => self.tell(&ToPage::Alive),
+            ToWorker::Ask(question) => {
+                if let Some(answer) = self.run.borrow().as_ref().map(|run| run.answer(&question)) {
+                    self.tell(&ToPage::Told(Box::new(answer)));
+                }
+            }
+            ToWorker::Judge => self.judge(),
+            ToWorker::Compare(trial) => self.run_trial(trial),
+            ToWorker::Break { id, line } => self.change_breakpoints(id, &line),
+            ToWorker::SetUp => self.tell_set_up(),
+            ToWorker::Explore { set_up, never, options } => self.explore(&set_up, &never, options),
+            ToWorker::StopExploring => self.stops_exploring.set(true),
+            ToWorker::Saves => wasm_bindgen_futures::spawn_local(self.kept(None)),
+            ToWorker::Keep { title } => wasm_bindgen_futures::spawn_local(self.keep(title)),
+            ToWorker::OpenKept { key } => wasm_bindgen_futures::spawn_local(self.open_kept(key)),
+            ToWorker::Rename { key, title } => wasm_bindgen_futures::spawn_local(self.rename(key, title)),
+            ToWorker::Remove { key } => wasm_bindgen_futures::spawn_local(self.remove(key)),
+            ToWorker::Import { bytes } => wasm_bindgen_futures::spawn_local(self.import(bytes)),
+            ToWorker::ExportCurrent => self.export_current(),
+            ToWorker::ExportAs(format) => self.export_as(format),
+            ToWorker::Share => self.share(),
+            ToWorker::Follow { link } => wasm_bindgen_futures::spawn_local(self.follow(link)),
+            ToWorker::Export { key } => wasm_bindgen_futures::spawn_local(self.export(key)),
+        }
+    }
+}

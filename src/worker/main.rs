@@ -1,0 +1,34 @@
+//! The engine's wasm file. In a worker it runs sessions for the page. Under Node.js it's a library that runs scripts.
+
+use terrarium_base::SimTime;
+use terrarium_sim::script::{Runner, Script};
+use wasm_bindgen::prelude::*;
+
+#[cfg(target_family = "wasm")]
+#[global_allocator]
+static ALLOCATOR: talc::wasm::WasmDynamicTalc = talc::wasm::new_wasm_dynamic_allocator();
+
+/// Turns between two times that the trace is dropped, as in `terrarium run`.
+const SLICE: u64 = 128;
+
+/// Runs a script with a seed and gives the trace hash in 16 hexadecimal digits.
+///
+/// # Errors
+/// What is wrong with the script, and where.
+#[wasm_bindgen]
+pub fn run_script(text: &str, seed: u64) -> Result<String, JsError> {
+    let mut runner = Runner::new(Script::parse(text)?, seed);
+    let mut turns: u64 = 0;
+    while !runner.is_done() {
+        if turns.is_multiple_of(SLICE) {
+            runner.world_mut().take_trace();
+        }
+        runner.turn(SimTime(u64::MAX));
+        turns += 1;
+    }
+    Ok(format!("{:016x}", runner.world().trace_hash()))
+}
+
+fn main() {
+    terrarium_worker::start();
+}

@@ -1,0 +1,120 @@
+//! What the worker does for a lesson that is being written. What takes long goes on in slices, until something else is asked.
+
+use super::Worker;
+use crate::run::Run;
+use gloo::timers::callback::Timeout;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use terrarium_model::lesson::{Draft, Made, SEEDS};
+use terrarium_model::link::ToPage;
+use terrarium_model::playback::Goal;
+use terrarium_watch::lesson::{Checking, Lesson, Making, Search, lesson_of};
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Maker {
+    /// The run of the lesson as it was asked about last.
+    making: RefCell<Option<Making>>,
+    /// How often something was begun: what was begun before is over.
+    turn: Cell<u32>,
+}
+
+impl Worker {
+    /// Makes a lesson of the session, with all that is still to be written left open.
+    pub(super) fn record(&self) {
+        let lesson = self.run.borrow().as_ref().map(|run| lesson_of(run.whole(), None));
+        lesson.into_iter().for_each(|lesson| self.tell(&ToPage::Recorded(lesson)));
+    }
+
+    /// Makes files of the session, to take home.
+    pub(super) fn export_as(&self, format: terrarium_model::link::Format) {
+        let files = self.run.borrow().as_ref().map(|run| terrarium_watch::export::export(run.whole(), format));
+        files.into_iter().for_each(|files| self.tell(&ToPage::ExportedAs(format, files)));
+    }
+
+    /// Runs a lesson that somebody writes, if its script has changed, and tells what is still missing.
+    pub(super) fn make(self: Rc<Self>, text: String, at_end: bool) {
+        self.early.take();
+        let is_same = self.maker.making.borrow().as_ref().is_some_and(|making| making.is_of(&text));
+        let mut fresh = None;
+        if !is_same {
+            match Making::run(&text) {
+                Ok((making, watched)) => {
+                    self.maker.making.replace(Some(making));
+                    fresh = Some(Run::of(watched));
+                }
+                Err(wrong) => {
+                    return self.tell(&ToPage::Made(Box::new(Made { wrong: vec![wrong], ..Made::default() })));
+                }
+            }
+        }
+        let is_told = self.tell_made(&text, |told| {
+            let Some(mut run) = fresh.take() else { return };
+            self.hold();
+            run.go(Goal::Time(if at_end { told.end } else { told.bet }));
+            self.show(run, true);
+        });
+        if !is_told && !is_same {
+            self.maker.making.take();
+        }
+        self.slices(move |worker| {
+            let is_more = worker.maker.making.borrow_mut().as_mut().is_some_and(Making::run_more);
+            if is_more {
+                worker.tell_made(&text, |_| {});
+            }
+            is_more
+        });
+    }
+
+    /// Tells what there is to know of a text, and then `show`s it; whether it can be told.
+    fn tell_made(&self, text: &str, show: impl FnOnce(&terrarium_model::lesson::Moments)) -> bool {
+        let looked = self.maker.making.borrow().as_ref().map(|making| making.look(text));
+        let Some((made, told)) = looked else { return false };
+        let moments = told.as_ref().map(|told| told.moments.clone());
+        told.into_iter().for_each(|told| self.tell(&ToPage::Lesson(Box::new(told))));
+        if let Some(moments) = &moments {
+            show(moments);
+        }
+        self.tell(&ToPage::Made(Box::new(made)));
+        moments.is_some()
+    }
+
+    /// Checks a lesson on all seeds.
+    pub(super) fn check_lesson(self: Rc<Self>, text: String) {
+        let mut checking = Checking::new(&text, SEEDS);
+        self.slices(move |worker| {
+            let goes_on = checking.go_on();
+            let wrong =
+                if goes_on { Vec::new() } else { Draft::read(&text).found(std::mem::take(&mut checking.found)) };
+            worker.tell(&ToPage::Checked { done: checking.done, of: SEEDS, over: !goes_on, wrong });
+            goes_on
+        });
+    }
+
+    /// Searches for changes with which other options would be right.
+    pub(super) fn search(self: Rc<Self>, text: &str) {
+        let Ok(lesson) = Lesson::parse(&Draft::read(text).filled().text()) else { return };
+        let mut search = Search::new(lesson);
+        self.slices(move |worker| {
+            let goes_on = search.go_on();
+            worker.tell(&ToPage::Searched { permille: search.permille(), over: !goes_on, found: search.found.clone() });
+            goes_on
+        });
+    }
+
+    /// Does one slice after the other, as long as `slice` says that there is another one, and nothing else has begun.
+    fn slices(self: Rc<Self>, slice: impl FnMut(&Rc<Self>) -> bool + 'static) {
+        let turn = self.maker.turn.get() + 1;
+        self.maker.turn.set(turn);
+        self.slice_of(turn, slice);
+    }
+
+    fn slice_of(self: Rc<Self>, turn: u32, mut slice: impl FnMut(&Rc<Self>) -> bool + 'static) {
+        let next = move || {
+            if self.maker.turn.get() == turn && slice(&self) {
+                self.slice_of(turn, slice);
+            }
+        };
+        Timeout::new(0, next).forget();
+    }
+}

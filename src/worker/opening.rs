@@ -1,0 +1,246 @@
+//! Beginning: with the saved session, or again.
+
+use super::{Worker, folder};
+use crate::explore::Case;
+use crate::lock;
+use crate::run::{Loaded, Loading, Run, said_text};
+use crate::saving::{Aside, Saver};
+use crate::script::{Output, Said};
+use crate::session::describe;
+use crate::storage::Storage;
+use gloo::timers::future::TimeoutFuture;
+use std::rc::Rc;
+use terrarium_model::lesson::case_seed;
+use terrarium_model::lesson::{Draft, Told};
+use terrarium_model::link::LessonDetails;
+use terrarium_model::link::{Notice, SaveStatus, ToPage};
+use terrarium_model::playback::Goal;
+use terrarium_model::save::{CURRENT, Current, Mark, Memory, Shelf, StoreError, when_begun};
+use terrarium_watch::lesson::{Begun, Lesson};
+
+/// How many turns of a saved session are replayed before the worker listens again.
+const REPLAY_TURNS: u64 = 4_000;
+
+impl Worker {
+    /// Begins with the saved session if there is one that can be read, else with a new one. `alone`: with a new one in any
+    /// case, and what the browser stores stays as it is.
+    pub(super) async fn open(self: Rc<Self>, script: String, seed: Option<u64>, alone: bool) {
+        let saver = Rc::new(if alone { in_memory() } else { self.storage().await });
+        let saved = self.resume(&saver).await;
+        self.saver.replace(Some(saver.clone()));
+        match saved {
+            Some((run, mark)) => {
+                self.journal.session.set(mark.session);
+                self.show(run, false);
+                // What the page asks from now on belongs to this session.
+                let status = saver.status();
+                self.tell(&ToPage::Saved { id: None, status, mark: (status == SaveStatus::Saved).then_some(mark) });
+                if !saver.writes() {
+                    self.tell_difference(&saver);
+                }
+            }
+            None => self.restart(&script, seed),
+        }
+        self.save_soon();
+        self.clone().keep_saving();
+        for message in self.early.take().into_iter().flatten() {
+            self.clone().handle(message);
+        }
+    }
+
+    /// Begins again: a story where something first happens. A session that somebody would miss is kept beside the new one.
+    pub(super) fn restart(self: &Rc<Self>, script: &str, seed: Option<u64>) {
+        self.hold();
+        match Run::start(script, seed.unwrap_or_else(fresh_seed)) {
+            Ok(mut run) => {
+                if let (Some(save), Some(saver)) = (self.own(), self.saver.borrow().as_ref()) {
+                    saver.change_too(when_begun(save));
+                }
+                run.beginning().into_iter().for_each(|at| run.go(Goal::Time(at)));
+                self.journal.session.set(self.new_mark().session);
+                self.show(run, false);
+                self.save_soon();
+            }
+            Err(error) if self.run.borrow().is_some() => {
+                self.tell(&ToPage::Notice(Notice::ScriptStopped { reason: error.to_string() }));
+            }
+            Err(error) => self.tell(&ToPage::Failed { message: format!("The scenario is wrong at {error}") }),
+        }
+    }
+
+    /// Reports what the script printed and how it ended.
+    pub(super) fn tell_script_output(&self) {
+        let run = self.run.borrow();
+        let Some(session) = run.as_ref().map(Run::whole) else { return };
+        let outputs = || session.outputs().iter();
+        let line = |output: &Output| (output.time, output.text.to_string(), said_text(&output.said));
+        self.tell(&ToPage::ScriptOutput(outputs().map(line).collect()));
+        if session.stopped().is_some() {
+            // This reports the line at which it stopped.
+            return self.answer(Vec::new(), false);
+        }
+        let failed = outputs().filter(|output| matches!(output.said, Said::Failed(_))).map(|output| output.at.line);
+        self.tell(&ToPage::Notice(Notice::ScriptRan { seed: session.seed(), failed: failed.collect() }));
+    }
+
+    /// Begins a lesson: its run is made once to its end, and shown from where its set-up begins. Nothing of it is stored.
+    pub(super) fn teach(self: Rc<Self>, id: &str, seed: u64, still: bool, text: Option<String>) {
+        self.hold();
+        let case = case_seed(id).map(Case::new);
+        self.is_case.set(case.is_some());
+        // Filling in a draft lets an author preview a lesson that isn't finished.
+        let written = || Some(Lesson::named(&Draft::read(&text?).filled().text(), seed));
+        let lesson = match case.as_ref().map(|case| Lesson::parse(&case.lesson())).or_else(written) {
+            Some(Ok(lesson)) => lesson,
+            Some(Err(error)) => {
+                return self.tell(&ToPage::Failed { message: format!("This lesson is wrong at {error}") });
+            }
+            None => return self.tell(&ToPage::Failed { message: format!("There is no lesson {id}.") }),
+        };
+        match lesson.begin(seed) {
+            Ok(Begun { told, watched, at_bet }) => {
+                let mut run = Run::of(watched);
+                self.aside.replace(Some(at_bet));
+                let commands = lesson.deeds().map(str::to_owned).collect();
+                self.tell(&ToPage::LessonDetails(LessonDetails { commands, par: case.map(|case| case.par.len()) }));
+                self.pairing.lesson.replace(Some((lesson, seed)));
+                let goal = Goal::Time(if still { told.moments.bet } else { told.moments.begin });
+                run.go(goal);
+                self.tell(&ToPage::Lesson(Box::new(Told { id: id.to_owned(), ..told })));
+                self.show(run, false);
+            }
+            Err(error) => self.tell(&ToPage::Failed { message: format!("Lesson {id} does not run: {error}") }),
+        }
+        for message in self.early.take().into_iter().flatten() {
+            self.clone().handle(message);
+        }
+    }
+
+    /// Shows a session; `stands`: it does not play by itself.
+    pub(super) fn show(&self, run: Run, stands: bool) {
+        let opened = run.opened(stands);
+        self.stopped.set(false);
+        let undoable = run.undoable();
+        self.run.replace(Some(run));
+        self.tell_branches();
+        self.tell(&ToPage::Opened(Box::new(opened)));
+        self.tell(&ToPage::Undoable(undoable));
+        if self.run.borrow().as_ref().is_some_and(|run| run.tip().is_some()) {
+            // What comes after this moment is known already.
+            self.answer(Vec::new(), false);
+        }
+    }
+
+    /// Shows the page the session as it stands: it was on its way to another.
+    pub(super) fn reopen(&self) {
+        let opened = self.run.borrow().as_ref().map(|run| run.opened(false));
+        if let Some(opened) = opened {
+            self.tell(&ToPage::Opened(Box::new(opened)));
+        }
+    }
+
+    /// What a session is called that has just begun.
+    pub(super) fn new_mark(&self) -> Mark {
+        Mark { session: fresh_number(), up_to: self.journal.last.get() }
+    }
+
+    async fn storage(&self) -> Saver {
+        let folder = folder();
+        match Storage::open(&folder).await {
+            Err(error) => {
+                self.tell(&ToPage::Notice(Notice::NoStorage { reason: error.to_string() }));
+                in_memory()
+            }
+            Ok(storage) => {
+                let writes = lock::take(&folder).await;
+                if !writes {
+                    self.tell(&ToPage::Notice(Notice::OtherTab));
+                }
+                Saver::new(Shelf::new(storage, fresh_number()), writes)
+            }
+        }
+    }
+
+    /// The saved session, replayed, with what was asked of it after it was saved. One that cannot be read is put aside when
+    /// another is saved.
+    async fn resume(&self, saver: &Saver) -> Option<(Run, Mark)> {
+        // On a full disk nothing can be taken over, but it can be read.
+        let old = if saver.writes() && adopt(saver).await.is_err() { shared_session().await } else { None };
+        let stored = match saver.shelf.load().await {
+            Ok(stored) => stored,
+            Err(error) => {
+                // When the store works again, there may be one.
+                saver.put_aside(Aside::Unreadable(error.to_string()));
+                return None;
+            }
+        };
+        let Current { save, mark } = stored.or_else(|| Some(Current { save: old?, mark: None }))?;
+        match self.replay(&save).await {
+            Ok(mut run) => {
+                if let Some(how) = run.difference() {
+                    saver.put_aside(Aside::Differs(how));
+                }
+                let mark = mark.unwrap_or_else(|| self.new_mark());
+                if !self.catch_up(&mut run, mark) {
+                    look_again(&mut run, &save);
+                }
+                Some((run, mark))
+            }
+            Err(reason) => {
+                saver.put_aside(Aside::Unreadable(reason));
+                None
+            }
+        }
+    }
+
+    pub(super) async fn replay(&self, stored: &[u8]) -> Result<Run, String> {
+        let mut loading = Loading::new(stored)?;
+        loop {
+            match loading.go_on(REPLAY_TURNS)? {
+                Loaded::Whole(run) => return Ok(*run),
+                Loaded::Part(permille) => self.tell(&ToPage::Loading { permille }),
+            }
+            TimeoutFuture::new(0).await;
+        }
+    }
+}
+
+/// What saves sessions that last as long as the page.
+fn in_memory() -> Saver {
+    Saver::new(Shelf::new(Storage::Memory(Memory::default()), fresh_number()), true)
+}
+
+/// Goes to the moment that was shown when a session was saved.
+pub(super) fn look_again(run: &mut Run, save: &[u8]) {
+    let shown = describe(save).ok().and_then(|described| described.shown);
+    shown.into_iter().for_each(|at| run.go(Goal::Time(at)));
+}
+
+/// Takes over, once, what earlier versions stored for all pages of this host.
+async fn adopt(saver: &Saver) -> Result<(), StoreError> {
+    if matches!(saver.shelf.store(), Storage::Browser(_)) && saver.shelf.may_adopt().await? {
+        saver.shelf.adopt(Storage::shared().await?).await?;
+    }
+    Ok(())
+}
+
+/// The session that was current in the store of earlier versions.
+async fn shared_session() -> Option<Vec<u8>> {
+    let shared = Storage::shared().await.ok()?;
+    shared.into_iter().find(|(key, _)| key == CURRENT).map(|(_, save)| save)
+}
+
+/// The seed of a new session: 32 bits are plenty, and short enough to be written on a board.
+pub(super) fn fresh_seed() -> u64 {
+    fresh_number() >> 32
+}
+
+/// A number that nobody else has: the seed and the name of a session, the name of a tab. Nothing else is drawn from the
+/// machine's entropy.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "what makes a new session a new one is the one use of the machine's entropy"
+)]
+fn fresh_number() -> u64 {
+    getrandom::u64().unwrap_or(1 << 32)
+}

@@ -1,0 +1,268 @@
+//! The save store in the browser: IndexedDB, or memory where the browser refuses it.
+
+use crate::base::Sort;
+use idb::event::DatabaseEvent;
+use idb::event::Event as _;
+use idb::{
+    Database, Error, Factory, ObjectStore, ObjectStoreParams, Query, Request as _, Transaction, TransactionMode,
+};
+use js_sys::Uint8Array;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use terrarium_model::save::{Change, Condition, Memory, Store, StoreError, free_name};
+use wasm_bindgen::{JsCast, JsValue};
+
+/// The database that all pages of a host shared in earlier versions.
+const SHARED: &str = "terrarium";
+
+const SAVES: &str = "saves";
+
+/// Where the worker keeps saves.
+pub(super) enum Storage {
+    /// In the browser's database.
+    Browser(Connection),
+    /// In memory.
+    Memory(Memory),
+}
+
+/// A connection to the browser's database. The browser may close it, as Safari does to tabs in the background, and then it
+/// is opened again.
+pub(super) struct Connection {
+    name: String,
+    open: RefCell<Option<Database>>,
+    closed: Rc<Cell<bool>>,
+}
+
+impl Storage {
+    /// Opens the browser's database of the page in this folder of its host.
+    ///
+    /// An error means that there is none to be had. One that cannot be opened now, as on a full disk, may be later.
+    pub(super) async fn open(folder: &str) -> Result<Self, StoreError> {
+        Factory::new().map_err(refused)?;
+        let connection =
+            Connection { name: format!("{SHARED} {folder}"), open: RefCell::default(), closed: Rc::default() };
+        match connection.begin(TransactionMode::ReadOnly).await {
+            Err(error) if is_final(&error) => Err(refused(error)),
+            Ok(_) | Err(_) => Ok(Self::Browser(connection)),
+        }
+    }
+
+    /// What lies in the database that all pages of a host shared in earlier versions. It stays there.
+    pub(super) async fn shared() -> Result<Vec<(String, Vec<u8>)>, StoreError> {
+        read_shared().await.map_err(refused)
+    }
+}
+
+impl Connection {
+    /// A new transaction.
+    async fn begin(&self, mode: TransactionMode) -> Result<Transaction, Error> {
+        if !self.closed.get()
+            && let Some(Ok(transaction)) = self.open.borrow().as_ref().map(|open| open.transaction(&[SAVES], mode))
+        {
+            return Ok(transaction);
+        }
+        let mut request = Factory::new()?.open(&self.name, None)?;
+        request.on_upgrade_needed(|event| {
+            if let Ok(database) = event.database() {
+                // When this fails, the first transaction does, and says so.
+                let _ = database.create_object_store(SAVES, ObjectStoreParams::new());
+            }
+        });
+        let database = self.watched(request.await?)?;
+        let transaction = database.transaction(&[SAVES], mode)?;
+        self.closed.set(false);
+        self.open.replace(Some(database));
+        Ok(transaction)
+    }
+
+    /// Notices when the browser closes the connection, and closes it when somebody else wants to change the database.
+    fn watched(&self, database: Database) -> Result<Database, Error> {
+        let database = JsValue::from(database);
+        let (mut watched, same) = (Database::try_from(database.clone())?, Database::try_from(database)?);
+        let closed = self.closed.clone();
+        watched.on_close(move |_| closed.set(true));
+        let closed = self.closed.clone();
+        watched.on_version_change(move |_| {
+            closed.set(true);
+            same.close();
+        });
+        // They may be called after this connection has been replaced.
+        watched.forget_callbacks();
+        Ok(watched)
+    }
+
+    /// Does something with the database, and once more if the connection was closed meanwhile.
+    async fn with<T>(&self, work: impl AsyncFn() -> Result<T, Error>) -> Result<T, StoreError> {
+        let mut result = work().await;
+        if result.is_err() && self.closed.get() {
+            result = work().await;
+        }
+        result.map_err(refused)
+    }
+
+    async fn change(&self, condition: Option<Condition<'_>>, changes: &[Change]) -> Result<Option<Vec<String>>, Error> {
+        let transaction = self.begin(TransactionMode::ReadWrite).await?;
+        let store = transaction.object_store(SAVES)?;
+        match make(&store, condition, changes).await {
+            Ok(chosen) => stored(transaction).await.map(|()| chosen),
+            Err(error) => {
+                // Refused when the browser has done so already.
+                let _ = transaction.abort();
+                Err(error)
+            }
+        }
+    }
+}
+
+/// Asks for all changes, one after the other.
+async fn make(
+    store: &ObjectStore,
+    condition: Option<Condition<'_>>,
+    changes: &[Change],
+) -> Result<Option<Vec<String>>, Error> {
+    if let Some(condition) = condition
+        && !(condition.allows)(get(store, condition.key).await?.as_deref())
+    {
+        return Ok(None);
+    }
+    let (mut taken, mut chosen) = (keys(store).await?, Vec::new());
+    for change in changes {
+        let (stem, bytes) = match change {
+            Change::Put(key, bytes) => {
+                put(store, key, bytes).await?;
+                continue;
+            }
+            Change::Remove(key) => {
+                store.delete(Query::Key(key.into()))?.await?;
+                continue;
+            }
+            Change::Add(stem, bytes) => (stem, bytes.clone()),
+            Change::Move(key, stem) => match get(store, key).await? {
+                None => continue,
+                Some(bytes) => {
+                    store.delete(Query::Key(key.into()))?.await?;
+                    (stem, bytes)
+                }
+            },
+        };
+        let name = free_name(stem, |name| taken.iter().any(|key| key == name));
+        put(store, &name, &bytes).await?;
+        taken.push(name.clone());
+        chosen.push(name);
+    }
+    Ok(Some(chosen))
+}
+
+/// Waits until a transaction's changes are stored. On a full disk all its requests succeed, and then it is aborted.
+async fn stored(transaction: Transaction) -> Result<(), Error> {
+    let transaction = JsValue::from(transaction);
+    let same = Transaction::try_from(transaction.clone())?;
+    match Transaction::try_from(transaction)?.commit()?.await?.is_committed() {
+        true => Ok(()),
+        false => Err(same.error().map_or(Error::DomExceptionNotFound, Error::DomException)),
+    }
+}
+
+async fn get(store: &ObjectStore, key: &str) -> Result<Option<Vec<u8>>, Error> {
+    Ok(store.get(Query::Key(key.into()))?.await?.map(|value| bytes(&value)))
+}
+
+async fn put(store: &ObjectStore, key: &str, bytes: &[u8]) -> Result<(), Error> {
+    store.put(&Uint8Array::from(bytes), Some(&key.into()))?.await.map(drop)
+}
+
+async fn keys(store: &ObjectStore) -> Result<Vec<String>, Error> {
+    let mut keys: Vec<String> = store.get_all_keys(None, None)?.await?.iter().filter_map(JsValue::as_string).collect();
+    keys.order();
+    Ok(keys)
+}
+
+impl Store for Storage {
+    async fn get(&self, key: &str) -> Result<Option<Vec<u8>>, StoreError> {
+        match self {
+            Self::Memory(memory) => memory.get(key).await,
+            Self::Browser(browser) => {
+                let work = async || {
+                    let transaction = browser.begin(TransactionMode::ReadOnly).await?;
+                    get(&transaction.object_store(SAVES)?, key).await
+                };
+                browser.with(work).await
+            }
+        }
+    }
+
+    async fn keys(&self) -> Result<Vec<String>, StoreError> {
+        match self {
+            Self::Memory(memory) => memory.keys().await,
+            Self::Browser(browser) => {
+                let work = async || {
+                    let transaction = browser.begin(TransactionMode::ReadOnly).await?;
+                    keys(&transaction.object_store(SAVES)?).await
+                };
+                browser.with(work).await
+            }
+        }
+    }
+
+    async fn change(
+        &self,
+        condition: Option<Condition<'_>>,
+        changes: Vec<Change>,
+    ) -> Result<Option<Vec<String>>, StoreError> {
+        match self {
+            Self::Memory(memory) => memory.change(condition, changes).await,
+            Self::Browser(browser) => browser.with(async || browser.change(condition, &changes).await).await,
+        }
+    }
+}
+
+async fn read_shared() -> Result<Vec<(String, Vec<u8>)>, Error> {
+    let mut request = Factory::new()?.open(SHARED, None)?;
+    let is_there = Rc::new(Cell::new(true));
+    let asked = is_there.clone();
+    request.on_upgrade_needed(move |event| {
+        // To look for it must not make it.
+        asked.set(false);
+        if let Some(transaction) = event.target().ok().and_then(|request| request.transaction()) {
+            let _ = transaction.abort();
+        }
+    });
+    let database = match request.await {
+        Err(_) if !is_there.get() => return Ok(Vec::new()),
+        database => database?,
+    };
+    let mut all = Vec::new();
+    if database.store_names().iter().any(|name| name == SAVES) {
+        let transaction = database.transaction(&[SAVES], TransactionMode::ReadOnly)?;
+        let store = transaction.object_store(SAVES)?;
+        for key in keys(&store).await? {
+            if let Some(bytes) = get(&store, &key).await? {
+                all.push((key, bytes));
+            }
+        }
+    }
+    database.close();
+    Ok(all)
+}
+
+/// What is stored as bytes; anything else is damage, and is kept as the text that it prints.
+fn bytes(value: &JsValue) -> Vec<u8> {
+    match value.dyn_ref::<Uint8Array>() {
+        Some(array) => array.to_vec(),
+        None => format!("{value:?}").into_bytes(),
+    }
+}
+
+/// Whether the browser refuses its database to this page for good, as some do in private windows.
+fn is_final(error: &Error) -> bool {
+    let words = error.to_string();
+    ["SecurityError", "NotAllowedError", "InvalidStateError"].iter().any(|name| words.contains(name))
+}
+
+fn refused(error: Error) -> StoreError {
+    let words = error.to_string();
+    StoreError(if words.contains("QuotaExceeded") { NO_ROOM.into() } else { words })
+}
+
+/// What the browser calls QuotaExceededError.
+const NO_ROOM: &str = "there is no room left for it in this browser’s storage";

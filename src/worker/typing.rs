@@ -1,0 +1,78 @@
+//! Commands that somebody types.
+
+use super::Worker;
+use crate::computing::Task;
+use crate::explore::Case;
+use crate::run::{Answer, said_text};
+use crate::script::{Line, Statement};
+use std::rc::Rc;
+use terrarium_model::link::{Refusal, ToPage};
+use terrarium_watch::lesson::answer;
+
+impl Worker {
+    /// Does a `break` line. It changes no history.
+    pub(super) fn change_breakpoints(&self, id: u32, line: &str) {
+        self.finish_seeking();
+        let command = match Line::parse(line).map(|line| line.kind) {
+            Ok(Statement::Break(command)) => command,
+            other => {
+                let (message, column) =
+                    other.err().map_or(("expected a `break` command".into(), None), |it| (it.message, Some(it.column)));
+                return self.tell(&ToPage::Commanded { id, result: Err(Refusal { message, column }) });
+            }
+        };
+        let mut run = self.run.borrow_mut();
+        let Some(run) = run.as_mut() else { return };
+        let result = run.change_breakpoints(&command).map(Some);
+        self.tell(&ToPage::Breakpoints(run.breakpoints.all().map(ToString::to_string).collect()));
+        self.tell(&ToPage::Commanded { id, result });
+    }
+
+    /// Does a line in the copy in which somebody looks around before a lesson's bet.
+    pub(super) fn look_around(&self, id: u32, line: &str) {
+        let result = match self.aside.borrow_mut().as_mut() {
+            Some(_)
+                if self.is_case.get()
+                    && let Err(message) = Case::allows(line) =>
+            {
+                Err(Refusal { message, column: None })
+            }
+            Some(aside) => answer(aside, line)
+                .map_err(|error| Refusal { message: error.message, column: Some(error.column) })
+                .and_then(|said| said.map_or(Ok(String::new()), |said| said_text(&said))),
+            None => Err(Refusal { message: "there is no lesson".into(), column: None }),
+        };
+        self.tell(&ToPage::Commanded { id, result: result.map(Some) });
+    }
+
+    /// Does a command. `run 10s` becomes a task like any other computing, so that the worker goes on listening.
+    pub(super) fn command(self: Rc<Self>, id: u32, line: &str, anew: bool) {
+        self.finish_seeking();
+        if let Ok(Line { kind: Statement::Run(span), .. }) = Line::parse(line) {
+            let to = self.run.borrow().as_ref().map(|run| run.position().at + span);
+            self.tell(&ToPage::Commanded { id, result: Ok(Some(String::new())) });
+            if let Some(to) = to {
+                self.begin(Task::Advance(to));
+            }
+            return;
+        }
+        let mut frames = Vec::new();
+        let answer = match self.run.borrow_mut().as_mut() {
+            Some(run) => run.command(id, line, anew, &mut frames),
+            None => Err(Refusal { message: "the session is not there yet".into(), column: None }),
+        };
+        if let Ok((_, Some(events))) = answer {
+            self.tell_branches();
+            self.tell(&ToPage::Forgot { events });
+        }
+        self.answer(frames, false);
+        let result = answer.map(|(answer, _)| match answer {
+            Answer::Said(text) => Some(text),
+            Answer::Later => None,
+        });
+        self.tell(&ToPage::Commanded { id, result });
+        if let Some(run) = self.run.borrow().as_ref() {
+            self.tell(&ToPage::Undoable(run.undoable()));
+        }
+    }
+}

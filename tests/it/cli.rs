@@ -1,0 +1,599 @@
+//! The command line as somebody uses it: a real process, its output and its exit status.
+
+#![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "a process is started, files are its input")]
+
+use kafka_terrarium::session::link_of;
+use std::fs;
+use std::io::{Read as _, Write as _};
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+/// A folder of this test's own.
+fn folder(name: &str) -> PathBuf {
+    let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(name);
+    fs::create_dir_all(&path).expect("a folder for the test");
+    path
+}
+
+struct Ran {
+    out: String,
+    err: String,
+    status: i32,
+}
+
+fn terrarium(arguments: &[&str], stdin: &str) -> Ran {
+    let mut child = Command::new(env!("CARGO_BIN_EXE_terrarium"))
+        .args(arguments)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect("the program starts");
+    // A program whose command line is wrong ends without reading.
+    let _ = child.stdin.take().expect("a pipe").write_all(stdin.as_bytes());
+    let output = child.wait_with_output().expect("it ends");
+    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
+    Ran { out: text(output.stdout), err: text(output.stderr), status: output.status.code().expect("a status") }
+}
+
+/// Runs a script from the standard input.
+fn run(script: &str) -> Ran {
+    terrarium(&["run", "-"], script)
+}
+
+#[test]
+fn a_good_run_ends_with_its_summary_and_status_0() {
+    let ran = terrarium(
+        &["run", "-", "--seed", "7"],
+        "cluster --brokers 1\nkafka-topics.sh --create --topic t\nshow leader(t-0)\nexpect laws hold\n",
+    );
+    let lines: Vec<&str> = ran.out.lines().collect();
+    assert_eq!(&lines[..4], ["kafka-topics.sh --create --topic t", "Created topic t.", "show leader(t-0)", "1"]);
+    let [.., summary, trace] = lines[..] else { panic!("{}", ran.out) };
+    assert!(summary.starts_with("seed 7 · 3."), "{summary}");
+    assert!(summary.ends_with(" messages · 1 of 1 expectations · laws hold"), "{summary}");
+    let hash = trace.strip_prefix("trace ").expect("the last line is the hash");
+    assert!(hash.len() == 16 && hash.chars().all(|c| c.is_ascii_hexdigit()), "{hash}");
+    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
+}
+
+#[test]
+fn a_saved_session_is_played_to_where_it_stood() {
+    let file = format!("{}/tests/released/clients-outside.save", env!("CARGO_MANIFEST_DIR"));
+    let ran = terrarium(&["run", &file, "--show", "time()", "--show", "leader(orders-0) != none"], "");
+    assert!(ran.out.contains("\nshow time()\n28104696us\nshow leader(orders-0) != none\ntrue\n"), "{}", ran.out);
+    let [.., summary, trace] = ran.out.lines().collect::<Vec<_>>()[..] else { panic!("{}", ran.out) };
+    assert!(summary.starts_with("seed 11 · 28.104 s · ") && trace.starts_with("trace "), "{}", ran.out);
+    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
+    // What comes of it is the same when its events are asked for, and when the world goes on it goes on from there.
+    let path = folder("saves").join("trace.jsonl");
+    let traced = terrarium(&["run", &file, "--trace", path.to_str().expect("a path")], "");
+    assert_eq!(traced.out.lines().next_back(), Some(trace));
+    assert!(fs::read_to_string(path).expect("the trace").lines().count() > 10_000);
+    for (until, time) in [("9s", "9.0"), ("40s", "40.0")] {
+        let ran = terrarium(&["run", &file, "--until", until, "--json", "--show", "time()"], "");
+        assert!(ran.out.contains(&format!("\"show\":{{\"time()\":{time}}}")), "{}", ran.out);
+    }
+    let checked = terrarium(&["check", &file], "");
+    assert!(checked.out.contains(" values sent, "), "{}", checked.out);
+}
+
+#[test]
+fn a_save_whose_history_differs_says_since_when() {
+    // An engine before the first release made it.
+    let file = format!("{}/tests/released/format-1.save", env!("CARGO_MANIFEST_DIR"));
+    let ran = terrarium(&["run", &file], "");
+    let line =
+        "Kafka behaves more exactly now than when this session was saved, so its history differs from the start.";
+    assert_eq!(ran.out.lines().rev().nth(2), Some(line), "{}", ran.out);
+    let json = terrarium(&["run", &file, "--json"], "");
+    assert!(json.out.contains(&format!("\"difference\":\"{line}\"")), "{}", json.out);
+    let bytes = fs::read(&file).expect("the save");
+    let cut = folder("saves").join("cut.save");
+    fs::write(&cut, &bytes[..1_000]).expect("a file");
+    let name = cut.to_str().expect("a path");
+    let ran = terrarium(&["run", name], "");
+    let error = format!("terrarium: {name}: this saved session is incomplete: its end is missing\n");
+    assert_eq!((ran.err, ran.status), (error, 2));
+}
+
+#[test]
+fn a_link_is_played_as_the_session_that_it_holds() {
+    let file = format!("{}/tests/released/first-leader-crash.save", env!("CARGO_MANIFEST_DIR"));
+    let link = link_of(&fs::read(&file).expect("the save")).expect("a save");
+    let address = format!("https://example.org/terrarium/?sandbox#session={link}");
+    let (of_file, of_link) = (terrarium(&["run", &file], ""), terrarium(&["run", &address], ""));
+    assert_eq!((of_link.out, of_link.err, of_link.status), (of_file.out, of_file.err, of_file.status));
+    let ran = terrarium(&["run", &address[..address.len() - 9]], "");
+    let error =
+        "terrarium: this link is damaged: characters are missing or have changed. Copy it again, to its very end\n";
+    assert_eq!((ran.err.as_str(), ran.status), (error, 2));
+}
+
+#[test]
+fn show_says_what_a_value_is_at_the_end() {
+    let script = "kafka-topics.sh --create --topic t --partitions 2\n";
+    let ran = terrarium(&["run", "-", "--show", "leader(t-1) = none", "--until", "5s"], script);
+    assert!(ran.out.contains("Created topic t.\nshow leader(t-1) = none\nfalse\nseed 1 · 5.000 s"), "{}", ran.out);
+    for (expression, error) in [
+        ("leader(t-0", "terrarium: --show `leader(t-0`: the command's end where `)` ends what `leader(` was given\n"),
+        ("leader(u-0)", "terrarium: --show `leader(u-0)`: no partition u-0: topics are t (2 partitions)\n"),
+    ] {
+        let ran = terrarium(&["run", "-", "--show", expression], script);
+        assert_eq!((ran.err.as_str(), ran.status), (error, 2));
+    }
+}
+
+#[test]
+fn check_judges_the_history() {
+    let script = |idempotence: bool| {
+        format!(
+            "cluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic t\n\
+             producer p --topic t --producer-property enable.idempotence={idempotence} \
+             --producer-property request.timeout.ms=2000 --producer-property delivery.timeout.ms=60000\n\
+             send p value=a\nrun 1s\ncut broker 1 producer p --one-way\nsend p value=b\nrun 5s\nheal\nrun 60s\n"
+        )
+    };
+    let good = terrarium(&["check", "-"], &script(true));
+    assert!(
+        good.out.contains("\n2 values sent, 0 read\nno anomaly that Kafka promises against\nseed 1"),
+        "{}",
+        good.out
+    );
+    assert_eq!(good.status, 0);
+    let bad = terrarium(&["check", "-"], &script(false));
+    assert!(bad.out.contains("\nduplicate: 1. A value is there more than once"), "{}", bad.out);
+    assert!(bad.out.contains("\n  t-0: b is at @1 and @2 ("), "{}", bad.out);
+    assert_eq!(bad.status, 1);
+    let json = terrarium(&["check", "-", "--json"], &script(false));
+    assert!(json.out.contains(r#""anomalies":[{"allowed":false,"count":1,"name":"duplicate"}]"#), "{}", json.out);
+    assert_eq!(run(&script(false)).status, 0, "`run` does not judge");
+}
+
+#[test]
+fn the_same_seed_is_the_same_run_and_another_is_another() {
+    let script = "kafka-topics.sh --create --topic t\nproducer p --topic t --rate 20/s --keys uniform:5\nrun 5s\n";
+    let with = |seed| terrarium(&["run", "-", "--seed", seed], script).out;
+    assert_eq!(with("3"), with("3"));
+    assert_ne!(with("3"), with("4"));
+    assert_eq!(run(script).out, with("1"), "the default seed");
+}
+
+#[test]
+fn a_failed_expectation_is_status_1_and_names_what_was_found() {
+    let ran = run("kafka-topics.sh --create --topic t\nexpect isr(t-0) = {}\nexpect leo(t-0) = 0\n");
+    let found = ran.err.strip_prefix("stdin:2:1: expected isr(t-0) = {}, but isr(t-0) is ").expect("what was found");
+    assert!(["{1}\n", "{2}\n", "{3}\n"].contains(&found), "{found}");
+    assert!(ran.out.contains(" · 1 of 2 expectations · "), "{}", ran.out);
+    assert_eq!(ran.status, 1);
+}
+
+#[test]
+fn failures_of_every_kind_say_what_was_expected_and_what_was_found() {
+    for (script, error) in [
+        ("expect leader(t-0) = none", "1:1: expected leader(t-0) = none, but no partition t-0: there are no topics"),
+        ("expect acked(p) = 0", "1:1: expected acked(p) = 0, but no producer p: there are no producers"),
+        (
+            "expect time() > 5s and laws hold",
+            "1:1: expected time() > 5s and laws hold, but time() is 3s, all laws hold",
+        ),
+        ("expect output <<END\nx\nEND", "1:1: expected a tool's output, but no tool ran before"),
+        (
+            "kafka-topics.sh --list\nexpect output <<END\nx\nEND",
+            "2:1: expected line 1 of the output \"x\", but it is \"\"",
+        ),
+        (
+            "kafka-topics.sh --list\nexpect output matches \"x.z\"",
+            "2:1: expected output that matches \"x.z\", but it is \"\\n\"",
+        ),
+        (
+            "kafka-topics.sh --list\nexpect error \"no\"",
+            "2:1: expected the error \"no\", but the command before did not fail",
+        ),
+        (
+            "send p\nexpect error \"weather\"",
+            "2:1: expected the error \"weather\", but it is \"no producer p is running\"",
+        ),
+        (
+            "kafka-topics.sh --create --topic t --partitions 0",
+            "1:1: the tool failed, and no `expect error` follows: Error while executing topic command : The partitions \
+             must be greater than 0",
+        ),
+        ("run until time() < 0s within 3s", "1:1: waited for time() < 0s until 6.000 s, but time() is 6s"),
+        ("run until time() < 0s", "1:1: waited for time() < 0s until 303.000 s, but time() is 303s"),
+        ("at 4s expect time() = 2s", "1:7: expected time() = 2s, but time() is 4s"),
+    ] {
+        let ran = run(script);
+        assert_eq!((ran.err.as_str(), ran.status), (format!("stdin:{error}\n").as_str(), 1), "{script}");
+    }
+}
+
+#[test]
+fn a_wrong_script_is_status_2_with_line_and_column() {
+    for (script, error) in [
+        ("\n  clutser --brokers 1", "2:3: unknown command `clutser`; did you mean `cluster`?"),
+        ("kafka-topic.sh --list", "1:1: unknown command `kafka-topic.sh`; did you mean `kafka-topics.sh`?"),
+        ("run 10", "1:5: `10` is no duration; it is a number with a unit: us, ms, s, m or h, such as 250ms or 1.5s"),
+        ("run", "1:4: the command ends here; a duration such as `10s`, or `until` and a predicate, is missing"),
+        ("show time(\n", "1:11: the command's end where `)` ends what `time(` was given"),
+        ("send p value=\"hello", "1:14: a quote \" that does not end on its line"),
+        ("expect output <<END\nx\n", "1:15: `<<END` without an end; a line that is `END` alone ends it"),
+        ("status \\", "1:8: `\\` says that the line goes on, but the script ends here"),
+        ("run 1s \\ \nstatus", "1:8: `\\` followed by blanks; delete the blanks if the line goes on"),
+        ("status <<END\nEND", "1:8: `<<` after a command that reads no standard input"),
+        ("cluster --broker 1", "1:9: unknown flag `--broker` after `cluster`; did you mean `--brokers`?"),
+        ("cluster --brokers", "1:18: the command ends here; how many brokers after `--brokers` is missing"),
+        ("cluster --brokers many", "1:19: `many` where a whole number from 0 to 1000 belongs"),
+        ("cluster --brokers 1 --brokers 1", "1:21: `--brokers` for the second time"),
+        (
+            "cluster --network latency=5ms,jiter=1ms",
+            "1:31: `jiter` of a network; it is `teaching`, `datacenter`, `wan` or `latency=5ms,jitter=1ms,bandwidth=1Gbit`",
+        ),
+        ("cluster --controllers 2", "1:23: 2 controllers; a quorum has 1, 3 or 5"),
+        ("broker 102", "1:8: 102 is a controller's id"),
+        ("cluster --date 2026-02-30", "1:16: `2026-02-30` is no date; write it as 2026-01-01T00:00:00Z"),
+        (
+            "cluster --set num.partitions=0",
+            "1:15: Invalid value 0 for configuration num.partitions: Value must be at least 1",
+        ),
+        ("status\ncluster", "2:1: `cluster` after other commands; it comes first"),
+        ("producer p", "1:11: the command ends here; `--topic` and a topic's name are missing"),
+        ("producer p --topic t --rate fast", "1:29: `fast` is no rate; it is a number and a unit, such as 5/s or 30/m"),
+        (
+            "producer p --topic t --keys none",
+            "1:22: `--keys` without `--rate` or `--burst`; it says what the records are that they send",
+        ),
+        (
+            "producer p --topic t --producer-property acks=2",
+            "1:47: Invalid value 2 for configuration acks: String must be one of: all, -1, 0, 1",
+        ),
+        ("send p partition=x", "1:18: `x` where a whole number from 0 to 2147483647 belongs"),
+        (
+            "send p colour=red",
+            "1:8: `colour=` after `send`; it takes key=K, value=V, partition=N, topic=T, timestamp=T, header NAME=VALUE",
+        ),
+        (
+            "send p timestamp=noon",
+            "1:18: `noon` is no timestamp; it is a date such as 2026-01-01T00:00:00Z, or milliseconds since 1970",
+        ),
+        ("send p header h", "1:15: `h` where KEY=VALUE belongs"),
+        (
+            "producer p --topic t --burst 5",
+            "1:30: `5` is no burst; it is a number (1 to 100000) and a duration, such as 100/5s",
+        ),
+        (
+            "producer p --topic t --rate 1/s --value-size 9-3",
+            "1:46: `9-3` where a number of bytes from 0 to 16777216 belongs, or two such as 50-200",
+        ),
+        (
+            "producer p --topic t --compression-type brotli",
+            "1:41: Invalid value brotli for configuration compression.type: String must be one of: none, gzip, snappy, \
+             lz4, zstd",
+        ),
+        (
+            "producer p --topic t --producer-property enable.idempotence=true --producer-property acks=1",
+            "1:1: Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee \
+             idempotence.",
+        ),
+        ("expect leader(t-0)", "1:8: `leader(t-0)` is a number; compare it, as in `leader(t-0) = …`"),
+        ("expect leader(t-0) = {1}", "1:22: `{1}` is a set, but `leader(t-0)` is a number; compare like with like"),
+        ("expect isr(t-0) > {1}", "1:17: neither greater nor less is known of a set; compare with `=` or `!=`"),
+        ("expect leader(t) = 1", "1:15: `t` where a partition belongs: a topic, a dash and a number, as in `orders-0`"),
+        ("expect leder(t-0) = 1", "1:8: unknown function `leder`; did you mean `leader`?"),
+        ("expect leader(t-0) == 1", "1:20: `==`; equality is written `=`"),
+        (
+            "expect law(gravity) holds",
+            "1:12: no law is called `gravity`; the laws are acked-lost, committed-stable, hw-monotonic, no-divergence, \
+             one-leader-per-epoch, isr-within-replicas, metadata-agrees, offsets-monotonic, one-owner, \
+             committed-within-polled, order-per-key, aborted-unread, transactions-whole, fenced-silent, copied-once, \
+             newest-kept, connect-at-least-once, mirror-skips-nothing, counted-once",
+        ),
+        ("expect output matches \"a(\"", "1:23: `a(` is no regular expression: found open group without closing ')'"),
+        ("expect laws hold 7", "1:18: `7` after an expression; `and`, `or` or the command's end belongs there"),
+        ("at 5s run 1s", "1:7: `run` behind `at`; `at 12s` takes a command that acts or looks"),
+        ("run 2s\nat 1s status", "2:1: `at` a moment that is over: it is 5.000 s already"),
+        ("send p value=x", "1:1: no producer p is running"),
+        ("show acked(p)", "1:6: no producer p: there are no producers"),
+    ] {
+        let ran = run(script);
+        assert_eq!((ran.err.as_str(), ran.status), (format!("stdin:{error}\n").as_str(), 2), "{script}");
+    }
+}
+
+#[test]
+fn what_is_not_built_yet_is_refused_by_name() {
+    for (script, error) in [
+        ("kafka-share-groups.sh --list", "1:1: `kafka-share-groups.sh` is not built yet"),
+        (
+            "consumer c --topic t --consumer-property auto.offset.rest=earliest",
+            "1:59: Kafka has no config auto.offset.rest for this client; did you mean auto.offset.reset?",
+        ),
+        (
+            "producer p --topic t --producer-property key.serializer=org.apache.kafka.common.serialization.LongSerializer",
+            "1:57: key.serializer=org.apache.kafka.common.serialization.LongSerializer is not built yet",
+        ),
+    ] {
+        let ran = run(script);
+        assert_eq!((ran.err.as_str(), ran.status), (format!("stdin:{error}\n").as_str(), 2), "{script}");
+        assert_eq!(ran.out, "", "{script}");
+    }
+}
+
+#[test]
+fn a_wrong_command_line_is_status_2() {
+    for (arguments, error) in [
+        (&[][..], "nothing to do; `terrarium run FILE` runs a script, `terrarium --help` tells more"),
+        (
+            &["fly"],
+            "unknown command `fly`; it is `run`, `check`, `sh`, `lesson`, `compare`, `explore`, `sick`, `gateway`, `export`, `tool`, `serve` or `help`",
+        ),
+        (
+            &["help", "fly"],
+            "no help on this: unexpected argument \"fly\"; there is help on `run`, `check`, `sh`, `lesson`, \
+             `compare`, `explore`, `sick`, `gateway`, `export`, `tool` and `serve`",
+        ),
+        (&["check"], "a script is missing; `terrarium run FILE`, where - is the standard input"),
+        (&["explore", "--seeds", "x"], "`x` is no whole number from 0 on"),
+        (&["run"], "a script is missing; `terrarium run FILE`, where - is the standard input"),
+        (&["run", "a", "b"], "`b` after the script; run takes one"),
+        (&["run", "-", "--seed", "x"], "`x` is no seed; a seed is a whole number from 0 on"),
+        (&["run", "-", "--seed"], "missing argument for option '--seed'"),
+        (
+            &["run", "-", "--until", "9"],
+            "`9` after `--until`; it takes a number with a unit: us, ms, s, m or h, such as 250ms or 1.5s",
+        ),
+        (
+            &["run", "-", "--fast"],
+            "invalid option '--fast'; run takes --seed, --until, --show, --client, --trace, --wire and --json",
+        ),
+        (&["run", "no such file"], "no such file cannot be read: No such file or directory (os error 2)"),
+        (
+            &["run", "-", "--trace", "no/such/folder"],
+            "no/such/folder cannot be written: No such file or directory (os error 2)",
+        ),
+    ] {
+        let ran = terrarium(arguments, "");
+        assert_eq!((ran.err.as_str(), ran.status), (format!("terrarium: {error}\n").as_str(), 2), "{arguments:?}");
+        assert_eq!(ran.out, "", "{arguments:?}");
+    }
+}
+
+#[test]
+fn help_and_version_are_status_0() {
+    for arguments in [
+        &["--help"][..],
+        &["help"],
+        &["help", "run"],
+        &["run", "--help"],
+        &["help", "gateway"],
+        &["gateway", "-h"],
+        &["--version"],
+        &["-V"],
+    ] {
+        let ran = terrarium(arguments, "");
+        assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{arguments:?}");
+        assert!(ran.out.contains("terrarium"), "{arguments:?}");
+    }
+}
+
+#[test]
+fn errors_name_the_file() {
+    let file = folder("named").join("story.terra");
+    fs::write(&file, "> A story\n\nstatsu\n").expect("a script");
+    let name = file.to_str().expect("a path");
+    let ran = terrarium(&["run", name], "");
+    assert_eq!(ran.err, format!("{name}:3:1: unknown command `statsu`; did you mean `status`?\n"));
+    fs::write(&file, [0xff, 0xff]).expect("no script");
+    let ran = terrarium(&["run", name], "");
+    assert_eq!(ran.err, format!("terrarium: {name} is not a script: it is not UTF-8 text\n"));
+    assert_eq!(ran.status, 2);
+}
+
+#[test]
+fn a_shell_takes_one_command_after_the_other() {
+    let lines = "kafka-topics.sh --create --topic orders \\\n  --partitions 1\nkafka-console-producer.sh --topic orders <<END\n\
+                 one\nEND\necho two | kafka-console-producer.sh --topic orders\nshow leo(orders-0)\nstatsu\nrun 1s\n\
+                 kafka-console-consumer.sh --topic orders --from-beginning --max-messages 2\n\
+                 kafka-console-producer.sh --topic orders\nthree # \"it\"\n";
+    let ran = terrarium(&["sh"], lines);
+    assert_eq!((ran.out.as_str(), ran.status), ("Created topic orders.\n2\none\ntwo\n", 0), "{}", ran.err);
+    let errors = "unknown command `statsu`; did you mean `status`?\nProcessed a total of 2 messages\n";
+    assert_eq!(ran.err, errors);
+    let ran = terrarium(&["sh"], "kafka-topics.sh --create --topic a\nexit\nkafka-topics.sh --list\n");
+    assert_eq!(ran.out, "Created topic a.\n");
+    let ran = terrarium(&["sh"], "crash controller()\ncrash broker 2\nstart all\nstart broker 2\nshow 6 / 2\n");
+    assert_eq!(ran.out, "3\n");
+    let said: Vec<&str> = ran.err.lines().collect();
+    assert!(said[0].starts_with("Crashed controller 10"), "{said:?}");
+    assert_eq!(said[1..], ["Crashed broker 2.", "Started every node that was down.", "broker 2 is running already"]);
+}
+
+#[test]
+fn a_run_reports_the_count_and_the_cause_of_a_loss() {
+    let script = include_str!("../../www/scenarios/unclean-election.terra");
+    let ran = terrarium(&["run", "-", "--json", "--show", "lost()"], script);
+    let object: serde_json::Value = serde_json::from_str(&ran.out).expect("one object");
+    let (lost, loss) = (&object["show"]["lost()"], &object["losses"][0]);
+    assert!(lost.as_u64() > Some(100) && [&object["lost"], &loss["records"]] == [lost, lost], "{object}");
+    assert_eq!((&loss["partition"], &loss["causes"]), (&"orders-0".into(), &serde_json::json!(["ForcedElection"])));
+    let out = run(script).out;
+    let line = out.lines().rev().nth(2).expect("a line before the summary");
+    assert!(line.starts_with(&format!("Data loss: {lost} acknowledged records were lost from orders-0")), "{out}");
+    assert!(line.contains("forced by an operator"), "{line}");
+}
+
+#[test]
+fn a_loss_that_is_allowed_is_no_failure() {
+    let script = include_str!("../golden/losses-on-purpose.terra");
+    let unsaid: Vec<&str> = script.lines().filter(|line| !line.starts_with("allow ")).collect();
+    for command in ["run", "check"] {
+        let ran = terrarium(&[command, "-", "--json"], script);
+        assert!(ran.status == 0 && ran.out.contains("\"laws_broken\":[]"), "{}{}", ran.out, ran.err);
+        let ran = terrarium(&[command, "-", "--json"], &unsaid.join("\n"));
+        assert!(ran.status == 1 && ran.out.contains("\"laws_broken\":[\"acked-lost\"]"), "{}{}", ran.out, ran.err);
+    }
+}
+
+#[test]
+fn a_script_is_read_however_an_editor_saves_it() {
+    let script = "cluster --brokers 1 --date '2026-01-01 '\ncat <<END  \ncafé\nEND\nexpect output matches \"^café$\"\n\
+                  consumer c --topic t --consumer-property \
+                  key.deserializer=org.apache.kafka.common.serialization.StringDeserializer\n";
+    let utf_16 =
+        |order: fn(u16) -> [u8; 2]| -> Vec<u8> { format!("\u{feff}{script}").encode_utf16().flat_map(order).collect() };
+    let file = folder("saved").join("story.terra");
+    let expected = run(script);
+    assert_eq!((expected.err.as_str(), expected.status), ("", 0), "{}", expected.out);
+    for (form, bytes) in [
+        ("UTF-16, little end first", utf_16(u16::to_le_bytes)),
+        ("UTF-16, big end first", utf_16(u16::to_be_bytes)),
+        ("UTF-8 with its mark", format!("\u{feff}{script}").into()),
+        ("Windows", script.replace('\n', "\r\n").into()),
+        ("an old Mac", script.replace('\n', "\r").into()),
+        ("blanks behind END", script.replace("\nEND\n", "\nEND \t\n").into()),
+    ] {
+        fs::write(&file, bytes).expect("a script");
+        let ran = terrarium(&["run", file.to_str().expect("a path")], "");
+        assert_eq!((ran.out, ran.status), (expected.out.clone(), 0), "{form}: {}", ran.err);
+    }
+    let ran = terrarium(&["run", "-"], " \n");
+    assert_eq!((ran.err.as_str(), ran.status), ("stdin is empty: there is nothing to run\n", 0));
+}
+
+#[test]
+fn json_is_one_object_and_nothing_else() {
+    let script = "kafka-topics.sh --list\nexpect time() = 0s\nexpect laws hold\n";
+    let ran = terrarium(&["run", "-", "--json", "--seed", "9"], script);
+    assert_eq!(ran.out.lines().count(), 1);
+    let object: serde_json::Value = serde_json::from_str(&ran.out).expect("JSON");
+    assert_eq!(object["seed"], 9);
+    assert_eq!(object["expectations"], serde_json::json!({ "met": 1, "failed": 1 }));
+    assert_eq!(object["laws_broken"], serde_json::json!([]));
+    assert!(object["time_us"].as_u64() > Some(0) && object["messages"].as_u64() > Some(0));
+    assert_eq!(object["trace_hash"].as_str().map(str::len), Some(16));
+    assert_eq!(object.as_object().map(serde_json::Map::len), Some(6));
+    assert_eq!(ran.status, 1);
+}
+
+#[test]
+fn the_trace_is_one_json_object_a_line() {
+    let file = folder("trace").join("trace.jsonl");
+    let script = "kafka-topics.sh --create --topic t\nproducer p --topic t\nsend p value=x\nrun until acked(p) = 1\n";
+    let ran = terrarium(&["run", "-", "--trace", file.to_str().expect("a path")], script);
+    assert_eq!(ran.status, 0);
+    let text = fs::read_to_string(&file).expect("the trace");
+    let events: Vec<serde_json::Value> = text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
+    for (index, event) in events.iter().enumerate() {
+        assert_eq!(event["id"], index, "ids count up");
+        assert!(event["t"].is_u64() && event["kind"].is_string(), "{event}");
+        assert!(event["cause"].as_u64().is_none_or(|cause| cause < index as u64), "a cause comes before: {event}");
+        assert!(event.get("host").is_some() && event.get("name").is_some(), "{event}");
+    }
+    let kinds: Vec<&str> = events.iter().filter_map(|event| event["kind"].as_str()).collect();
+    for kind in ["started", "commanded", "connecting", "connected", "sent", "received", "appended", "acknowledged"] {
+        assert!(kinds.contains(&kind), "{kind} is missing of {kinds:?}");
+    }
+}
+
+#[test]
+fn until_ends_a_run_early_or_lets_it_go_on() {
+    let ran = terrarium(&["run", "-", "--until", "5s"], "run 1s\nrun 5s\nexpect time() = 9s\n");
+    assert!(ran.out.starts_with("seed 1 · 5.000 s · "), "{}", ran.out);
+    assert_eq!(ran.err, "stdin:3:1: not reached: --until ended the run at 5.000 s\n");
+    assert_eq!(ran.status, 0);
+    let ran = terrarium(&["run", "-", "--until", "4.5s"], "kafka-topics.sh --list\n");
+    assert!(ran.out.contains("seed 1 · 4.500 s · "), "{}", ran.out);
+    assert_eq!((ran.status, ran.err.as_str()), (0, ""));
+}
+
+#[test]
+fn a_reader_that_goes_away_changes_nothing_but_the_output() {
+    let script: String = "status\n".repeat(20_000) + "expect time() = 1s\n";
+    let mut child = Command::new(env!("CARGO_BIN_EXE_terrarium"))
+        .args(["run", "-"])
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect("the program starts");
+    child.stdin.take().expect("a pipe").write_all(script.as_bytes()).expect("it reads");
+    let mut first = [0; 7];
+    child.stdout.take().expect("a pipe").read_exact(&mut first).expect("its first line");
+    // The pipe is closed here.
+    assert_eq!(&first, b"status\n");
+    let output = child.wait_with_output().expect("it ends");
+    assert_eq!(output.status.code(), Some(1), "the status still tells of the failed expectation");
+    let err = String::from_utf8(output.stderr).expect("text");
+    assert_eq!(err, "stdin:20001:1: expected time() = 1s, but time() is 3s\n");
+}
+
+#[test]
+fn the_wire_is_one_json_object_a_message() {
+    let file = folder("wire").join("wire.jsonl");
+    let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t\nproducer p --topic t\nsend p key=k value=v\n\
+                  close p\nrun 2s\n";
+    let ran = terrarium(&["run", "-", "--wire", file.to_str().expect("a path")], script);
+    assert_eq!(ran.status, 0, "{}", ran.err);
+    let text = fs::read_to_string(&file).expect("the wire log");
+    let lines: Vec<serde_json::Value> = text.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect();
+    let asked: Vec<&str> = lines
+        .iter()
+        .filter(|line| line["kind"] == "request" && line["client"] == "p")
+        .map(|line| line["api"].as_str().expect("a name"))
+        .collect();
+    // The bootstrap connection first, a producer id, then a connection to the leader, as Kafka's Java producer does.
+    assert_eq!(asked, ["ApiVersions", "Metadata", "InitProducerId", "ApiVersions", "InitProducerId", "Produce"]);
+    let produce = lines.iter().find(|line| line["api"] == "Produce" && line["kind"] == "request").expect("a Produce");
+    let data = &produce["body"]["TopicData"][0]["PartitionData"][0];
+    assert_eq!((&data["Index"], &data["Records"][0]["count"]), (&0.into(), &1.into()));
+    assert_eq!((&produce["from"], &produce["to"], &produce["v"]), (&"client".into(), &"1".into(), &13.into()));
+    // Each connection is closed by the client, and then by the broker that learns of it.
+    let of_client = |line: &&serde_json::Value| line["from"] == "client" || line["to"] == "client";
+    let closes: Vec<&serde_json::Value> =
+        lines.iter().filter(|line| line["kind"] == "close").filter(of_client).collect();
+    assert_eq!((&closes[0]["from"], &closes[closes.len() - 1]["from"]), (&"client".into(), &"1".into()));
+}
+
+#[test]
+fn what_a_search_prints_is_a_script_that_breaks() {
+    let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t\n";
+    let load = "producer p --topic t --rate 5/s";
+    let search = |file: &str, faults: &str, stdin: &str| {
+        terrarium(&["explore", "--never", "lost(t) > 0", file, "--faults", faults, "--tries", "9"], stdin)
+    };
+    let mut session = kafka_terrarium::session::Session::start(script, 1).expect("a script");
+    for line in ["run 7s", load] {
+        session.command(line).expect("it is done");
+    }
+    let save = folder("search").join("night.save");
+    fs::write(&save, session.to_save()).expect("a file");
+    let found = search(save.to_str().expect("text"), "power-loss", "");
+    assert!(found.status == 1 && found.out.contains("terrarium run FILE --seed 1\n"), "{}{}", found.out, found.err);
+    assert!(run(&found.out).out.contains("1 of 1 expectations · laws broken: acked-lost"));
+    assert_eq!(search("-", "crash", &format!("{script}{load}")).status, 0);
+    for (wrong, why) in [(search("-", "crash", script), "no load"), (search("-", "fire", ""), "no kind of fault")] {
+        assert!(wrong.status == 2 && wrong.err.contains(why), "{}", wrong.err);
+    }
+}
+
+#[test]
+fn a_breakpoint_stops_run_at_the_prompt() {
+    let typed = "kafka-topics.sh --create --topic t --replica-assignment 1:2\nbreak when leader changes\ncrash broker 1\n\
+                 run 10m\nshow time() < 20s\nbreak remove 2\nbreak remove 1\nbreak list\n";
+    let ran = terrarium(&["sh"], typed);
+    let end = "changed from broker 1 to broker 2.\ntrue\nRemoved breakpoint 1: leader changes.\nNo breakpoints.";
+    assert!(ran.out.contains(end) && ran.err.contains("no breakpoint 2"), "{}{}", ran.out, ran.err);
+}
+
+#[test]
+fn a_sick_cluster_keeps_its_secret_until_the_answer() {
+    let case = kafka_terrarium::explore::Case::new(1);
+    let (clue, repair) = (&case.par[0].line, case.repair.join("\n"));
+    let typed = format!("status\nscript\nrepair\n{clue}\nanswer {}\ncheck\n{repair}\ncheck\n", case.cause + 1);
+    let ran = terrarium(&["sick", "--seed", "1"], &typed);
+    let (before, after) = ran.out.split_once("Right. You used 1 command;").expect("the answer is right");
+    for secret in ["--create", "law ", &case.explanation, &repair] {
+        assert!(!before.contains(secret), "{before}");
+    }
+    assert!(after.contains(&case.explanation) && after.contains("Not cured") && after.contains("Cured"), "{after}");
+}

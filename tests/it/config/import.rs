@@ -1,0 +1,274 @@
+//! Compose files and properties: the cluster that they give, and what is said about them.
+
+use crate::config::{MISTAKES, THREE_BROKERS, read, run};
+use kafka_terrarium::base::Rng;
+use kafka_terrarium::import::{Imported, Report, check_client};
+use kafka_terrarium::lesson::lesson;
+use kafka_terrarium::script::Script;
+
+const BITNAMI: &str = include_str!("../../config/files/bitnami.yml");
+const WURSTMEISTER: &str = include_str!("../../config/files/wurstmeister.yml");
+const ZOOKEEPER: &str = include_str!("../../config/files/zookeeper.yml");
+const SERVER: &str = include_str!("../../config/files/server.properties");
+
+/// That a report has these warnings and no others: each by its line, how it begins, and its lesson.
+#[track_caller]
+fn assert_warns(report: &Report, expected: &[(u32, &str, Option<&str>)]) {
+    assert_eq!(report.warnings.len(), expected.len(), "{:#?}", report.warnings);
+    for (warning, (line, start, its_lesson)) in report.warnings.iter().zip(expected) {
+        assert!(warning.to_string().starts_with(start), "{warning}");
+        assert_eq!((warning.line, warning.lesson), (*line, *its_lesson), "{warning}");
+        assert!(its_lesson.is_none_or(|id| lesson(id).is_some()), "{warning}");
+    }
+}
+
+#[test]
+fn a_good_file_gives_a_cluster_that_works_from_both_sides() {
+    let imported = read("compose.yaml", THREE_BROKERS);
+    assert_warns(&imported.report, &[]);
+    assert_eq!(imported.summary, "3 brokers, controllers in the brokers' processes, 1 topic.");
+    let session = run(&format!(
+        "{}producer outer --topic orders --in host --producer-property bootstrap.servers=localhost:39092
+producer inner --topic orders --in docker --producer-property bootstrap.servers=kafka-3:19092
+send outer partition=3 value=a
+send inner partition=3 value=b
+run until hw(orders-3) = 2 within 5s",
+        imported.script()
+    ));
+    assert_eq!(session.title(), Some("compose.yaml"));
+    assert_eq!(session.world().broker(3).and_then(|broker| broker.rack()), Some("c"));
+    let on_host = "broker 1 --host localhost --port 29092\nbroker 2 --host localhost --port 39092\n";
+    assert!(imported.script_on_host().contains(on_host));
+}
+
+#[test]
+fn each_mistake_is_named_by_its_line() {
+    assert_warns(
+        &read("docker-compose.yml", MISTAKES).report,
+        &[
+            (2, "offsets.topic.replication.factor is 3 by default, and the cluster has 1 broker.", Some("11.1")),
+            (6, "`env_file` is not understood", None),
+            (10, "Clients on the host connect to localhost:9092, and are then told to go to kafka:9092.", Some("11.2")),
+            (12, "Kafka has no broker config num.partition. A broker ignores it. Did you mean num.partitions?", None),
+            (13, "Kafka 4.1 refuses this value of log.retention.hours.", None),
+            (19, "shop cannot use Kafka at localhost:9092. It cannot connect: in a container", Some("11.2")),
+        ],
+    );
+}
+
+#[test]
+fn what_is_warned_of_happens() {
+    run(&format!(
+        "{}producer outer --topic t --in host
+producer inner --topic t --in docker
+consumer reader --topic t --group g --in docker --consumer-property auto.offset.reset=earliest
+send outer value=a
+send inner value=b
+run 6s
+expect acked(outer) = 0 and acked(inner) = 1 and coordinator(g) = none",
+        read("docker-compose.yml", MISTAKES).script()
+    ));
+}
+
+#[test]
+fn each_image_has_its_own_ways() {
+    let bitnami = read("docker-compose.yml", BITNAMI);
+    assert_warns(&bitnami.report, &[(14, "Bitnami's image makes no config of KAFKA_AUTO_CREATE_TOPICS_ENABLE.", None)]);
+    assert!(bitnami.script().contains("--first-id 0 --controllers combined --set offsets.topic.replication.factor=1"));
+    let wurstmeister = read("docker-compose.yml", WURSTMEISTER);
+    assert_warns(
+        &wurstmeister.report,
+        &[
+            (10, "advertised.host.name no longer exists.", None),
+            (10, "The broker itself cannot reach kafka at localhost:9095", Some("11.2")),
+            (12, "The topic orders has replication factor 3, and the cluster has 1 broker.", Some("11.1")),
+        ],
+    );
+    // In ZooKeeper mode the controller reaches even its own broker by the advertised address.
+    let set_up: Vec<String> = wurstmeister.script().lines().take(3).map(str::to_owned).collect();
+    assert!(!run(&format!("{}\nrun 1s", set_up.join("\n"))).world().is_up());
+    let mended = read("docker-compose.yml", &WURSTMEISTER.replace("9095:9092", "9092:9092"));
+    run(&format!("{}expect leader(prices-1) = 1001", mended.script()));
+    let bare = read("compose.yml", "services:\n  kafka:\n    image: apache/kafka\n    ports: ['9092:9092']\n");
+    assert_warns(&bare.report, &[]);
+}
+
+#[test]
+fn a_file_with_zookeeper_opens_in_that_mode_with_its_session_timeout() {
+    let imported = read("compose.yml", ZOOKEEPER);
+    assert_warns(&imported.report, &[]);
+    assert_eq!(imported.summary, "2 brokers, 3 ZooKeeper servers.");
+    for note in ["runs in ZooKeeper mode", "nothing here: zookeeper.connection.timeout.ms.", "ACLs are switched off"] {
+        assert!(imported.report.notes.iter().any(|it| it.message.contains(note)), "{note}");
+    }
+    run(&format!(
+        "{}producer p --topic t --in host\nsend p value=a\nrun until acked(p) = 1 within 5s
+expect children(/brokers/ids) = {{1,2}}\ncrash broker 2\nrun until children(/brokers/ids) = {{1}} within 10s",
+        imported.script()
+    ));
+    let server = read("server.properties", "broker.id=0\nzookeeper.connect=a:2181,b:2181,c:2181/kafka\n");
+    assert!(server.script().contains("--first-id 0 --zookeeper 3"), "{}", server.script());
+}
+
+#[test]
+fn mistakes_with_zookeeper_are_named() {
+    let warns =
+        |from: &str, to: &str, expected| assert_warns(&read("c.yml", &ZOOKEEPER.replace(from, to)).report, expected);
+    warns("cp-kafka:7.6.0", "cp-kafka:latest", &[(2, "This image has Kafka 4, which has no ZooKeeper", Some("8.3"))]);
+    warns("zk-1:2181,zk-2:2181,zk-3:2181", "localhost:2181", &[(2, "No ZooKeeper listens at localhost", Some("11.2"))]);
+    warns("  zk-3:\n    image: confluentinc/cp-zookeeper:7.6.0\n", "", &[(2, "ZooKeeper has 2 servers.", Some("8.3"))]);
+    warns("SESSION_TIMEOUT_MS: 6000", "SESSION_TIMEOUT_MS: 6s", &[(3, "Kafka 3.9 refuses this value", None)]);
+    let kraft =
+        read("server.properties", &format!("{SERVER}zookeeper.connect=a:2181\nlog.message.format.version=2.8\n"));
+    for name in ["zookeeper.connect", "log.message.format.version"] {
+        assert!(kraft.report.warnings.iter().any(|it| it.message == format!("{name} no longer exists.")), "{name}");
+    }
+}
+
+#[test]
+fn a_schema_registry_runs_at_its_published_port() {
+    let service = "  schemas:\n    image: confluentinc/cp-schema-registry:7.6.0\n    ports: ['18081:8081']\n";
+    let script = read("c.yml", &format!("{BITNAMI}{service}")).script();
+    run(&format!("{script}run 8s\ncurl -s http://localhost:18081/config\nexpect output matches \"BACKWARD\""));
+}
+
+#[test]
+fn a_servers_properties_give_its_quorum() {
+    let imported = read("server.properties", SERVER);
+    assert_warns(
+        &imported.report,
+        &[
+            (9, "min.insync.replicas is 3, and default.replication.factor is 3.", Some("7.2")),
+            (9, "min.insync.replicas is 3, and offsets.topic.replication.factor is 3.", Some("7.2")),
+        ],
+    );
+    assert!(imported.report.notes.iter().any(|note| note.line == 10 && note.message.contains("num.io.threads")));
+    run(&format!(
+        "{}producer p --topic t --in host\nsend p value=a\nrun until acked(p) = 1 within 5s\nexpect isr(t-0) = {{1,2,3}}",
+        imported.script()
+    ));
+}
+
+#[test]
+fn a_file_gives_the_same_cluster_however_it_was_saved() {
+    let plain = read("c.yml", THREE_BROKERS);
+    let windows = format!("\u{feff}{}", THREE_BROKERS.replace('\n', "\r\n"));
+    assert_eq!(read("c.yml", &windows), plain);
+    assert_eq!(read("c.yml", &format!("```yaml\n{THREE_BROKERS}```\n")).script(), plain.script());
+    let quoted = read("server.properties", &SERVER.replace("node.id=2", "node.id=\"2\""));
+    assert_eq!(quoted.script(), read("server.properties", SERVER).script());
+    assert_eq!(
+        (quoted.report.warnings[0].line, &*quoted.report.warnings[0].message),
+        (3, "The value stands in quotes.")
+    );
+    for blanks in ["\t", "\u{a0}\u{a0}"] {
+        let odd = read("c.yml", &BITNAMI.replace("  ", blanks));
+        assert_eq!(odd.script(), read("c.yml", BITNAMI).script());
+        assert!(odd.report.warnings[0].message.starts_with("Lines are indented with tabs"));
+    }
+}
+
+#[test]
+fn variables_are_filled_in_as_compose_does() {
+    let variables = |name: &str| [("SET", "a"), ("EMPTY", "")].iter().find(|it| it.0 == name).map(|it| it.1.to_owned());
+    for (written, rack) in [
+        ("$SET-${SET}", "a-a"),
+        ("${EMPTY:-b}${EMPTY-c}${NONE-d}", "bd"),
+        ("${NONE:-${SET:-x}}", "a"),
+        ("${SET:+y}${NONE:+n}", "y"),
+        ("$$SET", "$SET"),
+    ] {
+        let text = format!("{BITNAMI}      - KAFKA_CFG_BROKER_RACK={written}\n");
+        let imported = Imported::read("c.yml", &text, &variables).expect(written);
+        let spec = Script::parse(&imported.script()).expect(written).spec;
+        assert_eq!(spec.brokers[0].rack.as_deref(), Some(rack));
+    }
+    let unset = read("c.yml", &format!("{BITNAMI}      - KAFKA_CFG_BROKER_RACK=${{ZONE}}\n")).report;
+    assert_eq!((unset.warnings[1].line, &*unset.warnings[1].message), (15, "The variable ZONE has no value."));
+}
+
+#[test]
+fn what_describes_no_cluster_is_an_error_with_its_line() {
+    for (name, text, start) in [
+        ("c.yml", "", "1:1: the file is empty"),
+        ("c.yml", "services:\n  db:\n    image: postgres\n", "2:1: no broker is among db"),
+        ("c.yml", "services:\n  kafka:\n    image: a\n   ports: []\n", "4:"),
+        ("server.properties", "colour=red\n", "1:1: no config of a Kafka broker"),
+        ("app.properties", "bootstrap.servers=localhost:9092\n", "1:1: these are a client's properties"),
+    ] {
+        let error = Imported::read(name, text, &|_| None).expect_err(text);
+        assert!(error.to_string().starts_with(start), "{error}");
+    }
+}
+
+#[test]
+fn a_clients_properties_are_checked_against_the_cluster() {
+    let spec = Script::parse(&read("c.yml", THREE_BROKERS).script()).expect("a script").spec;
+    let good = "bootstrap.servers=localhost:29092\ngroup.id=g\nkey.deserializer=com.shop.Keys\nacks=all\n";
+    assert_warns(&check_client(good, &spec), &[]);
+    let bad = "bootstrap.servers=kafka-1:9092\nacks=1\nsession.timeout.ms=4000\nlinger.mss=5\nbatch.size=big\n";
+    let report = check_client(bad, &spec);
+    assert_warns(
+        &report,
+        &[
+            (1, "A client in a container cannot use bootstrap.servers kafka-1:9092. It connects, and is", Some("11.2")),
+            (2, "acks is 1.", Some("7.4")),
+            (3, "session.timeout.ms is 4000, below the brokers' group.min.session.timeout.ms of 6000.", Some("3.3")),
+            (4, "Kafka's Java clients have no config linger.mss. They ignore it. Did you mean linger.ms?", None),
+            (5, "Kafka refuses this value of batch.size.", None),
+        ],
+    );
+    assert!(report.warnings[0].reason.ends_with("Use kafka-1:19092."));
+}
+
+/// Whatever is read gives a script, and nothing panics.
+#[test]
+fn damaged_files_give_a_script_or_an_error() {
+    const PIECES: [&str; 24] = [
+        "\n",
+        " ",
+        "\t",
+        ":",
+        "-",
+        "'",
+        "\"",
+        "#",
+        "$",
+        "${",
+        "}",
+        "*kafka",
+        "&a ",
+        "<<: ",
+        "[",
+        ",",
+        "://",
+        "0",
+        "65535",
+        "ü",
+        "\\",
+        "=",
+        "<<END",
+        "\"\\n\\r\"",
+    ];
+    let mut rng = Rng::stream(25, "damaged files");
+    let (mut read, spec) = (0, Script::parse("").expect("a script").spec);
+    for round in 0..500 {
+        let files = [THREE_BROKERS, MISTAKES, BITNAMI, WURSTMEISTER, SERVER];
+        let mut text: Vec<char> = files[round % 5].chars().collect();
+        for _ in 0..=rng.below(3) {
+            let at = rng.below(text.len() as u64) as usize;
+            let end = (at + rng.below(3).pow(4) as usize).min(text.len());
+            text.splice(at..end, PIECES[rng.below(24) as usize].chars());
+        }
+        let text: String = text.into_iter().collect();
+        check_client(&text, &spec);
+        if let Ok(imported) =
+            Imported::read(if round % 5 == 4 { "server.properties" } else { "c.yml" }, &text, &|_| None)
+        {
+            read += 1;
+            let script = imported.script_on_host();
+            assert!(Script::parse(&script).is_ok(), "{:?}\n{script}\n{text}", Script::parse(&script).err());
+        }
+    }
+    assert!(read > 200, "{read}");
+}

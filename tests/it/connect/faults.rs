@@ -1,0 +1,80 @@
+//! At least once, whatever happens to workers and brokers.
+
+use crate::connect::{ONE, STRINGS, connector, passes, play};
+use kafka_terrarium::base::Rng;
+use kafka_terrarium::machine::Mutant;
+
+const QUICK: &str = "--set offset.flush.interval.ms=2000 --set offset.storage.partitions=2 --set status.storage.partitions=1 \
+                     --set consumer.session.timeout.ms=6000";
+
+/// A file is copied to a topic, and the topic to a file.
+fn pipeline() -> String {
+    let source = connector("src", "FileStreamSource", &format!(r#""file":"in","topic":"t",{STRINGS}"#));
+    let sink = connector("snk", "FileStreamSink", &format!(r#""file":"out","topics":"t","tasks.max":2,{STRINGS}"#));
+    format!(
+        "kafka-topics.sh --create --topic t --partitions 2\nfeed file in --rate 5/s --line '{{n}}'\n{source}{sink}run 15s\n"
+    )
+}
+
+fn breach(script: &str, mutant: Option<Mutant>) -> Option<String> {
+    let runner = play(script, 1, mutant);
+    assert_eq!(runner.stopped(), None);
+    runner.world().laws().into_iter().find_map(|law| Some(format!("{}: {}", law.name, law.breach?.what)))
+}
+
+#[test]
+fn every_line_arrives_whatever_fails() {
+    for seed in 1..=4 {
+        let mut rng = Rng::stream(seed, "faults");
+        let mut script = "cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=2 \
+                          --set default.replication.factor=3 --set min.insync.replicas=2\n"
+            .to_owned();
+        script.extend((1..=3).map(|n| format!("worker w{n} {QUICK} --set scheduled.rebalance.max.delay.ms=5000\n")));
+        script += &pipeline();
+        for _ in 0..4 {
+            let (worker, broker) = (format!("worker w{}", 1 + rng.below(3)), format!("broker {}", 1 + rng.below(3)));
+            let (fault, repair) = match rng.below(5) {
+                0 => (format!("crash {worker}"), format!("start {worker}")),
+                1 => (format!("pause {worker}"), format!("resume {worker}")),
+                2 => (format!("cut {worker} {broker}"), "heal".to_owned()),
+                3 => (format!("crash {broker}"), format!("start {broker}")),
+                _ => (format!("stop {worker}"), format!("run until state({worker}) = closed\nstart {worker}")),
+            };
+            script += &format!("{fault}\nrun {}s\n{repair}\nrun {}s\n", 1 + rng.below(20), 1 + rng.below(8));
+        }
+        script += "feed file in --stop\nrun 60s\nexpect running-tasks(src) = 1 and running-tasks(snk) = 2\ncat in\nsort -n -u out";
+        let (_, printed) = passes(&script, seed);
+        let [.., written, copied] = &printed[..] else { panic!("{printed:?}") };
+        assert!(written.lines().count() > 300 && written == copied, "seed {seed}:\n{script}");
+    }
+}
+
+#[test]
+fn a_worker_that_is_back_in_time_gets_its_tasks_only_when_the_delay_is_over() {
+    let worker = |name| format!("worker {name} {QUICK} --set scheduled.rebalance.max.delay.ms=30000\nrun 5s\n");
+    let script = format!(
+        "{ONE}{}{}{}stop worker w2\nrun 10s\nstart worker w2\nrun 15s\nexpect running-tasks(src) + running-tasks(snk) < 3
+         run 12s\nexpect running-tasks(src) + running-tasks(snk) = 3 and copied-again(src) + copied-again(snk) = 0",
+        worker("w1"),
+        worker("w2"),
+        pipeline()
+    );
+    passes(&script, 1);
+}
+
+#[test]
+fn the_law_notices_a_source_that_stores_offsets_too_early() {
+    let script = format!("{ONE}worker w1 {QUICK}\n{}pause broker 1\nrun 4s\nresume broker 1\nrun 2s", pipeline());
+    assert_eq!(breach(&script, None), None);
+    let breach = breach(&script, Some(Mutant::SourceFlushesBeforeAck)).unwrap();
+    assert!(breach.starts_with("connect-at-least-once: src stored offset"), "{breach}");
+}
+
+#[test]
+fn the_law_notices_a_sink_that_commits_what_it_failed_on() {
+    let sink = connector("snk", "FileStreamSink", r#""file":"out","topics":"t""#);
+    let script = format!("{ONE}worker w1 {QUICK}\necho bad | kafka-console-producer.sh --topic t\n{sink}run 10s");
+    assert_eq!(breach(&script, None), None);
+    let breach = breach(&script, Some(Mutant::SinkCommitsWhatFailed)).unwrap();
+    assert_eq!(breach, "connect-at-least-once: snk committed t-0 to 1 and never put record 0");
+}

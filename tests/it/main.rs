@@ -1,0 +1,24 @@
+//! The tests that need a whole world or the `terrarium` program. They share one binary, so the engine is linked only once.
+
+mod apis;
+mod branches;
+mod cli;
+mod config;
+mod connect;
+mod explore;
+mod gateway;
+mod golden;
+mod lab;
+mod laws;
+mod mirror;
+mod promises;
+mod recordings;
+mod registry;
+mod released;
+mod script;
+mod session;
+mod streams;
+mod tools;
+mod world;
+mod zookeeper;
+mod zookeeper_view;

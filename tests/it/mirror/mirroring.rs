@@ -1,0 +1,186 @@
+//! What MirrorMaker copies, what a crash costs, and where a group goes on.
+
+use crate::mirror::{SMALL, holds, parse};
+use kafka_terrarium::machine::Mutant;
+use kafka_terrarium::script::Runner;
+use kafka_terrarium::sim::World;
+
+const FAST: &str = "--set emit.checkpoints.interval.seconds=1 --set sync.group.offsets.interval.seconds=1";
+
+/// `count` records, the nth with the value n.
+fn sends(from: u32, count: u32) -> String {
+    (from..from + count).map(|n| format!("send p value={n}\n")).collect()
+}
+
+#[test]
+fn a_crash_copies_again_what_came_after_the_last_flush_and_a_stop_does_not() {
+    let (first, second, third) = (sends(0, 3), sends(3, 2), sends(5, 1));
+    holds(&format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+producer p --topic t
+{first}mirror m --from A --to B --set B.offset.flush.interval.ms=8000
+run 9s
+{second}run 2s
+expect leo(B/A.t-0) = 5
+crash mirror m
+start mirror m
+run 5s
+{third}run 1s
+restart mirror m
+run 6s
+consumer c --topic B/A.t --consumer-property auto.offset.reset=earliest
+run 2s
+expect sequence(c) = {{0, 1, 2, 3, 4, 3, 4, 5}} and mirror-lag(t) = 0"
+    ));
+}
+
+#[test]
+fn a_cut_link_holds_records_back_and_loses_none() {
+    holds(&format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+producer p --topic t
+mirror m --from A --to B
+run 5s
+cut cluster A cluster B
+{}run 40s
+expect mirror-lag(t) = 4 and leo(B/A.t-0) = 0
+heal cluster A cluster B
+run until mirror-lag(t) = 0 within 40s
+expect leo(B/A.t-0) = 4",
+        sends(0, 4)
+    ));
+}
+
+#[test]
+fn new_topics_and_partitions_are_found_and_nothing_goes_round_in_a_circle() {
+    holds(&format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+mirror m --from A --to B --both-ways --set refresh.topics.interval.seconds=2
+producer p --topic t
+send p value=1
+run 4s
+kafka-topics.sh --alter --topic t --partitions 2
+kafka-topics.sh --create --topic B/t
+producer q --topic B/t
+producer r --topic t
+send q value=2
+send r value=3 partition=1
+run 10s
+expect leo(B/A.t-0) = 1 and record(B/A.t-1, 0) = \"3\" and record(B.t-0, 0) = \"2\"
+kafka-topics.sh --bootstrap-server B:9092 --list | grep '[.]t$'
+expect output <<END
+A.t
+END"
+    ));
+}
+
+/// The source has lost its first 10 records before the copy begins. The group has read 25 of 30.
+fn failover(flags: &str) -> String {
+    let (read, unread) = (sends(0, 25), sends(25, 5));
+    format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+producer p --topic t
+{read}consumer c --topic t --group g --commit sync --consumer-property auto.offset.reset=earliest
+run until committed(g, t-0) = 25
+close c
+{unread}echo '{{\"version\":1,\"partitions\":[{{\"topic\":\"t\",\"partition\":0,\"offset\":10}}]}}' > old.json
+kafka-delete-records.sh --offset-json-file old.json
+mirror m --from A --to B {FAST} --set offset.lag.max=5 {flags}
+run 8s
+crash cluster A
+restart consumer c --cluster B --topic A.t
+run 3s
+"
+    )
+}
+
+#[test]
+fn a_group_goes_on_behind_the_last_sync_before_its_offset() {
+    // Syncs are at 10, 16, 22 and 28.
+    let expected =
+        "expect sequence(c) = {23, 24, 25, 26, 27, 28, 29} and mirror-duplicates(g) = 2 and mirror-skipped(g) = 0";
+    holds(&(failover("--sync-groups") + expected));
+    holds(&(failover("") + "expect delivered(c) = 20 and mirror-duplicates(g) = 15"));
+}
+
+#[test]
+fn a_group_that_starts_at_the_end_of_the_copy_is_told_what_it_skipped() {
+    let script = failover("").replace("--topic A.t", "--topic A.t --consumer-property auto.offset.reset=latest");
+    holds(&(script + "commit c\nrun 1s\nexpect mirror-skipped(g) = 5"));
+}
+
+#[test]
+fn offsets_are_not_synced_while_the_group_has_a_member_on_the_target_nor_backwards() {
+    holds(&format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+producer p --topic t
+consumer c --topic t --group g --commit sync --consumer-property auto.offset.reset=earliest
+{}run until committed(g, t-0) = 3
+mirror m --from A --to B --sync-groups {FAST} --set offset.lag.max=0
+run until committed(B/g, A.t-0) = 3 within 10s
+consumer there --cluster B --topic A.t --group g --commit never
+run 1s
+{}run 4s
+expect committed(g, t-0) = 5 and committed(B/g, A.t-0) = 3
+close there
+run until committed(B/g, A.t-0) = 5 within 5s
+close c
+run 1s
+kafka-consumer-groups.sh --group g --reset-offsets --topic t --to-earliest --execute
+run 4s
+expect committed(B/g, A.t-0) = 5",
+        sends(0, 3),
+        sends(3, 2)
+    ));
+}
+
+#[test]
+fn kafkas_file_of_properties_starts_one() {
+    holds(&format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+producer p --topic t
+send p value=1
+cat > mm2.properties <<END
+clusters = primary, backup
+primary.bootstrap.servers = localhost:9092
+backup.bootstrap.servers = 127.0.0.1:9192
+primary->backup.enabled = true
+END
+bin/connect-mirror-maker.sh other.properties
+expect error \"No such file\"
+bin/connect-mirror-maker.sh mm2.properties
+run 4s
+expect record(B/primary.t-0, 0) = \"1\""
+    ));
+}
+
+#[test]
+fn a_mirror_that_keeps_offsets_breaks_the_law() {
+    let script = parse(&failover("--sync-groups"));
+    let world = World::new(script.spec.clone(), 1).with_mutant(Mutant::MirrorKeepsOffsets);
+    let mut runner = Runner::in_world(script, world);
+    runner.finish();
+    let broken = runner.world().laws().into_iter().filter_map(|law| Some((law.name, law.breach?.what)));
+    let what = "group g is at 25 in t-0, which is 15 in B/A.t-0, but was translated to 25";
+    assert_eq!(broken.collect::<Vec<_>>(), [("mirror-skips-nothing".to_owned(), what.to_owned())]);
+}
+
+#[test]
+fn a_record_that_is_too_large_for_the_copy_fails_the_task() {
+    let runner = holds(&format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+kafka-topics.sh --create --topic B/A.t --config max.message.bytes=100
+producer p --topic t
+mirror m --from A --to B
+run 4s
+send p value={}
+run 2s
+send p value=small
+run 2s
+expect leo(B/A.t-0) = 0 and mirror-lag(t) = 2",
+        "x".repeat(200)
+    ));
+    let world = runner.world();
+    let report = world.process_report(world.host_named("mirror m").expect("it was started")).expect("a process");
+    assert_eq!(report.tasks[0].state, "FAILED");
+}

@@ -1,0 +1,122 @@
+//! Instances of a Streams application say what those of Kafka Streams said: why they join and with which state, what they are
+//! assigned, which topics they create and empty, and that they never leave.
+
+use super::{recording, root};
+use kafka_terrarium::script::{Runner, Script};
+use kafka_terrarium::sim::TraceKind;
+use kafka_terrarium::streams::protocol::{AssignmentInfo, NEVER, SubscriptionInfo};
+use kafka_terrarium::wire::consumer_protocol::{Assignment, Subscription};
+use kafka_terrarium::wire::{Message, RequestKind, ResponseKind};
+use regex_lite::Regex;
+use std::collections::BTreeMap;
+
+/// Which instance gets two of the three stores follows from random process ids. With this seed they fall as recorded.
+const SEED: u64 = 17;
+
+/// The recording's instances, and ours.
+const NAMES: [(&str, &str); 6] =
+    [("i1", "wc-1"), ("i2", "wc-2"), ("j1", "sb-1"), ("j2", "sb-2"), ("k1", "nc-1"), ("k2", "nc-2")];
+
+/// What each instance said and heard, in order.
+type Said = BTreeMap<String, Vec<String>>;
+
+/// Takes a message in the recording's words, and keeps what is not chance.
+fn note(said: &mut Said, instance: &str, api: &str, text: &str) {
+    let all = |pattern: &str, text: &str| {
+        let pattern = Regex::new(pattern).expect("a pattern");
+        let mut found: Vec<&str> = pattern.find_iter(text).map(|found| found.as_str()).collect();
+        found.sort_unstable();
+        found.join(" ")
+    };
+    let kept = match api {
+        // Whether a member comes before the coordinator is ready is chance.
+        "JoinGroup" if !text.contains("ownedGen") => return,
+        // So is whether empty stores have been restored by then.
+        "JoinGroup" if text.contains("cached metadata") => all(r"ownedGen=\d+|reason='[^']*'", text),
+        "JoinGroup" => {
+            let (running, held) = (all(r"\d_\d: -2", text), all(r"\d_\d: ", text));
+            format!("{} runs [{running}] holds [{held}]", all(r"ownedGen=\d+|reason='[^']*'", text))
+        }
+        "SyncGroup" => all(r"active=\[[^\]]*\]|\d_\d: \[[^\]]*\]|nextRebalance=\w+", text),
+        "CreateTopics" => all(r"\S+", text),
+        "DeleteRecords" => all(r"name=[\w-]+", text),
+        "LeaveGroup" => String::new(),
+        _ => return,
+    };
+    let (line, lines) = (format!("{api} {kept}"), said.entry(instance.into()).or_default());
+    // The recording folds what repeats.
+    if !lines.contains(&line) {
+        lines.push(line);
+    }
+}
+
+fn recorded() -> Said {
+    let mut said = Said::new();
+    for event in recording("tests/recordings/streams-word-count.txt").0 {
+        let Some((_, ours)) = NAMES.iter().find(|(theirs, _)| event.client.starts_with(theirs)) else { continue };
+        if event.response == (event.api == "SyncGroup") {
+            note(&mut said, ours, &event.api, &event.text);
+        }
+    }
+    said
+}
+
+/// A message of ours in the recording's words.
+fn words(message: &Message) -> Option<(&'static str, String)> {
+    let list = |items: Vec<String>| items.join(", ");
+    let request = match message {
+        Message::Request(request) => &request.body,
+        Message::Response(response) => {
+            let ResponseKind::SyncGroup(body) = &response.body else { return None };
+            let info = AssignmentInfo::decode(&Assignment::decode(&body.assignment).ok()?.user_data?)?;
+            let active = list(info.active.iter().map(ToString::to_string).collect());
+            let standby = list(info.standby.iter().map(|(task, tps)| format!("{task}: [{}]", tps[0])).collect());
+            let next = if info.next_rebalance_ms == NEVER { "never" } else { "set" };
+            return Some(("SyncGroup", format!("active=[{active}] standby={{{standby}}} nextRebalance={next}")));
+        }
+        _ => return None,
+    };
+    Some(match request {
+        RequestKind::JoinGroup(body) => {
+            let subscription = Subscription::decode(&body.protocols[0].metadata).ok()?;
+            let sums = SubscriptionInfo::decode(&subscription.user_data?)?.offset_sums;
+            let sums = list(sums.iter().map(|(task, sum)| format!("{task}: {sum}")).collect());
+            ("JoinGroup", format!("ownedGen={} reason='{}' {sums}", subscription.generation_id?, body.reason.as_ref()?))
+        }
+        RequestKind::CreateTopics(body) => {
+            let topic = &body.topics[0];
+            let mut text =
+                format!("{} partitions={} rf={}", &**topic.name, topic.num_partitions, topic.replication_factor);
+            for config in &topic.configs {
+                text += &format!(" {}={}", config.name, config.value.as_ref()?);
+            }
+            ("CreateTopics", text)
+        }
+        RequestKind::DeleteRecords(body) => ("DeleteRecords", format!("name={}", &**body.topics[0].name)),
+        RequestKind::LeaveGroup(_) => ("LeaveGroup", String::new()),
+        _ => return None,
+    })
+}
+
+fn played() -> Said {
+    let text = std::fs::read_to_string(root().join("tests/golden/story-streams-word-count.terra")).expect("the story");
+    let mut runner = Runner::new(Script::parse(&text).expect("a script"), SEED);
+    runner.finish();
+    assert!(runner.summary().is_good() && runner.stopped().is_none(), "{}", runner.summary());
+    let mut said = Said::new();
+    for event in runner.world_mut().take_trace() {
+        let TraceKind::Sent { packet, message } = &event.kind else { continue };
+        let client = runner.world().host_name(if packet.response { packet.to } else { packet.from });
+        if let Some((instance, (api, text))) = client.strip_prefix("instance ").zip(words(message)) {
+            note(&mut said, instance, api, &text);
+        }
+    }
+    said
+}
+
+#[test]
+fn instances_say_what_those_of_kafka_streams_said() {
+    let (recorded, ours) = (recorded(), played());
+    assert_eq!(recorded.len(), NAMES.len());
+    assert!(ours == recorded, "recorded {recorded:#?}\nours {ours:#?}");
+}

@@ -1,0 +1,326 @@
+//! Stories in which a real Kafka 3.9.1 on ZooKeeper was recorded, played by the simulation.
+//!
+//! What is compared is the control plane: for each znode what was written to it, for each watch what fired, for each broker
+//! and partition what the controller sent and what was answered. Our run is written down in the recordings' words, and
+//! one reader reduces both.
+
+use super::sequence::{Flow, Sequences, Token};
+use super::{Rule, Story, acts, compare, root};
+use kafka_terrarium::base::HostId;
+use kafka_terrarium::script::{Runner, Script};
+use kafka_terrarium::sim::{TraceKind, World};
+use kafka_terrarium::wire::controller_requests::ControlBody;
+use kafka_terrarium::wire::zookeeper::{Call, ZkMessage};
+use kafka_terrarium::wire::{ErrorCode, Message, RequestKind};
+use regex_lite::Regex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use uuid::Uuid;
+
+/// A recording begins this many seconds before its first act.
+const BEFORE: f64 = -0.05;
+
+const fn story(name: &'static str, acts: &'static [&'static str]) -> Story {
+    Story { name, without: &[], since: BEFORE, acts, seed: 1 }
+}
+
+pub(crate) const STORIES: [Story; 7] = [
+    Story { since: -60.0, ..story("zk-start", &["create topic", "kafka-topics.sh --create"]) },
+    story("zk-leader-crash", &["SIG", "start 2", "crash", "start broker", "stop"]),
+    story("zk-controller-crash", &["SIG", "start 1", "by hand", "crash", "start broker", "zookeeper-shell.sh"]),
+    story("zk-isr", &["SIG", "pause", "resume"]),
+    story("zk-lost", &["SIG", "start z", "crash", "start zookeeper"]),
+    story(
+        "zk-reassign-admin",
+        &[
+            "act 1",
+            "act 2",
+            "act 3",
+            "only the",
+            "act 4",
+            "act 5",
+            "SIG",
+            "delete topic u",
+            "start 2",
+            "kafka-re",
+            "zookeeper-shell.sh",
+            "kafka-le",
+            "kafka-topics.sh --delete",
+            "crash",
+            "start broker",
+        ],
+    ),
+    story("zk-unclean", &["SIG", "start ", "unclean", "crash", "kafka-configs.sh"]),
+];
+
+pub(crate) const RULES: &[Rule] = &[
+    Rule {
+        reason: "where the partitions of `__consumer_offsets` lie is chance, and the recordings name only some of them",
+        applies: |_, flow, _| flow.partition.contains("__consumer_offsets"),
+    },
+    Rule {
+        reason: "how many brokers a producer asks for its id, and so how many blocks are taken, is chance",
+        applies: |_, _, token| token.text.contains(r#""block_start":"1000""#),
+    },
+    Rule {
+        reason: "whether a broker that stops still gets the last UpdateMetadata is chance",
+        applies: |story, flow, token| {
+            story == "zk-leader-crash" && flow.ends == "2" && flow.api == "UpdateMetadata" && token.act == 4
+        },
+    },
+    Rule {
+        reason: "the recording of zk-lost cuts long answers short, and that of zk-unclean leaves out what is created",
+        applies: |story, flow, token| match story {
+            "zk-lost" => flow.api == "LeaderAndIsr r" && flow.partition == "after1-0",
+            "zk-unclean" => token.text.starts_with("create "),
+            _ => false,
+        },
+    },
+    Rule {
+        reason: "in the first of the two steps that end a reassignment we still name and tell the replicas that go",
+        applies: |story, flow, token| {
+            story == "zk-reassign-admin"
+                && flow.partition == "t-0"
+                && [" pe=3 replicas", " pe=7 replicas"].iter().any(|step| token.text.contains(step))
+        },
+    },
+    Rule {
+        reason: "Kafka sends a replica that a reassignment adds the same LeaderAndIsr twice, and we send it once",
+        applies: |story, flow, _| story == "zk-reassign-admin" && flow.api == "LeaderAndIsr r",
+    },
+    Rule {
+        reason: "Kafka empties the state of a partition that it deletes, replica by replica, and we only delete it",
+        applies: |story, _, token| {
+            story == "zk-reassign-admin"
+                && [r#""leader":-1"#, r#""leader_epoch":10"#, "L-1/"].iter().any(|state| token.text.contains(state))
+        },
+    },
+];
+
+/// Plays a story, and writes it down as a recording.
+fn play(story: &Story) -> String {
+    let script = fs::read_to_string(root().join(format!("tests/golden/story-{}.terra", story.name))).expect("a script");
+    let mut runner = Runner::new(Script::parse(&script).expect("a script"), story.seed);
+    runner.finish();
+    let (mut text, mut topics) = (String::new(), BTreeMap::new());
+    let trace = runner.world_mut().take_trace();
+    for event in &trace {
+        let said = match &event.kind {
+            TraceKind::Commanded { line } => Some(format!("======== {line}")),
+            // What the shell writes is a mark in the recordings.
+            TraceKind::Sent { packet, .. } if runner.world().host_name(packet.to).starts_with("tool") => None,
+            TraceKind::Sent { packet, message } => words(message, &mut topics).map(|words| {
+                format!("{}>{} {words}", name(runner.world(), packet.from), name(runner.world(), packet.to))
+            }),
+            _ => None,
+        };
+        text.extend(said.map(|said| format!("{:.3} {said}\n", event.at.0 as f64 / 1e6)));
+    }
+    text
+}
+
+fn name(world: &World, host: HostId) -> String {
+    world.host_name(host).replace("broker ", "").replace("zookeeper ", "z").replace(' ', "-")
+}
+
+/// A message in the recordings' words, if they have any for it.
+fn words(message: &Message, topics: &mut BTreeMap<Uuid, String>) -> Option<String> {
+    match message {
+        Message::ZooKeeper(message) => match &**message {
+            ZkMessage::Response { call: Call::Op(op), reply, zxid, .. } if op.is_write() => Some(format!(
+                "zk {op} -> {}",
+                reply.as_ref().map_or_else(|it| it.error.to_string(), |_| format!("ok zxid {zxid:x}"))
+            )),
+            ZkMessage::Event(event) => Some(format!("zk WATCH FIRES {:?} {}", event.kind, event.path)),
+            _ => None,
+        },
+        Message::Control(message) => control_words(&message.body, topics),
+        Message::Request(request) => {
+            let RequestKind::AlterPartition(body) = &request.body else { return None };
+            let mut text = format!("AlterPartition v{} broker={}", request.version, body.broker_id.0);
+            for (topic, it) in body.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it))) {
+                let isr: Vec<_> = it
+                    .new_isr_with_epochs
+                    .iter()
+                    .map(|of| format!("{}(be{})", of.broker_id.0, of.broker_epoch))
+                    .collect();
+                let (name, index) = (&topics[&topic.topic_id], it.partition_index);
+                text += &format!(
+                    " {name}-{index} le={} pe={} newIsr=[{}]",
+                    it.leader_epoch,
+                    it.partition_epoch,
+                    isr.join(" ")
+                );
+            }
+            Some(text)
+        }
+        _ => None,
+    }
+}
+
+fn control_words(body: &ControlBody, topics: &mut BTreeMap<Uuid, String>) -> Option<String> {
+    let list = |name: &str, ids: &[i32]| if ids.is_empty() { String::new() } else { format!(" {name}{ids:?}") };
+    let mut text = String::new();
+    match body {
+        ControlBody::LeaderAndIsr(body) => {
+            text += &format!("LeaderAndIsr v7 controller={}/e{}", body.controller_id, body.controller_epoch);
+            for topic in &body.topic_states {
+                topics.insert(topic.topic_id, topic.topic_name.to_string());
+                for it in &topic.partition_states {
+                    text +=
+                        &format!(" {}-{} L{}/e{}", topic.topic_name, it.partition_index, it.leader, it.leader_epoch);
+                    text += &format!(" isr{:?} pe={} replicas{:?}", it.isr, it.partition_epoch, it.replicas);
+                    text += &(list("adding", &it.adding_replicas) + &list("removing", &it.removing_replicas));
+                    text += if it.is_new { " NEW by" } else { " by" };
+                }
+            }
+        }
+        ControlBody::UpdateMetadata(body) => {
+            text += &format!("UpdateMetadata v8 controller={}/e{}", body.controller_id, body.controller_epoch);
+            for topic in &body.topic_states {
+                for it in &topic.partition_states {
+                    text +=
+                        &format!(" {}-{} L{}/e{}", topic.topic_name, it.partition_index, it.leader, it.leader_epoch);
+                    text += &format!(" isr{:?} pe={} replicas{:?}", it.isr, it.zk_version, it.replicas);
+                    text += &format!("{} by", list("offline", &it.offline_replicas));
+                }
+            }
+            text += &format!(" liveBrokers={:?}", body.live_brokers.iter().map(|it| it.id).collect::<Vec<_>>());
+        }
+        ControlBody::StopReplica(body) => {
+            text += &format!("StopReplica v4 controller={}/e{}", body.controller_id, body.controller_epoch);
+            for topic in &body.topic_states {
+                for it in &topic.partition_states {
+                    let delete = if it.delete_partition { " DELETE" } else { "" };
+                    text += &format!(" {}-{} le={}{delete}", topic.topic_name, it.partition_index, it.leader_epoch);
+                }
+            }
+        }
+        ControlBody::LeaderAndIsrResponse(body) => {
+            text += "LeaderAndIsr v7 r";
+            for topic in &body.topics {
+                for it in topic.partition_errors.iter().filter(|it| it.error_code != 0) {
+                    let (name, error) = (&topics[&topic.topic_id], ErrorCode(it.error_code));
+                    text += &format!(" {{topic={name},partitionErrors=[{{p={},err={error}}}]}}", it.partition_index);
+                }
+            }
+        }
+        ControlBody::ControlledShutdown(body) => text += &format!("ControlledShutdown v3 brokerId={}", body.broker_id),
+        _ => return None,
+    }
+    Some(text)
+}
+
+/// Finds in a line of a recording what does not hang on chance.
+struct Reader {
+    line: Regex,
+    chance: Regex,
+    conditions: Regex,
+    write: Regex,
+    state: Regex,
+    refusal: Regex,
+}
+
+impl Reader {
+    fn new() -> Self {
+        let pattern = |text: &str| Regex::new(text).expect("a pattern");
+        Self {
+            line: pattern(r"^\s*(-?\d+\.\d+) (?:========|(\S+)>(\S+)) (.*)$"),
+            // Ids, times, addresses, and which broker has won a race or was asked for a block.
+            chance: pattern(
+                r#""(timestamp|topic_id|id|brokerid|broker|port|host|endpoints)":(\[[^\]]*\]|"[^"]*"|\d+),?"#,
+            ),
+            // A check that only serves the migration to KRaft; the condition on which we add partitions, where Kafka has none.
+            conditions: pattern(
+                r#"^multi\{ check /controller if v0; (.*) \}$|^(setData /brokers/topics/\w+) if v\d+( .*)$"#,
+            ),
+            write: pattern(r"^zk (.*(?:create|setData|delete) (/[^ ;]*).*) -> ok zxid"),
+            state: pattern(r" ([\w.]+-\d+) (L-?\d+/e\d+ .*?(?: by)|le=-?\d+(?: DELETE| pe=\d+ newIsr=\[[^\]]*\])?)"),
+            refusal: pattern(r"\{topic=(\w+),partitionErrors=\[\{p=(\d+),err=(\w+)"),
+        }
+    }
+
+    /// Each kind of message in it: who gets it, its API, its partition or znode, and what it says.
+    fn kinds(&self, (from, to): (&str, &str), text: &str) -> Vec<[String; 4]> {
+        let kind = |parts: [&str; 4]| parts.map(str::to_owned);
+        let words: Vec<&str> = text.split(' ').collect();
+        let epoch =
+            words.iter().find_map(|word| word.strip_prefix("controller=")?.split('/').nth(1)).unwrap_or_default();
+        match words[..] {
+            ["zk", "WATCH", "FIRES", event, path] => vec![kind(["", "watch", path, event])],
+            ["zk", ..] => {
+                let Some(write) = self.write.captures(text) else { return Vec::new() };
+                let what = self.chance.replace_all(&write[1], "").replace("PERSISTENT-SEQUENTIAL", "SEQUENTIAL");
+                vec![kind(["", "write", &write[2], &self.conditions.replace(&what, "$1$2$3")])]
+            }
+            [api, _, "r", ..] => self
+                .refusal
+                .captures_iter(text)
+                .map(|it| kind([from, &format!("{api} r"), &format!("{}-{}", &it[1], &it[2]), &it[3]]))
+                .collect(),
+            ["ControlledShutdown", ..] => vec![kind([from, words[0], "", "asked"])],
+            [api, ..] => {
+                let whom = if api == "AlterPartition" { from } else { to };
+                let states =
+                    self.state.captures_iter(text).map(|it| kind([whom, api, &it[1], &format!("{epoch} {}", &it[2])]));
+                let live =
+                    text.split_once("liveBrokers=").map(|(_, live)| kind([to, api, "", &format!("{epoch} {live}")]));
+                states.chain(live).collect()
+            }
+            [] => Vec::new(),
+        }
+    }
+
+    fn reduced(&self, story: &Story, recording: &str) -> Sequences {
+        // A line that stands for many (`~x12 since`) repeats kinds that were there already.
+        let lines =
+            || recording.lines().filter(|line| !line.contains(" ~x")).filter_map(|line| self.line.captures(line));
+        let time = |line: &regex_lite::Captures<'_>| line[1].parse::<f64>().expect("a time");
+        let marks: Vec<_> =
+            lines().filter(|line| line.get(2).is_none()).map(|line| (time(&line), line[4].to_owned())).collect();
+        let acts = acts(story, &marks);
+        let mut sequences = Sequences::default();
+        for line in lines().filter(|line| line.get(2).is_some() && time(line) >= acts[0] + story.since) {
+            let act = 1 + acts.iter().filter(|at| **at <= time(&line)).count();
+            for [ends, api, partition, text] in self.kinds((&line[2], &line[3]), &line[4]) {
+                let flow = Flow { ends, api, response: false, client: String::new(), partition };
+                let tokens = sequences.flows.entry(flow).or_default();
+                if tokens.iter().all(|token| token.text != text) {
+                    tokens.push(Token { text, act });
+                }
+            }
+        }
+        sequences
+    }
+}
+
+#[test]
+fn stories_of_zookeeper_mode_agree_with_their_recordings() {
+    let (reader, mut wrong, mut used) = (Reader::new(), String::new(), BTreeSet::new());
+    for story in &STORIES {
+        let recording =
+            fs::read_to_string(root().join(format!("tests/recordings/{}.txt", story.name))).expect("a recording");
+        let recorded = reader.reduced(story, &recording);
+        assert!(recorded.flows.len() > 10, "{} has only {:?}", story.name, recorded.flows.keys());
+        let (differences, rules) = compare(story, &recorded, &reader.reduced(story, &play(story)), RULES);
+        used.extend(rules);
+        wrong.extend(differences.iter().map(|difference| format!("{}: {difference}\n", story.name)));
+    }
+    assert!(wrong.is_empty(), "\n{wrong}");
+    for (at, rule) in RULES.iter().enumerate() {
+        assert!(used.contains(&at), "a rule that matches nothing: {}", rule.reason);
+    }
+}
+
+/// A broker's epoch is the zxid of its registration, and every write counts, also one that is refused. So these three
+/// numbers hold only if brokers write what real ones write.
+#[test]
+fn brokers_that_start_one_by_one_get_the_recorded_epochs() {
+    let epochs = |recording: &str| -> Vec<String> {
+        let registrations = recording.lines().filter(|line| line.contains("create /brokers/ids/"));
+        registrations.filter_map(|line| Some(line.split("zxid ").nth(1)?.split(' ').next()?.to_owned())).collect()
+    };
+    let recorded = fs::read_to_string(root().join("tests/recordings/zk-start.txt")).expect("a recording");
+    assert_eq!(epochs(&recorded), ["19", "2d", "3d"]);
+    assert_eq!(epochs(&play(&STORIES[0])), epochs(&recorded));
+}

@@ -1,0 +1,115 @@
+//! Avro's schemas, their compatibility and their values.
+
+use crate::registry::{mutated, mutated_text};
+use kafka_terrarium::base::{Json, Rng};
+use kafka_terrarium::wire::avro::{Schema, Unions, framed, unframed};
+
+fn recorded() -> Vec<Json> {
+    Json::parse_all(include_str!("avro.jsonl")).expect("lines of JSON")
+}
+
+fn schema(line: &Json, name: &str) -> Option<Result<Schema, String>> {
+    Some(Schema::parse(&line.field(name)?.to_string()))
+}
+
+fn bytes(line: &Json) -> Option<Vec<u8>> {
+    let hex = line.field("bytes")?.text()?;
+    Some((0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).expect("digits")).collect())
+}
+
+#[test]
+fn a_schema_is_written_or_refused_as_java_does() {
+    for line in recorded() {
+        let java = line.field("text").map(Json::to_string);
+        let java = java.ok_or_else(|| line.field("error").and_then(Json::text).expect("why not").to_owned());
+        assert_eq!(schema(&line, "reader").expect("a schema").map(|it| it.text().to_owned()), java, "{line}");
+    }
+}
+
+#[test]
+fn incompatibilities_are_javas() {
+    let mut compared = 0;
+    for line in recorded() {
+        let (Some(Ok(reader)), Some(Ok(writer))) = (schema(&line, "reader"), schema(&line, "writer")) else { continue };
+        let found = reader.cannot_read(&writer).into_iter();
+        let found = Json::array(found.map(|it| format!("{} {} {}", it.kind.name(), it.path, it.message)));
+        assert_eq!(Some(&found), line.field("incompatibilities"), "{line}");
+        compared += 1;
+    }
+    assert!(compared > 250, "{compared}");
+}
+
+#[test]
+fn values_are_javas_bytes_and_javas_json() {
+    let mut compared = 0;
+    for line in recorded() {
+        let (Some(Ok(schema)), Some(bytes)) = (schema(&line, "writer"), bytes(&line)) else { continue };
+        let json = Json::parse(line.field("json").and_then(Json::text).expect("a value")).expect("JSON");
+        assert_eq!(schema.encode(&json).as_ref(), Ok(&bytes), "{line}");
+        assert_eq!(schema.decode(&bytes, Unions::Named), Ok((json, bytes.len())), "{line}");
+        compared += 1;
+    }
+    assert!(compared > 200, "{compared}");
+}
+
+const ORDER: &str = r#"{"type":"record","name":"Order","fields":[{"name":"item","type":"string"},
+    {"name":"count","type":"int"},{"name":"note","type":["null","string"],"default":null}]}"#;
+
+#[test]
+fn a_value_that_does_not_fit_is_refused_with_the_reason() {
+    let order = Schema::parse(ORDER).expect("a schema");
+    for (value, why) in [
+        (r#"{"item":"tea","note":null}"#, "Expected field name not found: count"),
+        (r#"{"item":"tea","count":"2","note":null}"#, "Expected int. Got VALUE_STRING"),
+        (r#"{"item":"tea","count":2147483648,"note":null}"#, "Numeric value (2147483648) out of range of int"),
+        (r#"{"item":"tea","count":2,"note":"hot"}"#, "Expected start-union. Got VALUE_STRING"),
+        (r#"{"item":"tea","count":2,"note":{"int":1}}"#, "Unknown union branch int"),
+        ("[]", "Expected record-start. Got START_ARRAY"),
+    ] {
+        assert_eq!(order.encode(&Json::parse(value).expect("JSON")), Err(why.to_owned()));
+    }
+}
+
+#[test]
+fn a_framed_value_names_its_schema_and_reads_plainly() {
+    let order = Schema::parse(ORDER).expect("a schema");
+    let value = Json::parse(r#"{"item":"tea","count":-2,"note":{"string":"hot"}}"#).expect("JSON");
+    let bytes = framed(258, &order.encode(&value).expect("it fits"));
+    assert_eq!(&bytes[..], b"\0\0\0\x01\x02\x06tea\x03\x02\x06hot");
+    let (id, rest) = unframed(&bytes).expect("it is framed");
+    let plain = order.decode(rest, Unions::Bare).expect("it is whole").0.to_string();
+    assert_eq!((id, plain.as_str()), (258, r#"{"item":"tea","count":-2,"note":"hot"}"#));
+    assert_eq!((unframed(b"{\"item\":1}"), unframed(b"\0\0\0")), (None, None));
+    assert_eq!(order.fields(), ["item: string", "count: int", "note: null | string = null"]);
+}
+
+#[test]
+fn what_would_never_end_is_refused() {
+    let nulls = Schema::parse(r#"{"type":"array","items":"null"}"#).expect("a schema");
+    assert!(nulls.decode(b"\xfe\xff\xff\xff\xff\xff\xff\xff\x7f", Unions::Bare).is_err());
+    let itself = r#"{"type":"record","name":"R","fields":[{"name":"a","type":"R"},{"name":"b","type":"R"}]}"#;
+    let itself = Schema::parse(itself).expect("a schema");
+    assert!(itself.decode(b"", Unions::Bare).is_err() && itself.encode(&itself.sample(1)).is_err());
+    assert_eq!(itself.cannot_read(&itself), []);
+}
+
+#[test]
+fn any_text_is_a_schema_or_an_error_and_any_bytes_a_value_or_an_error() {
+    let (mut rng, mut schemas) = (Rng::stream(1, "avro"), 0);
+    for line in recorded() {
+        let (Some(Ok(writer)), Some(bytes)) = (schema(&line, "writer"), bytes(&line)) else { continue };
+        for _ in 0..20 {
+            if let Ok(other) = Schema::parse(&mutated_text(writer.text(), &mut rng)) {
+                assert_eq!(other.cannot_read(&other), [], "{}", other.text());
+                assert_eq!(Schema::parse(other.text()).expect("what it writes").text(), other.text());
+                drop((other.cannot_read(&writer), other.decode(&bytes, Unions::Bare), other.encode(&other.sample(7))));
+                schemas += 1;
+            }
+            let bytes = mutated(&bytes, &mut rng);
+            if let Ok((_, length)) = writer.decode(&bytes, Unions::Named) {
+                assert!(length <= bytes.len());
+            }
+        }
+    }
+    assert!(schemas > 200, "{schemas}");
+}

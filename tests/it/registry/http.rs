@@ -1,0 +1,97 @@
+//! JSON, HTTP's messages and addresses, and `jq`.
+
+use crate::registry::{mutated, mutated_text};
+use kafka_terrarium::base::{Json, Rng};
+use kafka_terrarium::script::{Runner, Said, Script};
+use kafka_terrarium::wire::http::{HttpRequest, HttpResponse, Url, percent_encoded};
+
+const VALUE: &str = r#"{"a":[1,-2.5e3,{"b":null}],"c":"\ud83d\ude00\b\u00e9","d":{},"e":"{\"f\":true}"}"#;
+
+#[test]
+fn any_text_is_json_or_an_error_and_what_is_written_is_read() {
+    assert_eq!(Json::parse(VALUE).expect("JSON").field("c"), Some(&"😀\u{8}é".into()));
+    let mut rng = Rng::stream(1, "json");
+    for _ in 0..5_000 {
+        if let Ok(value) = Json::parse(&mutated_text(VALUE, &mut rng)) {
+            assert_eq!(Json::parse_all(&format!("{value}\n{}", value.pretty())), Ok(vec![value.clone(), value]));
+        }
+    }
+}
+
+#[test]
+fn a_request_survives_its_bytes() {
+    let target = format!("/subjects/{}/versions?a=1&b=x+y%21", percent_encoded("a/b é"));
+    let request = HttpRequest::new("POST", &target).with_json(&Json::array([1]));
+    let bytes = request.bytes();
+    assert_eq!(HttpRequest::parse(&[&bytes[..], b"GET"].concat()), Ok(Some((request.clone(), bytes.len()))));
+    assert!((0..bytes.len()).all(|end| HttpRequest::parse(&bytes[..end]) == Ok(None)));
+    assert_eq!(request.segments(), ["subjects", "a/b é", "versions"]);
+    assert_eq!((request.query("b").as_deref(), request.query("c")), (Some("x y!"), None));
+    let response = HttpResponse::json(409, &Json::Null).bytes();
+    assert_eq!(response, "HTTP/1.1 409 Conflict\r\nContent-Type: application/json\r\nContent-Length: 4\r\n\r\nnull");
+}
+
+#[test]
+fn any_bytes_are_a_request_or_an_error() {
+    let chunked = b"PUT /a%20b?c HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n1;x\r\nc\r\n0\r\n\r\n";
+    let whole = HttpRequest::new("PUT", "/a%20b?c").with_body("abc");
+    assert_eq!(HttpRequest::parse(chunked), Ok(Some((whole.clone(), chunked.len()))));
+    let mut rng = Rng::stream(1, "http");
+    for n in 0..5_000 {
+        let bytes = if n % 2 == 0 { mutated(chunked, &mut rng) } else { mutated(&whole.bytes(), &mut rng) };
+        if let Ok(Some((request, used))) = HttpRequest::parse(&bytes) {
+            assert!(used <= bytes.len() && request.body.len() < used);
+            drop((request.segments(), request.query("c")));
+        }
+        if let Ok(url) = Url::parse(&mutated_text("http://me:pw@localhost:8081/a?b#c", &mut rng)) {
+            assert!(url.target.starts_with('/'));
+        }
+    }
+}
+
+#[test]
+fn addresses() {
+    let read = |text| Url::parse(text).map(|url| format!("{} {}", url.endpoint, url.target));
+    assert_eq!(read("localhost:8081?x=http://y").as_deref(), Ok("localhost:8081 /?x=http://y"));
+    assert_eq!(read("http://me:pw@registry/a#b").as_deref(), Ok("registry:80 /a"));
+    assert!(
+        ["https://localhost", "localhost:99999", "http://", "localhost/a b"]
+            .into_iter()
+            .all(|text| read(text).is_err())
+    );
+}
+
+/// What each `jq` prints of [`VALUE`], in one run.
+fn jq(arguments: &[String]) -> Vec<String> {
+    let lines: String =
+        arguments.iter().map(|arguments| format!("echo '{VALUE}' | jq {arguments}; echo -n\n")).collect();
+    let script = format!("cluster --brokers 1 --controllers combined\n{lines}");
+    let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
+    runner.finish();
+    let said = |said: &Said| if let Said::Tool(tool) = said { tool.said() } else { panic!("{said:?}") };
+    runner.outputs().iter().map(|output| said(&output.said)).collect()
+}
+
+#[test]
+fn jq_does_what_the_real_one_does() {
+    let cases = [
+        (".a", "[\n  1,\n  -2.5e3,\n  {\n    \"b\": null\n  }\n]\n"),
+        ("-c '.a[-1], .d, .nothing.at[0]'", "{\"b\":null}\n{}\nnull\n"),
+        ("-r .e", "{\"f\":true}\n"),
+        ("'.e | fromjson | .f'", "true\n"),
+        ("-c '.a[2] | {schema: tojson, b}'", "{\"schema\":\"{\\\"b\\\":null}\",\"b\":null}\n"),
+        ("-c '[keys[], (.[\"a\"] | length)]'", "[\"a\",\"c\",\"d\",\"e\",3]\n"),
+        (".a.b", "jq: error: Cannot index array with \"b\"\n"),
+    ];
+    assert_eq!(jq(&cases.map(|(arguments, _)| arguments.to_owned())), cases.map(|(_, printed)| printed));
+}
+
+#[test]
+fn any_filter_runs_or_is_refused() {
+    let mut rng = Rng::stream(1, "jq");
+    let filters = (0..2_000).map(|_| mutated_text(r#"[.a[2].b, {c, "x": .e | fromjson}] | .[] | (length)"#, &mut rng));
+    let filters = filters.filter(|filter| !filter.contains(['\n', '\r'])).map(|filter| format!("'{filter}'"));
+    let read: Vec<String> = filters.filter(|filter| Script::parse(&format!("echo | jq {filter}")).is_ok()).collect();
+    assert!((100..1_500).contains(&read.len()), "{}", read.len());
+    assert_eq!(jq(&read).len(), read.len());
+}

@@ -1,0 +1,273 @@
+//! The registry in a world, asked with `curl`.
+
+use crate::registry::mutated_text;
+use kafka_terrarium::base::{Json, Rng, SimDuration};
+use kafka_terrarium::script::{Line, Runner, Said, Script};
+
+/// A cluster with a registry, and a prompt.
+pub(crate) struct Shell(pub(crate) Runner);
+
+impl Shell {
+    pub(crate) fn new(brokers: u32) -> Self {
+        let script = format!("cluster --brokers {brokers} --controllers 1 --network datacenter\nregistry\nrun 2s\n");
+        let mut runner = Runner::new(Script::parse(&script).expect("a script"), 1);
+        runner.finish();
+        Self(runner)
+    }
+
+    /// Types a line and waits until it is done; what it printed, or why it was refused.
+    pub(crate) fn typed(&mut self, line: &str) -> String {
+        let runner = &mut self.0;
+        let before = runner.outputs().len();
+        if let Err(error) = Line::parse(line).and_then(|line| runner.type_line(&line)) {
+            return error.message;
+        }
+        while runner.running_tools().next().is_some()
+            || line.contains(" | ") && !line.starts_with("send") && runner.outputs().len() == before
+        {
+            runner.advance_to(runner.world().now() + SimDuration::from_millis(5));
+        }
+        let said = |output: &kafka_terrarium::script::Output| match &output.said {
+            Said::Tool(tool) => tool.said(),
+            Said::Failed(message) => message.clone(),
+            _ => String::new(),
+        };
+        runner.outputs().iter().skip(before).map(said).collect()
+    }
+
+    pub(crate) fn wait(&mut self, seconds: u64) {
+        self.0.advance_to(self.0.world().now() + SimDuration::from_secs(seconds));
+    }
+
+    /// The body and the status of the answer to `METHOD /path`.
+    pub(crate) fn ask(&mut self, request: &str, body: &str) -> String {
+        let (method, path) = request.split_once(' ').expect("a method and a path");
+        let body = if body.is_empty() { String::new() } else { format!("--json '{body}'") };
+        self.typed(&format!("curl -X {method} {body} -w ' %{{http_code}}' 'localhost:8081{path}'"))
+    }
+
+    /// The error code of the answer.
+    fn code(&mut self, request: &str, body: &str) -> i64 {
+        let answer = self.ask(request, body);
+        let (json, status) = answer.rsplit_once(' ').expect("a status");
+        let code = Json::parse(json).ok().and_then(|json| json.field("error_code")?.integer()).expect(&answer);
+        assert!(code.to_string().starts_with(status), "{answer}");
+        code
+    }
+}
+
+/// The schema of a record with these fields: `a` is an int, `a?` one with a default.
+pub(crate) fn record(fields: &str) -> String {
+    let field = |name: &str| match name.strip_suffix('?') {
+        Some(name) => format!(r#"{{"name":"{name}","type":"int","default":0}}"#),
+        None => format!(r#"{{"name":"{name}","type":"int"}}"#),
+    };
+    format!(
+        r#"{{"type":"record","name":"R","fields":[{}]}}"#,
+        fields.split(' ').map(field).collect::<Vec<_>>().join(",")
+    )
+}
+
+fn body(schema: &str) -> String {
+    Json::object([("schema", schema.into())]).to_string()
+}
+
+#[test]
+fn a_schema_has_one_id_in_all_subjects_and_a_version_in_each() {
+    let mut shell = Shell::new(1);
+    let (int, long) = (body(r#"{ "type": "int" }"#), body("\"long\""));
+    let first = r#"{"subject":"b","version":1,"id":1,"schema":"\"int\""}"#;
+    for (request, body, answer) in [
+        ("GET /subjects", "", "[]"),
+        ("POST /subjects/b/versions", &*int, r#"{"id":1}"#),
+        ("POST /subjects/b/versions", &long, r#"{"id":2}"#),
+        ("POST /subjects/b/versions", &int, r#"{"id":1}"#),
+        ("POST /subjects/a%2Fz/versions", &long, r#"{"id":2}"#),
+        ("GET /subjects", "", r#"["a/z","b"]"#),
+        ("GET /subjects?subjectPrefix=b", "", r#"["b"]"#),
+        ("GET /subjects/b/versions", "", "[1,2]"),
+        ("GET /subjects/b/versions/1", "", first),
+        ("GET /subjects/b/versions/latest/schema", "", "\"long\""),
+        ("POST /subjects/b", &int, first),
+        ("GET /schemas/ids/2", "", r#"{"schema":"\"long\""}"#),
+        ("GET /schemas/ids/2/versions", "", r#"[{"subject":"a/z","version":1},{"subject":"b","version":2}]"#),
+        ("GET /schemas/ids/1/subjects", "", r#"["b"]"#),
+        ("GET /schemas/types", "", r#"["AVRO"]"#),
+        ("GET /config", "", r#"{"compatibilityLevel":"BACKWARD"}"#),
+        ("PUT /config", r#"{"compatibility":"FULL"}"#, r#"{"compatibility":"FULL"}"#),
+        ("GET /config/b?defaultToGlobal=true", "", r#"{"compatibilityLevel":"FULL"}"#),
+        ("POST /compatibility/subjects/b/versions/1", &int, r#"{"is_compatible":true}"#),
+        ("POST /compatibility/subjects/b/versions/latest", &int, r#"{"is_compatible":false}"#),
+        ("POST /compatibility/subjects/new/versions/latest", &int, r#"{"is_compatible":true}"#),
+        ("DELETE /config", "", r#"{"compatibilityLevel":"FULL"}"#),
+        ("GET /config", "", r#"{"compatibilityLevel":"BACKWARD"}"#),
+    ] {
+        assert_eq!(shell.ask(request, body), format!("{answer} 200"), "{request}");
+    }
+}
+
+#[test]
+fn errors_have_confluents_codes() {
+    let mut shell = Shell::new(1);
+    shell.ask("POST /subjects/s/versions", &body("\"int\""));
+    for (request, body, code) in [
+        ("GET /subjects/none/versions", "", 40401),
+        ("GET /subjects/s/versions/2", "", 40402),
+        ("GET /schemas/ids/2", "", 40403),
+        ("POST /subjects/s", &*body("\"long\""), 40403),
+        ("DELETE /subjects/s?permanent=true", "", 40405),
+        ("DELETE /subjects/s/versions/1?permanent=true", "", 40407),
+        ("GET /config/s", "", 40408),
+        ("POST /subjects/s/versions", &body("\"string\""), 409),
+        ("POST /subjects/s/versions", &body("\"integer\""), 42201),
+        ("POST /subjects/s/versions", r#"{"schemaType":"PROTOBUF","schema":"message A {}"}"#, 42201),
+        ("POST /subjects/s/versions", r#"{"schema":"\"int\"","references":[{}]}"#, 42201),
+        ("POST /subjects/s/versions", r#"{"schema":{"type":"int"}}"#, 400),
+        ("POST /subjects/s/versions", "{", 400),
+        ("GET /subjects/s/versions/0", "", 42202),
+        ("PUT /config/s", r#"{"compatibility":"SOME"}"#, 42203),
+        ("GET /nothing", "", 404),
+        ("PUT /subjects", "", 405),
+    ] {
+        assert_eq!(shell.code(request, body), code, "{request} {body}");
+    }
+    assert!(shell.typed("curl -d '{}' localhost:8081/subjects/s/versions").contains("415 Unsupported Media Type"));
+}
+
+#[test]
+fn each_level_checks_its_direction_and_its_versions() {
+    let mut shell = Shell::new(1);
+    // Version 1 has `a`. Version 2 has a default for it, and `b` with a default.
+    let candidates = ["a? b? c?", "a? b? c", "a? b", "b?", "a b?"];
+    for (level, accepted) in [
+        ("BACKWARD", [true, false, true, true, true]),
+        ("BACKWARD_TRANSITIVE", [true, false, false, true, true]),
+        ("FORWARD", [true, true, true, true, true]),
+        ("FORWARD_TRANSITIVE", [true, true, true, false, true]),
+        ("FULL", [true, false, true, true, true]),
+        ("FULL_TRANSITIVE", [true, false, false, false, true]),
+        ("NONE", [true; 5]),
+    ] {
+        shell.ask(&format!("PUT /config/{level}"), &format!(r#"{{"compatibility":"{level}"}}"#));
+        for fields in ["a", "a? b?"] {
+            assert!(shell.ask(&format!("POST /subjects/{level}/versions"), &body(&record(fields))).ends_with(" 200"));
+        }
+        let mut fits = |schema: &str| {
+            shell.ask(&format!("POST /compatibility/subjects/{level}/versions"), &body(schema)).contains("true")
+        };
+        assert_eq!(candidates.map(|fields| fits(&record(fields))), accepted, "{level}");
+        // Only new readers can read an int as a long.
+        let is_wider = fits(&record("a? b?").replace("int", "long"));
+        assert_eq!(is_wider, level == "NONE" || level.starts_with("BACKWARD"), "{level}");
+    }
+}
+
+#[test]
+fn what_is_deleted_keeps_its_id_until_it_is_deleted_for_good() {
+    let mut shell = Shell::new(1);
+    let (int, long) = (body("\"int\""), body("\"long\""));
+    for (request, body, answer) in [
+        ("POST /subjects/s/versions", &*int, r#"{"id":1} 200"#),
+        ("POST /subjects/s/versions", &long, r#"{"id":2} 200"#),
+        ("PUT /config/s", r#"{"compatibility":"NONE"}"#, " 200"),
+        ("DELETE /subjects/s/versions/latest", "", "2 200"),
+        ("DELETE /subjects/s/versions/2", "", "40406"),
+        ("GET /subjects/s/versions?deleted=true", "", "[1,2] 200"),
+        ("POST /subjects/s/versions", &long, r#"{"id":2} 200"#),
+        ("GET /subjects/s/versions?deleted=true", "", "[1,3] 200"),
+        ("DELETE /subjects/s", "", "[1,3] 200"),
+        ("DELETE /subjects/s", "", "40404"),
+        ("GET /config/s", "", "40408"),
+        ("GET /subjects", "", "[] 200"),
+        ("GET /schemas/ids/1", "", " 200"),
+        ("DELETE /subjects/s?permanent=true", "", "[1,3] 200"),
+        ("GET /schemas/ids/1", "", "40403"),
+        ("POST /subjects/s/versions", &int, r#"{"id":3} 200"#),
+        ("GET /subjects/s/versions", "", "[1] 200"),
+    ] {
+        let got = shell.ask(request, body);
+        assert!(got.contains(answer), "{request}: {got}");
+    }
+}
+
+#[test]
+fn all_is_read_back_after_a_crash() {
+    let mut shell = Shell::new(3);
+    for (subject, schema) in [("a", "\"int\""), ("a", "\"long\""), ("b", "\"string\""), ("c", "\"bytes\"")] {
+        shell.ask(&format!("POST /subjects/{subject}/versions"), &body(schema));
+    }
+    shell.ask("PUT /config/a", r#"{"compatibility":"FULL"}"#);
+    shell.ask("DELETE /subjects/b", "");
+    shell.ask("DELETE /subjects/a/versions/1", "");
+    let look = |shell: &mut Shell| {
+        ["/schemas", "/schemas?deleted=true", "/config/a"].map(|path| shell.ask(&format!("GET {path}"), ""))
+    };
+    let before = look(&mut shell);
+    shell.typed("crash registry");
+    assert!(shell.ask("GET /subjects", "").contains("curl: (7) Failed to connect to localhost port 8081"));
+    shell.typed("crash leader(_schemas-0)");
+    shell.typed("start registry");
+    assert_eq!(look(&mut shell), before);
+    assert_eq!(shell.ask("POST /subjects/d/versions", &body("\"null\"")), r#"{"id":5} 200"#);
+    assert!(shell.0.world().laws().iter().all(|law| law.breach.is_none()));
+}
+
+#[test]
+fn without_its_broker_it_answers_questions_and_changes_nothing() {
+    let mut shell = Shell::new(1);
+    shell.ask("POST /subjects/a/versions", &body("\"int\""));
+    shell.typed("cut registry broker 1");
+    assert_eq!(shell.code("POST /subjects/b/versions", &body("\"long\"")), 50002);
+    assert_eq!(shell.ask("GET /subjects", ""), r#"["a"] 200"#);
+    // The write that timed out still arrives. The next one must know of it, or two schemas would get one id.
+    shell.typed("heal");
+    assert_eq!(shell.ask("POST /subjects/c/versions", &body("\"string\"")), r#"{"id":3} 200"#);
+    assert_eq!(shell.ask("GET /subjects", ""), r#"["a","b","c"] 200"#);
+}
+
+#[test]
+fn curl_fails_as_the_real_one_does() {
+    let mut shell = Shell::new(1);
+    for (line, said) in [
+        ("curl -s schema-registry:8081/subjects | jq length", "0\n"),
+        ("curl -f localhost:8081/x", "curl: (22) The requested URL returned error: 404\n"),
+        ("curl -so /dev/null -w '%{http_code}\\n' localhost:8081/x", "404\n"),
+        ("curl -s localhost:8082", ""),
+        ("curl localhost:9092", "curl: (52) Empty reply from server\n"),
+        (
+            "curl registry.invalid:8081",
+            "curl: (6) Could not resolve host: registry.invalid (only the hosts of this cluster are here)\n",
+        ),
+        ("curl -d @none.json localhost:8081", "curl: (26) Failed to open none.json\n"),
+        ("curl --cacert a localhost:8081", "`curl --cacert` is not built yet"),
+        (
+            "echo '\"int\"' | jq '{schema: tojson}' > s.json; curl -sXPOST --json @s.json localhost:8081/subjects/s/versions",
+            r#"{"id":1}"#,
+        ),
+        ("registry", "there is a registry already, and a cluster has one here; `start registry` starts it again"),
+        ("pause registry", ""),
+        ("curl -m 2 localhost:8081", "curl: (28) Operation timed out after 2000 milliseconds with 0 bytes received\n"),
+    ] {
+        assert_eq!(shell.typed(line), said, "{line}");
+    }
+}
+
+#[test]
+fn any_request_and_any_record_leave_it_running() {
+    let (mut shell, mut rng) = (Shell::new(1), Rng::stream(1, "rest"));
+    let mut mutated = |text: &str| mutated_text(text, &mut rng).replace(['\n', '\r', '\0'], "");
+    let paths = ["/subjects/s/versions", "/subjects/s/versions/1?permanent=true", "/config/s", "/schemas/ids/1"];
+    for n in 0..120 {
+        let (method, path, body) = (["POST", "DELETE", "GET"][n % 3], paths[n % 4], body(&record("a b?")));
+        let (path, body) = if n % 5 < 2 { (mutated(path), body) } else { (path.to_owned(), mutated(&body)) };
+        shell.ask(&format!("{method} /{path}"), &body);
+    }
+    shell.typed("producer p --topic _schemas");
+    for _ in 0..200 {
+        let key = mutated(r#"{"keytype":"SCHEMA","subject":"t","version":2147483647,"magic":1}"#);
+        let value = mutated(r#"{"subject":"t","version":1,"id":2147483647,"schema":"\"int\"","deleted":false}"#);
+        shell.typed(&format!("send p key='{key}' value='{value}'"));
+    }
+    shell.wait(1);
+    assert_eq!(shell.ask("GET /schemas/types", ""), r#"["AVRO"] 200"#);
+}

@@ -1,0 +1,112 @@
+//! Random faults while clients write: there is one history, and it has all that was acknowledged.
+
+use crate::zookeeper::*;
+use kafka_terrarium::base::Rng;
+use std::collections::BTreeMap;
+
+fn random_fault(rng: &mut Rng, servers: u16, clients: &[HostId]) -> Fault {
+    let (host, other) = (HostId(rng.below(servers.into()) as u32), HostId(rng.below(servers.into()) as u32));
+    let client = clients[rng.below(clients.len() as u64) as usize];
+    match rng.below(14) {
+        0 => Fault::Crash(host),
+        1 => Fault::PowerLoss(host),
+        2 => Fault::Restart(host),
+        3 => Fault::Pause(host),
+        4 | 5 => Fault::Resume(host),
+        6 => Fault::Start(host),
+        7 => Fault::StartAll,
+        8 | 9 => Fault::Cut { from: host, to: other, one_way: rng.below(2) == 0 },
+        10 => Fault::Cut { from: client, to: host, one_way: rng.below(2) == 0 },
+        11 => Fault::Reset(host, if rng.below(2) == 0 { other } else { client }),
+        12 => Fault::SlowLink { from: host, to: other, latency: SimDuration::from_millis(rng.below(1_500)) },
+        _ => Fault::Heal(None),
+    }
+}
+
+/// Lets clients write through faults, then heals all; the clients.
+fn storm(bench: &mut Bench, servers: u16, rng: &mut Rng) -> Vec<HostId> {
+    let all: Vec<u32> = (1..=servers.into()).collect();
+    let mut clients: Vec<HostId> = (0..3).map(|_| bench.client(&all)).collect();
+    let mut living = clients.clone();
+    for step in 0..80 {
+        for client in &mut living {
+            if bench.events(*client).last() == Some(&ClientEvent::Expired) {
+                *client = bench.start(&all, secs(18));
+                clients.push(*client);
+            }
+            bench.send(*client, create(&format!("/{}-{step:02}", client.0)));
+            bench.send(*client, exists("/", false));
+        }
+        // Often a fault meets writes that are under way.
+        bench.run(SimDuration::from_millis(rng.below(120)));
+        // Some make no sense, such as the crash of a server that is down.
+        bench.world.apply("a fault", &Command::Fault(random_fault(rng, servers, &living))).ok();
+        let longest = [100, 1_000, 12_000][rng.below(3) as usize];
+        bench.run(SimDuration::from_millis(rng.below(longest)));
+    }
+    bench.fault(Fault::Heal(None));
+    bench.fault(Fault::StartAll);
+    for host in all.into_iter().map(z) {
+        if bench.world.is_paused(host) {
+            bench.fault(Fault::Resume(host));
+        }
+    }
+    clients
+}
+
+/// Checks what a client was told against the tree; how many of its writes were acknowledged.
+fn check_client(bench: &Bench, client: HostId) -> usize {
+    let (mut acknowledged, mut seen, seed) = (0, 0, bench.world.seed());
+    for event in bench.events(client) {
+        match event {
+            ClientEvent::Answered(_, Ok(Answer::Created(path))) => {
+                let zxid = bench.stat(&path).unwrap_or_else(|| panic!("seed {seed}: {path} is lost")).czxid;
+                assert!(zxid > seen, "seed {seed}: {path} comes before what its client had seen");
+                (acknowledged, seen) = (acknowledged + 1, zxid);
+            }
+            ClientEvent::Answered(_, Ok(Answer::Stat(root))) => {
+                assert!(root.pzxid >= seen, "seed {seed}: a client has gone back in time");
+                seen = root.pzxid;
+            }
+            ClientEvent::Answered(_, Err(refusal)) => assert_eq!(refusal.error, ZkError::ConnectionLoss, "seed {seed}"),
+            _ => {}
+        }
+    }
+    // Also the writes without an answer keep their order.
+    let own = bench.server(1).tree().znodes().filter(|(path, _)| path.starts_with(&format!("/{}-", client.0)));
+    assert!(own.map(|(_, znode)| znode.stat.czxid).is_sorted(), "seed {seed}");
+    acknowledged
+}
+
+#[test]
+fn all_servers_end_with_one_tree_that_has_all_that_was_acknowledged() {
+    let (mut acknowledged, mut epochs) = (0, 0);
+    for seed in 0..150 {
+        let servers = [3, 5, 3, 5, 1][seed as usize % 5];
+        let network = [NetworkProfile::TEACHING, NetworkProfile::DATACENTER, NetworkProfile::WAN][seed as usize % 3];
+        let mut bench = Bench::on(network, servers, seed);
+        let clients = storm(&mut bench, servers, &mut Rng::stream(seed, "storm"));
+        bench.run(secs(45));
+        assert!(bench.world.is_up(), "seed {seed}: {:?}", bench.roles());
+        bench.run(secs(45));
+        let tree = bench.server(1).tree();
+        assert!(bench.world.zookeeper_servers().all(|(_, server)| server.tree() == tree), "seed {seed}");
+        acknowledged += clients.iter().map(|client| check_client(&bench, *client)).sum::<usize>();
+        epochs += bench.server(1).epoch();
+
+        let (mut told, mut elected) = (BTreeMap::new(), Vec::new());
+        for fact in bench.facts() {
+            match fact {
+                ZooKeeperFact::Written { zxid, created, .. } => assert_eq!(told.insert(created[0].clone(), zxid), None),
+                ZooKeeperFact::Elected { epoch: epoch @ 1.., .. } => {
+                    assert!(!elected.contains(&epoch), "seed {seed}: two leaders in epoch {epoch}");
+                    elected.push(epoch);
+                }
+                _ => {}
+            }
+        }
+        let made = tree.znodes().filter(|(_, znode)| znode.stat.czxid > 0);
+        assert_eq!(told, made.map(|(path, znode)| (path.to_owned(), znode.stat.czxid)).collect(), "seed {seed}");
+    }
+    assert!(acknowledged > 10_000 && epochs > 600, "the storms are real: {acknowledged} writes, {epochs} epochs");
+}
