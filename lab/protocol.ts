@@ -1,4 +1,4 @@
-// What the world and a program say to each other. `src/sim/program/turn.rs` has the same types, with comments.
+// What the world and a program say to each other. `crates/sim/src/sim/program/turn.rs` has the same types, with comments.
 // Times are microseconds of the world. `Bytes` is how a side carries bytes.
 
 export type Event<Bytes> =

@@ -1,4 +1,4 @@
-// `host.js`: runs programs for the world, in the world's worker. `src/web/worker/programs.rs` is the other end.
+// `host.js`: runs programs for the world, in the world's worker. `src/worker/programs.rs` is the other end.
 import { Engine } from "./engine.ts";
 import { Process, type Program, type Transcript } from "./process.ts";
 import type { Snapshot } from "./snapshot.ts";

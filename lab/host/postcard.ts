@@ -1,4 +1,4 @@
-// Turns and replies in postcard, the format in which the world reads and writes them (`src/sim/program/turn.rs`).
+// Turns and replies in postcard, the format in which the world reads and writes them (`crates/sim/src/sim/program/turn.rs`).
 import type { Act, Event, Reply, Turn } from "../protocol.ts";
 
 class Reader {

@@ -12,7 +12,7 @@ const SNAPSHOTS = 16;
 /** Catching up takes at most so long at a time. The page replaces a worker that is silent for 10 s. */
 const CATCH_UP_MS = 4_000;
 
-/** `Transcript` of `src/sim/program/turn.rs`. */
+/** `Transcript` of `crates/sim/src/sim/program/turn.rs`. */
 export interface Transcript {
   count: number;
   digest(index: number): number;

@@ -1,4 +1,4 @@
-// What the page gives the panel. `src/web/lab.rs` and `src/view/programs.rs` are the other end.
+// What the page gives the panel. `src/page/lab.rs` and `crates/model/src/inspector/programs.rs` are the other end.
 
 export interface Page {
   /** Lets programs with this source run in this visit. Rejected with the reason if the source cannot run. */
@@ -11,7 +11,7 @@ export interface Page {
 
 declare global {
   interface Window {
-    /** What the panel uses of the page's public API (`src/web/api.rs`). */
+    /** What the panel uses of the page's public API (`src/page/api.rs`). */
     terrarium: {
       state(): { scene: Record<"producers" | "consumers", unknown[]> } | null;
       restart(script: string): void;

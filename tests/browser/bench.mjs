@@ -4,9 +4,11 @@
 //   cargo xtask serve --release --port 8123
 //   TERRARIUM_URL=http://127.0.0.1:8123/ CHROME_PATH=/usr/bin/chromium node tests/browser/bench.mjs [PART …]
 //
-// PART: first, frames, seek, hundred, branches; without one, all. It prints percentiles and judges nothing: a shared machine is no
+// PART: first, slow, frames, seek, hundred, branches; without one, all. It prints percentiles and judges nothing: a shared machine is no
 // yardstick. As a yardstick within the same run it prints how long the main thread takes for a fixed piece of arithmetic.
 
+import { createServer } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { brotliCompressSync } from "node:zlib";
 import { withPage } from "./harness.mjs";
 import { opened, paused, state } from "./terrarium.mjs";
@@ -87,6 +89,55 @@ const first = () =>
     }
     console.log(`transferred: ${files.size} files, ${(raw / 1e6).toFixed(2)} MB, as brotli ${(packed / 1e6).toFixed(3)} MB`);
   }, wide);
+
+/** A first visit at 1.6 Mbit/s with 150 ms of latency, through a proxy that compresses as a static host would. */
+async function slow() {
+  const packed = new Map();
+  let free = 0;
+  let isThrottled = false;
+  const proxy = createServer(async (request, response) => {
+    const path = request.url.split("?")[0];
+    if (!packed.has(path)) {
+      const file = await fetch(new URL(path, process.env.TERRARIUM_URL));
+      packed.set(path, [file.headers.get("Content-Type"), brotliCompressSync(Buffer.from(await file.arrayBuffer()))]);
+    }
+    const [type, bytes] = packed.get(path);
+    if (isThrottled) await sleep(150);
+    response.writeHead(200, { "Content-Type": type, "Content-Encoding": "br" });
+    for (let at = 0; at < bytes.length; at += 4_000) {
+      const chunk = bytes.subarray(at, at + 4_000);
+      // All responses share 200 bytes per millisecond.
+      free = Math.max(free, performance.now() - 10) + chunk.length / 200;
+      if (isThrottled) await sleep(free - performance.now());
+      response.write(chunk);
+    }
+    response.end();
+  });
+  await new Promise((listens) => proxy.listen(0, "127.0.0.1", listens));
+  const visits = [
+    ["", { "course list": ".arriving nav a", "course page": ".modules" }],
+    ["lesson-1.1.html", { "lesson text, from its static page": ".arriving h2", "cluster running": ".lesson-picture" }],
+    ["?lesson=1.1", { "lesson text, from the app": ".lesson-body .text", "cluster running": ".lesson-picture" }],
+  ];
+  // The first round fills the proxy's cache.
+  for (isThrottled of [false, true]) {
+    for (const [path, steps] of visits) {
+      await withPage(async (blank) => {
+        const page = await (await blank.context().browser().newContext({ serviceWorkers: "block" })).newPage();
+        await blank.close();
+        free = 0;
+        await page.goto(`http://127.0.0.1:${proxy.address().port}/${path}`, { waitUntil: "commit", timeout: 0 });
+        for (const [what, selector] of Object.entries(steps).slice(isThrottled ? 0 : 1)) {
+          await page.locator(selector).first().waitFor({ timeout: 180_000 });
+          if (isThrottled) console.log(`${what}: ${((await page.evaluate(() => performance.now())) / 1e3).toFixed(1)} s`);
+        }
+        await page.context().close();
+      }, { path: "www/icon.svg" });
+    }
+  }
+  proxy.close();
+  proxy.closeAllConnections();
+}
 
 const crowd = () =>
   withPage(async (page) => {
@@ -212,6 +263,6 @@ async function branches() {
   await withPage(comparing, wide);
 }
 
-const parts = { first, frames: crowd, seek: ten, hundred, branches };
+const parts = { first, slow, frames: crowd, seek: ten, hundred, branches };
 const chosen = process.argv.slice(2);
 for (const [name, part] of Object.entries(parts)) if (chosen.length === 0 || chosen.includes(name)) await part();

@@ -1,7 +1,7 @@
 //! Golden scripts: each file in `tests/golden` tells one behaviour. Its expectations have to be met, and what it prints
 //! and what happened in its cluster have to be what the `.out` file beside it says, to the second, so that somebody can
 //! read what a change of the engine did. The traces' hashes, which change with every detail, stand together in `hashes`.
-//! `UPDATE_GOLDEN=1 cargo test --test golden` records again, and `GOLDEN=acks,auto-commit` takes these scripts alone.
+//! `UPDATE_GOLDEN=1 cargo test --test it golden::` records again, and `GOLDEN=acks,auto-commit` takes these scripts alone.
 
 #![expect(clippy::disallowed_methods, reason = "the scripts are files, and the switch is an environment variable")]
 

@@ -5,7 +5,7 @@ use crate::one_file;
 use crate::pack::Site;
 use crate::prerender::{self, escaped};
 use crate::project::Project;
-use anyhow::{Context, Result, bail};
+use anyhow::Result;
 use flate2::write::DeflateEncoder;
 use flate2::{Compression, Crc};
 use std::fmt::Write as _;

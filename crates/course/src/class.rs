@@ -168,7 +168,7 @@ fn escaped(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Rng;
+    use terrarium_base::Rng;
 
     fn of(learner: u64, name: &str, saved: &str, lessons: &[(&str, usize, bool, bool)]) -> Results {
         let had = |&(id, answer, held, solved): &(&str, usize, bool, bool)| Had {

@@ -41,7 +41,7 @@ pub fn modules() -> Vec<Module> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Rng;
+    use terrarium_base::Rng;
 
     #[test]
     fn a_value_becomes_an_ellipsis() {

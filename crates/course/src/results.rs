@@ -127,7 +127,7 @@ fn checksum<'a>(lines: impl Iterator<Item = &'a str>) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::Rng;
+    use terrarium_base::Rng;
 
     const SAVED: &str = "Kafka Terrarium results 1
 learner 5f0c2a9be1d3

@@ -1,4 +1,4 @@
-//! A session at a real cluster, replayed: `tests/tools/session.json` holds command lines that were typed one after the
+//! A session at a real cluster, replayed: `tests/it/tools/session.json` holds command lines that were typed one after the
 //! other at Kafka 4.1.1 with three nodes, each a broker and a controller, and what the tools printed. The same lines at
 //! a simulated cluster print the same.
 //!

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// Why some entries are not checked.
 pub(crate) const UNCHECKED: [Rule; 1] =
-    [("transactions and producers, in words: tests/storage has the same as code", |entry| {
+    [("transactions and producers, in words: the server crate has the same as code", |entry| {
         !entry["expected"]["results"].is_null()
             || !entry["expected"]["first_unstable_offset"].is_null()
             || !entry["expected"]["aborted_txns"].is_null()

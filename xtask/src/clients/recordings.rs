@@ -82,7 +82,7 @@ pub fn run_all(project: &Project) -> Result<()> {
     for (name, script) in STORIES {
         step(name, || play(project, &folder.join(name), name, script))?;
     }
-    let mut test = project.cargo(&["test", "--test=stories", "gateway"]);
+    let mut test = project.cargo(&["test", "--test=it", "recordings::gateway"]);
     run(test.env("UPDATE_STORIES", folder))
 }
 

@@ -1,5 +1,5 @@
-//! Which module may import which. The order of the layers is the architecture: a module may import those above it,
-//! so that the simulation can never come to depend on what shows it.
+//! Which engine module may import which. Cargo enforces the order of the crates; this enforces the finer order inside and
+//! between them.
 
 use crate::{assert_none, sources};
 use std::collections::BTreeSet;
@@ -12,12 +12,10 @@ enum May {
     AboveBut(&'static [&'static str]),
     /// These alone.
     Only(&'static [&'static str]),
-    /// Everything but these.
-    AllBut(&'static [&'static str]),
 }
 
-/// The modules under src/ in their order, and last the three programs.
-const LAYERS: [(&str, May); 33] = [
+/// The top-level modules of the engine's crates and of the root crate, in order.
+const LAYERS: [(&str, May); 28] = [
     ("base", May::Above),
     ("wire", May::Above),
     // The contract of the machines (input, context, effect, fact), which knows none of them.
@@ -50,20 +48,12 @@ const LAYERS: [(&str, May); 33] = [
     ("import", May::Above),
     ("explore", May::Above),
     ("session", May::Above),
-    ("view", May::Above),
     ("lesson", May::Above),
     ("export", May::Above),
-    ("save", May::Above),
-    ("link", May::Above),
-    ("gateway", May::AboveBut(&["link"])),
-    ("web", May::AllBut(&["cli", "gateway"])),
-    ("cli", May::AllBut(&["link", "web"])),
-    ("bin/web.rs", May::AllBut(&["cli", "gateway"])),
-    ("bin/terrarium.rs", May::AllBut(&["link", "web"])),
+    ("view", May::Above),
+    ("gateway", May::Above),
+    ("cli", May::Above),
 ];
-
-/// Imports against the order, each with its reason: (module, what it imports, why).
-const EXCEPTIONS: [(&str, &str, &str); 0] = [];
 
 /// The layer that a path under `src/` belongs to.
 fn layer_of(path: &str) -> Option<usize> {
@@ -75,14 +65,12 @@ fn layer_of(path: &str) -> Option<usize> {
 fn is_allowed(importer: usize, imported: &str) -> bool {
     let (name, may) = &LAYERS[importer];
     let above = || LAYERS[..importer].iter().any(|(layer, _)| *layer == imported);
-    let known = || LAYERS.iter().any(|(layer, _)| *layer == imported);
     let listed = match may {
         May::Above => above(),
         May::AboveBut(except) => above() && !except.contains(&imported),
         May::Only(these) => these.contains(&imported),
-        May::AllBut(except) => known() && !except.contains(&imported),
     };
-    listed || *name == imported || EXCEPTIONS.iter().any(|(from, to, _)| from == name && *to == imported)
+    listed || *name == imported
 }
 
 /// The top-level modules that a text names after `crate::`, after the crate's own name, or after `super::` where that
@@ -145,23 +133,13 @@ fn violations(path: &str, text: &str) -> Vec<String> {
 
 #[test]
 fn every_module_imports_only_what_its_layer_may() {
-    let files = sources("src");
-    let rust = files.iter().filter_map(|(path, text)| Some((path.strip_prefix("src/")?, text)));
+    let folders =
+        ["crates/protocol/src", "crates/server/src", "crates/clients/src", "crates/tools/src", "crates/sim/src"];
+    let mut files: Vec<_> = folders.into_iter().flat_map(sources).collect();
+    files.extend(["src/cli", "src/gateway"].into_iter().flat_map(sources));
+    let rust = files.iter().filter_map(|(path, text)| Some((path.split_once("src/")?.1, text)));
     let modules = rust.filter(|(path, _)| path.ends_with(".rs") && *path != "lib.rs");
     assert_none(&modules.flat_map(|(path, text)| violations(path, text)).collect::<Vec<_>>());
-}
-
-#[test]
-fn an_exception_is_used_and_has_a_reason() {
-    let files = sources("src");
-    for (from, to, reason) in EXCEPTIONS {
-        assert!(!reason.is_empty(), "{from} imports {to} without a reason");
-        let uses = |(path, text): &(String, String)| {
-            path.strip_prefix("src/").is_some_and(|path| layer_of(path).is_some_and(|layer| LAYERS[layer].0 == from))
-                && imported(path, text).contains(to)
-        };
-        assert!(files.iter().any(uses), "{from} no longer imports {to}: remove the exception");
-    }
 }
 
 #[test]
@@ -174,12 +152,8 @@ fn a_planted_import_is_caught() {
         ("machine/mod.rs", "fn f(disk: &crate::storage::Disk) {}"),
         ("sim/world.rs", "use crate::{\n    base::SimTime,\n    view::Packet,\n};"),
         ("base/mod.rs", "use crate::wire::Frame;"),
-        ("web/app.rs", "use crate::cli::Arguments;"),
         ("cli/run.rs", "use crate::web::App;"),
         ("gateway/drive.rs", "use crate::link::Message;"),
-        ("web/worker/mod.rs", "use crate::gateway::Gateway;"),
-        ("bin/terrarium.rs", "use kafka_terrarium::link::Message;"),
-        ("bin/web.rs", "kafka_terrarium::cli::main();"),
         ("wire/mod.rs", "pub use crate::Nonsense;"),
         ("novelty/mod.rs", "fn f() {}"),
     ] {
@@ -195,8 +169,6 @@ fn what_is_allowed_passes() {
         ("client/mod.rs", "/// Not like [`crate::broker`].\nuse crate::client::producer;"),
         ("sim/world.rs", "use crate::{base::{SimTime, view}, broker, machine::Input,};"),
         ("sim/net/mod.rs", "use super::view::Local;"),
-        ("web/app.rs", "use crate::{link::Message, view::Scene};"),
-        ("bin/web.rs", "kafka_terrarium::web::start();"),
     ] {
         assert_eq!(violations(path, text), [""; 0], "{path}");
     }

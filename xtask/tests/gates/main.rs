@@ -11,7 +11,7 @@ use std::fs;
 use std::path::Path;
 
 /// The project's folder.
-const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 /// Every file below a folder of the project (or the one file that it names): its path from the project's folder,
 /// and its text. A file that is not text is left out.

@@ -2,7 +2,8 @@
 
 use crate::{assert_none, sources};
 
-/// Dependencies with no reason: a comment must stand above each, or above the group without blank lines it is in.
+/// Dependencies with no reason: a comment must stand above each, or above the group without blank lines it is in. One that is
+/// inherited from the workspace has its reason there.
 fn dependencies_without_reason(manifest: &str) -> Vec<String> {
     let mut found = Vec::new();
     let (mut in_dependencies, mut has_reason) = (false, false);
@@ -14,7 +15,11 @@ fn dependencies_without_reason(manifest: &str) -> Vec<String> {
             has_reason = false;
         } else if line.starts_with('#') {
             has_reason = true;
-        } else if in_dependencies && !has_reason && line.starts_with(|c: char| c.is_ascii_alphanumeric()) {
+        } else if in_dependencies
+            && !has_reason
+            && !line.contains("workspace = true")
+            && line.starts_with(|c: char| c.is_ascii_alphanumeric())
+        {
             found.push(line.to_owned());
         }
     }
@@ -28,9 +33,9 @@ fn servers_in_lock_file(lock: &str) -> Vec<String> {
 
 #[test]
 fn every_dependency_has_a_reason() {
-    for manifest in ["Cargo.toml", "xtask/Cargo.toml"] {
-        let text = &sources(manifest)[0].1;
-        assert_none(&dependencies_without_reason(text));
+    let files = ["Cargo.toml", "xtask/Cargo.toml", "crates", "src"].into_iter().flat_map(sources);
+    for (_, text) in files.filter(|(path, _)| path.ends_with("Cargo.toml")) {
+        assert_none(&dependencies_without_reason(&text));
     }
 }
 

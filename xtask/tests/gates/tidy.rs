@@ -9,7 +9,8 @@ const LONGEST: usize = 800;
 const SHORTEST_ESSAY: usize = 3;
 
 /// Where the project's own texts are.
-const PLACES: [&str; 24] = [
+const PLACES: [&str; 25] = [
+    "crates",
     "src",
     "tests",
     "xtask",
@@ -91,11 +92,17 @@ fn violations(path: &str, text: &str) -> Vec<String> {
 
 /// The file that opens a top-level module must begin with what the module is about.
 fn essay_violation(path: &str, text: &str) -> Option<String> {
-    let module = path.strip_prefix("src/")?.strip_suffix(".rs")?;
+    let module = path.strip_prefix("crates/").and_then(|rest| rest.split_once('/')).map_or(path, |(_, rest)| rest);
+    let module = module.strip_prefix("src/")?.strip_suffix(".rs")?;
     let opens_a_module = !module.contains('/') || (module.ends_with("/mod") && module.matches('/').count() == 1);
     let essay = text.lines().take_while(|line| line.starts_with("//!")).filter(|line| line.len() > 4).count();
-    let least = if module == "lib" { 1 } else { SHORTEST_ESSAY };
+    let least = if module == "lib" || !has_layers(path) { 1 } else { SHORTEST_ESSAY };
     (opens_a_module && essay < least).then(|| format!("{path}: its `//!` has {essay} lines, {least} are the least"))
+}
+
+/// Whether a file's crate consists of layers. In the others, a top-level module is one small part of the crate's subject.
+fn has_layers(path: &str) -> bool {
+    !["base", "course", "model", "watch"].iter().any(|name| path.starts_with(&format!("crates/{name}/")))
 }
 
 #[test]
@@ -106,7 +113,7 @@ fn every_file_is_tidy() {
 
 #[test]
 fn every_module_begins_with_its_essay() {
-    let files = sources("src");
+    let files = [sources("src"), sources("crates")].concat();
     assert_none(&files.iter().filter_map(|(path, text)| essay_violation(path, text)).collect::<Vec<_>>());
 }
 

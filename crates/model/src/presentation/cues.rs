@@ -39,7 +39,7 @@ impl Cues {
 }
 
 /// The moments after `now` that a presenter may want to announce.
-pub fn next_cues(chronicle: &Chronicle, now: f64) -> Vec<(SimTime, String)> {
+fn next_cues(chronicle: &Chronicle, now: f64) -> Vec<(SimTime, String)> {
     let gravest = |at: SimTime| {
         let there = |mark: &&Mark| (at.0..at.0 + AT_ONCE).contains(&mark.at.0) && !mark.is_internal();
         let mark = chronicle.marks().iter().filter(there).max_by_key(|mark| mark.kind)?;

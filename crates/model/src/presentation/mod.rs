@@ -6,7 +6,7 @@ mod hall;
 mod outside;
 mod topic;
 
-pub use cues::{Cues, next_cues};
+pub use cues::Cues;
 pub use hall::{
     FALLING, Hall, HallClient, HallFlight, HallLane, HallMark, HallRow, HallShape, HallSpot, HallTape, Subject,
 };

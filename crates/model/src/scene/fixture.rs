@@ -1,13 +1,13 @@
 //! Hand-made scenes: for tests, and for looking at the stage without a world behind it.
 
+use super::Scene;
 use super::clients::{ConsumerView, ProducerView};
 use super::data::{Cell, CutView, Election, Health, PartitionView, ReplicaView, TopicView};
 use super::groups::{GroupState, GroupView};
 use super::hosts::{BrokerView, ControllerView, HostView, LinkView, Process, QuorumRecord, QuorumView, RaftRole, Role};
 use super::packet::{Cargo, PacketView};
-use super::{LawView, Scene};
 use crate::base::reports::MemberInfo;
-use crate::base::{EventId, Rng, SimDuration, SimTime, TopicPartition};
+use crate::base::{EventId, SimDuration, SimTime, TopicPartition};
 use crate::timeline::{Assignment, Chapter, Leadership, Mark, MarkKind, ProcessChange};
 use std::sync::Arc;
 
@@ -497,7 +497,7 @@ fn many(scene: &Scene, now: u64, count: u64) -> Vec<PacketView> {
 
 /// Any scene.
 #[cfg(test)]
-pub(crate) fn random_scene(rng: &mut Rng) -> Scene {
+pub(crate) fn random_scene(rng: &mut crate::base::Rng) -> Scene {
     let topics: Vec<(String, i32, usize)> = (0..rng.below(4))
         .map(|_| (format!("t{}", rng.below(4)), 1 + rng.below(4) as i32, 1 + rng.below(3) as usize))
         .collect();
@@ -521,7 +521,7 @@ pub(crate) fn random_scene(rng: &mut Rng) -> Scene {
         group(&mut scene, "g", &names[..*of]);
     }
     if rng.below(2) == 0 {
-        let law = LawView { name: "hw".into(), title: "HW".into(), holds: rng.below(2) == 0, detail: None };
+        let law = super::LawView { name: "hw".into(), title: "HW".into(), holds: rng.below(2) == 0, detail: None };
         scene.laws.push(law);
         let cut = CutView { at: SimTime(rng.below(5)), from: 1, to: 3, cells: vec![], lost: 0 };
         scene.cuts.insert((TopicPartition::new("t0", 0), 1), cut);

@@ -29,6 +29,8 @@ mod text;
 
 pub use check::{Checking, answer, check};
 pub use elsewhere::Search;
+#[cfg(test)]
+pub(crate) use file::LARGEST;
 pub use file::lesson_of_file;
 pub use making::Making;
 pub use read::{Choice, Heading, Lesson, Stage, Task};

@@ -3,7 +3,6 @@ use super::read::Lesson;
 use super::rehearse::Begun;
 use crate::script::Said;
 use crate::tests::course::{lesson, lessons, text_of};
-use terrarium_model::lesson::SEEDS;
 use terrarium_model::playback::Goal;
 use terrarium_model::presentation::Hall;
 use terrarium_model::timeline::Chronicle;

@@ -44,7 +44,7 @@ pub(super) fn fact_text(fact: &MirrorFact, who: &str) -> (Weight, String) {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use terrarium_model::scene::is_system_topic;
 
     #[test]
     fn a_persons_heartbeats_are_no_system_topic() {

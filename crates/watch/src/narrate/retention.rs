@@ -24,6 +24,7 @@ mod tests {
     use super::*;
     use crate::base::SimDuration;
     use crate::base::TopicPartition;
+    use terrarium_model::inspector::age;
 
     #[test]
     fn deletions_are_told_with_the_setting_behind_them() {

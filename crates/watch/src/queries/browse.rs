@@ -85,6 +85,7 @@ mod tests {
     use crate::session::Session;
     use crate::sim::Command;
     use terrarium_model::inspector::Format;
+    use terrarium_model::inspector::{send_line, shown};
 
     fn tp() -> TopicPartition {
         TopicPartition::new("orders", 0)

@@ -51,6 +51,7 @@ mod tests {
     use crate::base::TopicPartition;
     use crate::machine::SegmentDeletion;
     use crate::session::Session;
+    use terrarium_model::inspector::{rough, size};
 
     const SCRIPT: &str = "cluster --brokers 1 --controllers combined --set log.retention.check.interval.ms=10000 --set \
                           log.initial.task.delay.ms=1000\nkafka-topics.sh --create --topic orders --config segment.ms=5000 \

@@ -1,6 +1,5 @@
 //! Completion with the real vocabulary.
 
-use crate::base::Sort;
 use crate::queries::{complete, help, vocabulary};
 use terrarium_model::scene::{Scene, fixture};
 use terrarium_model::terminal::{Completions, is_command, tool_called};
@@ -106,4 +105,24 @@ fn any_text_can_be_completed() {
         let Completions { from, .. } = complete(line, &scene());
         assert!(line.is_char_boundary(from), "{line}");
     }
+}
+
+/// `UPDATE_GOLDEN=1` writes the file again.
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the reference is a file, and the switch is an environment variable")]
+fn the_command_reference_is_up_to_date() {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/COMMANDS.md");
+    let row = |verb: &crate::script::Verb| {
+        let flags: Vec<String> = verb.flags.iter().map(|(flag, _)| format!("`{flag}`")).collect();
+        format!("| `{}` | {} | {} |\n", verb.name, verb.about, flags.join(", "))
+    };
+    let rows: String = crate::script::VERBS.iter().map(row).collect();
+    let text = format!(
+        "# Script commands\n\nScripts and the terminal take these commands, as well as Kafka's own tools. This page is \
+         generated from\n`crates/sim/src/script/verbs.rs`.\n\n| Command | Purpose | Common flags |\n|---|---|---|\n{rows}"
+    );
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        std::fs::write(path, &text).unwrap();
+    }
+    assert_eq!(std::fs::read_to_string(path).unwrap(), text);
 }

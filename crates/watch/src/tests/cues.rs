@@ -3,7 +3,7 @@
 use crate::base::SimTime;
 use crate::history::Playback;
 use terrarium_model::caption::Caption;
-use terrarium_model::presentation::{Cues, next_cues};
+use terrarium_model::presentation::Cues;
 
 #[test]
 fn who_tells_a_story_sees_what_comes_next() {

@@ -1,6 +1,6 @@
 //! Drafts of real lessons.
 
-use crate::base::{Rng, Sort};
+use crate::base::Rng;
 use crate::script::Position;
 use crate::tests::course::{lessons, text_of};
 use terrarium_model::lesson::{Draft, Field, Phase};

@@ -4,7 +4,7 @@ use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::history::Playback;
 use terrarium_model::playback::{Frame, HOP_MS, Pace, Player, Position, Sought, Speed};
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED, Scenario};
-use terrarium_model::scene::{Scene, waits};
+use terrarium_model::scene::Scene;
 use terrarium_model::timeline::{Line, beginning};
 
 fn frame(at: u64, steps: u64) -> Frame {

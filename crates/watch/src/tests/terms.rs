@@ -3,7 +3,7 @@
 use crate::check::LAWS;
 use crate::queries::catalogue;
 use terrarium_model::forms::Owner;
-use terrarium_model::terms::{Holder, term, term_of_law, terms};
+use terrarium_model::terms::{Holder, term_of_law, terms};
 
 #[test]
 fn every_law_has_a_term() {

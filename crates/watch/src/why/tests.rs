@@ -1,4 +1,4 @@
-//! Stories under the simulation, and the causes that are told of each. `UPDATE_GOLDEN=1 cargo test --lib view::why` records
+//! Stories under the simulation, and the causes that are told of each. `UPDATE_GOLDEN=1 cargo test -p terrarium-watch why` records
 //! them again.
 
 use super::{About, Causes};
