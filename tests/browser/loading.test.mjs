@@ -67,7 +67,7 @@ test("a file that is dropped before the engine has arrived opens when it does", 
       await page.reload();
       await page.getByRole("button", { name: "Open the sandbox" }).waitFor();
       await drop(page, "compose.yml", readFileSync(new URL("../config/files/mistakes.yml", import.meta.url), "utf8"));
-      await page.getByRole("dialog").waitFor();
+      await page.getByText("Starting the world…").waitFor();
       release();
       await page.getByRole("heading", { name: "6 warnings" }).waitFor();
       await page.locator(".scen", { hasText: "compose.yml" }).waitFor();

@@ -42,7 +42,7 @@ pub struct Job<'a> {
     pub target: For,
     /// For a release: wasm-opt's arguments, and no work of it if there are none.
     pub optimise: Option<&'a [String]>,
-    /// Whether an optimised file keeps its function names.
+    /// Whether the file keeps its function names.
     pub names: bool,
 }
 
@@ -72,7 +72,7 @@ impl Job<'_> {
         bindgen
             .input_bytes(self.bin, input)
             .typescript(false)
-            .remove_name_section(self.optimise.is_some() && !self.names);
+            .remove_name_section(!self.names);
         match self.target {
             // A worker starts its module without saying where the wasm lies: beside it.
             For::Browser => bindgen.web(true)?.omit_default_module_path(false),

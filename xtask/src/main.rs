@@ -54,7 +54,7 @@ Usage: cargo xtask COMMAND
   serve [--open] [--release] [--port N]   build the page, serve it on http://127.0.0.1:8080, rebuild on change
   build [--release] [--out FOLDER]        build the page into dist/ and print its sizes
                                           both: --gallery adds the hand-made scenes, such as ?scene=two-faults;
-                                          --names keeps functions' names in a release, for a profiler;
+                                          --names keeps function names in the wasm, for stack traces and profilers;
                                           build: --without-node leaves out what needs Node.js: the code lab, wasm-opt, the sizes;
                                           --one-file adds the whole page as one file that needs no server;
                                           --scorm adds the course for a learning platform

@@ -35,7 +35,23 @@ function download({ url, bytes }, report) {
 
 const status = /** @type {HTMLElement} */ (document.querySelector(".arriving [role=status]"));
 const bar = /** @type {HTMLProgressElement} */ (document.querySelector(".arriving progress"));
+/** @returns {Promise<unknown>} Resolves when the style sheets that only the app needs have loaded or failed. */
+function enableStyles() {
+  const loads = [...document.querySelectorAll("link[disabled]")].map(
+    (link) =>
+      new Promise((resolve) => {
+        link.addEventListener("load", resolve);
+        link.addEventListener("error", resolve);
+        link.removeAttribute("disabled");
+      }),
+  );
+  return Promise.all(loads);
+}
+
+/** @type {Promise<unknown> | undefined} */
+let styles;
 const page = download(PAGE, (fraction) => {
+  styles ??= enableStyles();
   Object.assign(bar, { value: fraction, hidden: false });
   /** @type {Element} */ (bar.nextElementSibling).textContent = `${Math.floor(fraction * 100)}%`;
 });
@@ -61,6 +77,7 @@ Object.assign(window, { "terrarium-engine": engineModule, "terrarium-downloads":
 
 try {
   const [{ default: init }, module] = await Promise.all([import(PAGE.script), page.module]);
+  await styles;
   await init({ module_or_path: module });
 } catch (error) {
   /** @type {HTMLElement} */ (bar.parentElement).hidden = true;
