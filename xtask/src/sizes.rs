@@ -22,9 +22,9 @@ const LAB: (usize, &str) = (450_000, "lab/avro.js");
 /// The budget for the page's wasm in a release, as brotli.
 const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 800_000);
 
-/// The budget for both wasm files together in a development build, uncompressed. The default test tier doesn't build a release,
-/// so this is where it notices growth.
-const DEVELOPMENT: usize = 23_000_000;
+/// The budget for both wasm files together in a development build, uncompressed and without names. The default test tier
+/// doesn't build a release, so this is where it notices growth.
+const DEVELOPMENT: usize = 21_000_000;
 
 /// Prints the size of each wasm and JavaScript file as it is, with gzip and with brotli, and of the page and the code lab.
 ///
