@@ -13,12 +13,12 @@ type Reply = Box<dyn FnOnce(Parsed)>;
 #[derive(Default)]
 pub(super) struct Parsing {
     vocabulary: RefCell<Rc<Vocabulary>>,
-    /// Who is waiting for an answer, oldest first.
+    /// Callbacks waiting for a response, oldest first.
     waiting: RefCell<VecDeque<Reply>>,
 }
 
 impl Parsing {
-    /// Drops the requests to a worker that has stopped.
+    /// Drops the pending requests after the worker has stopped.
     pub(super) fn forget(&self) {
         self.waiting.take();
     }

@@ -40,11 +40,11 @@ pub enum Parsed {
 pub struct ConfigReport {
     /// A one-sentence summary.
     pub summary: String,
-    /// What will go wrong.
+    /// Warnings about what will go wrong.
     pub warnings: Vec<ConfigFinding>,
-    /// What is good to know.
+    /// Informational notes.
     pub notes: Vec<ConfigFinding>,
-    /// The script that sets up its cluster. A client's properties have none.
+    /// The script that sets up its cluster. A client's properties file has no script.
     pub script: Option<String>,
 }
 

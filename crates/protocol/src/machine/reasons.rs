@@ -3,18 +3,18 @@
 //! A fact's `reason` is part of the trace hash, and saved sessions store that hash. So these strings are frozen: changing one
 //! makes old saves replay differently. Code that needs to know a reason uses the types here, and writes its own sentence.
 
-/// Why a member is out.
+/// Why a member was removed from its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Removal {
-    /// It left, or an operator sent it away (LeaveGroup).
+    /// It left, or an admin removed it (LeaveGroup).
     Left,
-    /// Its session ran out: no heartbeat came for `session.timeout.ms`.
+    /// Its session expired: no heartbeat arrived within `session.timeout.ms`.
     SessionExpired,
     /// It did not join the next generation before the rebalance timeout.
     DidNotJoin,
     /// It did not ask for its assignment before the rebalance timeout.
     DidNotSync,
-    /// It did not give up the partitions that it was to before the rebalance timeout.
+    /// It did not release its revoked partitions before the rebalance timeout.
     DidNotRevoke,
 }
 

@@ -15,7 +15,7 @@ const MODULE: &str = "terrarium-engine";
 /// The name of both an event and the property that has the download's progress, from 0 to 1.
 const PROGRESS: &str = "terrarium-engine-progress";
 
-/// Reports the download's progress until it's dropped.
+/// Reports the download's progress until this value is dropped.
 pub(super) struct Download {
     _listener: EventListener,
 }
