@@ -5,11 +5,13 @@ use crate::project::Project;
 use crate::steps::run;
 use anyhow::{Context, Result};
 use std::collections::hash_map::DefaultHasher;
-use std::env;
 use std::fs;
 use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use wasm_bindgen_cli_support::Bindgen;
+
+/// The settings in this file and the version of wasm-opt. The input itself contains the version of wasm-bindgen.
+const RECIPE: [&str; 2] = [include_str!("bindgen.rs"), include_str!("../../package.json")];
 
 /// Who loads what is made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +52,7 @@ impl Job<'_> {
     /// Makes the files, or finds them made; returns their folder.
     pub fn run(&self, project: &Project) -> Result<PathBuf> {
         let input = fs::read(&self.wasm).with_context(|| format!("reading {}", self.wasm.display()))?;
-        let stamp = self.stamp(&input)?;
+        let stamp = self.stamp(&input);
         let kind = self.target.word();
         let how = if self.optimise.is_some() { "release" } else { "dev" };
         let names = if self.names { "-names" } else { "" };
@@ -92,13 +94,11 @@ impl Job<'_> {
         run(&mut command)
     }
 
-    /// Says what the output was made from, and by which build of this program. The hash guards against stale files,
-    /// not against an adversary.
-    fn stamp(&self, input: &[u8]) -> Result<String> {
+    /// Hashes everything that the output depends on, to detect stale files.
+    fn stamp(&self, input: &[u8]) -> String {
         let mut hasher = DefaultHasher::new();
         hasher.write(input);
-        self.optimise.hash(&mut hasher);
-        let program = fs::metadata(env::current_exe()?)?.modified()?;
-        Ok(format!("{:016x} {program:?}", hasher.finish()))
+        (self.optimise, RECIPE).hash(&mut hasher);
+        format!("{:016x}", hasher.finish())
     }
 }
