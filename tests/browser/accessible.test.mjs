@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { pausedAfter, state, until } from "./terrarium.mjs";
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
@@ -45,7 +45,7 @@ async function dialogs(page) {
 }
 
 for (const colorScheme of ["light", "dark"]) {
-  test(`every list and dialog, ${colorScheme}`, () =>
+  fullTier(`every list and dialog, ${colorScheme}`, () =>
     withPage(
       async (page) => {
         await pausedAfter(page, 2);
@@ -85,7 +85,7 @@ for (const colorScheme of ["light", "dark"]) {
       { colorScheme, viewport: { width: 1280, height: 720 } },
     ));
 
-  test(`on a phone, ${colorScheme}`, () =>
+  fullTier(`on a phone, ${colorScheme}`, () =>
     withPage(
       async (page) => {
         await pausedAfter(page, 2);
@@ -100,7 +100,7 @@ for (const colorScheme of ["light", "dark"]) {
 }
 
 for (const colorScheme of ["light", "dark"]) {
-  test(`the course and every state of a lesson, ${colorScheme}`, () =>
+  (colorScheme === "light" ? test : fullTier)(`the course and every state of a lesson, ${colorScheme}`, () =>
     withPage(
       async (page) => {
         const press = (name) => page.getByRole("button", { name }).click();

@@ -2,14 +2,14 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, pausedAfter, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
 
-test("a broker joins with one press, and leaves for good", () =>
+fullTier("a broker joins with one press, and leaves for good", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.keyboard.press("b");
@@ -81,7 +81,7 @@ test("something new is composed, checked as it is filled in, and added", () =>
     await shows("--rate", "2/s");
   }, wide));
 
-test("configs of a broker and of all brokers are set and reset", () =>
+fullTier("configs of a broker and of all brokers are set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("tab", { name: "Tables" }).click();
@@ -110,7 +110,7 @@ test("configs of a broker and of all brokers are set and reset", () =>
     await page.waitForFunction(() => ![...document.querySelectorAll(".configs li.set")].some((row) => row.textContent.includes("message.max.bytes")));
   }, wide));
 
-test("a record is inspected, and what wrote it is followed back", () =>
+fullTier("a record is inspected, and what wrote it is followed back", () =>
   withPage(async (page) => {
     await pausedAfter(page, 3);
     await page.getByRole("tab", { name: "Records" }).click();
@@ -126,7 +126,7 @@ test("a record is inspected, and what wrote it is followed back", () =>
     await until(page, `(s) => s.time < ${time}`);
   }, wide));
 
-test("a topic gets another partition, and goes", () =>
+fullTier("a topic gets another partition, and goes", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     // Nobody works with it: clients would have it created again.
@@ -149,7 +149,7 @@ async function begin(page, name) {
   await page.getByRole("dialog", { name: "New cluster" }).getByRole("button", { name }).click();
 }
 
-test("a cluster is built from nothing, and a record of one’s own goes through it", () =>
+fullTier("a cluster is built from nothing, and a record of one’s own goes through it", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await begin(page, /^Empty/);
@@ -175,7 +175,7 @@ test("a cluster is built from nothing, and a record of one’s own goes through 
     await page.locator(".browser tbody tr", { hasText: "Hello, Kafka" }).waitFor();
   }, wide));
 
-test("undo takes back that a new cluster was begun", () =>
+fullTier("undo takes back that a new cluster was begun", () =>
   withPage(async (page) => {
     const { seed } = await pausedAfter(page, 1);
     const undo = page.getByRole("button", { name: "Undo the last command" });
@@ -193,7 +193,7 @@ test("undo takes back that a new cluster was begun", () =>
     await until(page, (s) => s.scene.producers.length === 3);
   }, wide));
 
-test("a config that is set in the past starts a branch", () =>
+fullTier("a config that is set in the past starts a branch", () =>
   withPage(async (page) => {
     const { time } = await pausedAfter(page, 2);
     await page.keyboard.press("Shift+ArrowLeft");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { opened, pausedAfter, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -31,7 +31,7 @@ test("a what-if is compared, shared and undone", () =>
     await until(page, (s) => s.branch === "main" && s.branches.length === 1);
   }, { ...wide, path: "?scenario=unclean-election" }));
 
-test("branches and their names are there after a reload", () =>
+fullTier("branches and their names are there after a reload", () =>
   withPage(async (page) => {
     const main = await pausedAfter(page, 2);
     await page.evaluate((at) => window.terrarium.seek(at), main.time - 1);
@@ -55,7 +55,7 @@ test("branches and their names are there after a reload", () =>
     assert.equal((await state(page)).traceHash, main.traceHash);
   }, wide));
 
-test("a wrong bet leads to the cluster in which it holds", () =>
+fullTier("a wrong bet leads to the cluster in which it holds", () =>
   withPage(async (page) => {
     await page.getByRole("radio", { name: /Less than two seconds/ }).click();
     await press(page, "Crash broker 1");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 
 /** What a press of a button lets the browser download: its name and its bytes. */
 async function downloaded(page, name) {
@@ -18,7 +18,7 @@ const learner = (answer, held) => {
 };
 
 for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["a phone", { width: 390, height: 844 }]]) {
-  test(`three learners save their results, and a teacher sees them on ${device}`, () =>
+  (device === "a laptop" ? test : fullTier)(`three learners save their results, and a teacher sees them on ${device}`, () =>
     withPage(
       async (page) => {
         const files = [];

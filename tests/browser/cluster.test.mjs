@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { paused, pausedAfter, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -65,7 +65,7 @@ test("a leader crashes: another is elected, the old one comes back and catches u
     assert.ok(healed.scene.laws.every((law) => law.holds));
   }, wide));
 
-test("the active controller dies and another takes over", () =>
+fullTier("the active controller dies and another takes over", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 1);
     const active = before.scene.controllers.find((c) => c.active);
@@ -75,7 +75,7 @@ test("the active controller dies and another takes over", () =>
     assert.ok(next && next.id !== active.id && next.epoch > active.epoch, JSON.stringify(next));
   }, wide));
 
-test("a link is cut by a tool and two clicks, and healed by its menu", () =>
+fullTier("a link is cut by a tool and two clicks, and healed by its menu", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const [one, three] = [await center(page, "broker 1"), await center(page, "broker 3")];
@@ -96,7 +96,7 @@ test("a link is cut by a tool and two clicks, and healed by its menu", () =>
     assert.ok((await state(page)).scene.partitions.every((p) => p.isr.length === 3));
   }, wide));
 
-test("the menu of a broker: by right click and by keyboard, and what it cannot do is said", () =>
+fullTier("the menu of a broker: by right click and by keyboard, and what it cannot do is said", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const one = await center(page, "broker 1");
@@ -120,7 +120,7 @@ test("the menu of a broker: by right click and by keyboard, and what it cannot d
     await typed(page, "restart broker 1");
   }, wide));
 
-test("a phone shows the three replicas of one partition, and what can be done to a broker", () =>
+fullTier("a phone shows the three replicas of one partition, and what can be done to a broker", () =>
   withPage(
     async (page) => {
       await pausedAfter(page, 2);
@@ -135,7 +135,7 @@ test("a phone shows the three replicas of one partition, and what can be done to
     { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },
   ));
 
-test("nothing new is said twice while nothing happens", () =>
+fullTier("nothing new is said twice while nothing happens", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const before = await paused(page);

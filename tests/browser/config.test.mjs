@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { begun, drop, opened, paste } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -33,7 +33,7 @@ test("a compose file that is dropped on the course opens, and can be mended", ()
     { viewport, front: true },
   ));
 
-test("a pasted file opens, and a client's properties are checked against its cluster", () =>
+fullTier("a pasted file opens, and a client's properties are checked against its cluster", () =>
   withPage(
     async (page) => {
       await opened(page);

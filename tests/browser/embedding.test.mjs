@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 
 const example = new URL("../../examples/embedding.html", import.meta.url);
 example.searchParams.set("page", process.env.TERRARIUM_URL);
@@ -16,7 +16,7 @@ const said = async (page, frame) => {
 const seen = (page, frame) => page.locator(`#${frame}`).evaluate((frame) => frame.scrollIntoView({ block: "center" }));
 const hears = (page, text) => page.locator("#said li", { hasText: text }).first().waitFor({ timeout: 60_000 });
 
-test("the example shows a lesson and a scenario, and hears what happens in them", () =>
+fullTier("the example shows a lesson and a scenario, and hears what happens in them", () =>
   withPage(
     async (page) => {
       const lesson = page.frameLocator("#lesson");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { opened, paused, state, until } from "./terrarium.mjs";
 
 const viewport = { width: 1440, height: 900 };
@@ -52,7 +52,7 @@ test("time stops at a breakpoint, whether it plays or passes at once", () =>
     { viewport },
   ));
 
-test("the explorer finds how acks=1 loses records, and plays it", () =>
+fullTier("the explorer finds how acks=1 loses records, and plays it", () =>
   withPage(
     async (page) => {
       await begun(page, "1");
@@ -70,7 +70,7 @@ test("the explorer finds how acks=1 loses records, and plays it", () =>
     { viewport },
   ));
 
-test("a search can be stopped, and says what it has tried", () =>
+fullTier("a search can be stopped, and says what it has tried", () =>
   withPage(
     async (page) => {
       await begun(page, "all");

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { pausedAfter, shown, state } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -50,7 +50,7 @@ test("members, assignment, lag, and a rebalance followed request by request", ()
     await page.locator(".why li").nth(1).waitFor();
   }, wide));
 
-test("Kafka refuses to reset and to delete a group that is active, and does both when it is not", () =>
+fullTier("Kafka refuses to reset and to delete a group that is active, and does both when it is not", () =>
   withPage(async (page) => {
     await withGroup(page);
     await panel(page).getByRole("button", { name: "Reset", exact: true }).click();

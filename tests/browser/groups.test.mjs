@@ -2,13 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const billing = (it) => it.scene.groups.find((group) => group.name === "billing");
 
-test("the first session shows a group at work", () =>
+fullTier("the first session shows a group at work", () =>
   withPage(async (page) => {
     const it = await pausedAfter(page, 6);
     const group = billing(it);
@@ -40,7 +40,7 @@ test("another member makes the group deal anew, and what happens has a mark", ()
     assert.ok((await page.locator(".knot.rebalance").count()) > 0 || after.marks > before.marks);
   }, wide));
 
-test("a group is selected by mouse and by keyboard", () =>
+fullTier("a group is selected by mouse and by keyboard", () =>
   withPage(async (page) => {
     await pausedAfter(page, 6);
     const canvas = page.getByRole("listbox");
@@ -71,7 +71,7 @@ test("a group is selected by mouse and by keyboard", () =>
     assert.ok(hit, "a press on its bracket selects it");
   }, wide));
 
-test("on a phone a group has its line and its members’ chips", () =>
+fullTier("on a phone a group has its line and its members’ chips", () =>
   withPage(async (page) => {
     const it = await pausedAfter(page, 6);
     assert.equal(billing(it).state, "Stable");
@@ -87,7 +87,7 @@ test("on a phone a group has its line and its members’ chips", () =>
     assert.ok(hit, "a tap on its line selects it");
   }, { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true }));
 
-test("while its coordinator is down nobody knows the group, and its commits are found again", () =>
+fullTier("while its coordinator is down nobody knows the group, and its commits are found again", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 6);
     const { coordinator, committed } = billing(before);
@@ -106,7 +106,7 @@ test("while its coordinator is down nobody knows the group, and its commits are 
     await until(page, (it) => it.scene.laws.every((law) => law.holds));
   }, wide));
 
-test("the timeline says what members had and how fast the picture ran", () =>
+fullTier("the timeline says what members had and how fast the picture ran", () =>
   withPage(async (page) => {
     await opened(page);
     assert.equal(await page.locator(".tempo i").count(), 0, "nothing has been watched yet");
@@ -118,7 +118,7 @@ test("the timeline says what members had and how fast the picture ran", () =>
     assert.ok((await page.locator(".spell .part").count()) >= 3);
   }, { ...wide, reducedMotion: "reduce" }));
 
-test("a session begins with a script of one’s own; a wrong one is told of and leaves the session", () =>
+fullTier("a session begins with a script of one’s own; a wrong one is told of and leaves the session", () =>
   withPage(async (page) => {
     const { seed } = await opened(page);
     await page.evaluate(() => window.terrarium.restart("cluster --brokers two"));

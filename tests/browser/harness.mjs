@@ -4,11 +4,15 @@
 //   TERRARIUM_URL=http://127.0.0.1:8080/ CHROME_PATH=/usr/bin/chromium node --test tests/browser/smoke.test.mjs
 
 import assert from "node:assert/strict";
+import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { chromium } from "playwright-core";
 
 const { TERRARIUM_URL: url, CHROME_PATH: executablePath } = process.env;
 assert.ok(url && executablePath, "run this through `cargo xtask test --only browser`, or set the variables above");
+
+/** Declares a test that the default tier skips. It runs with `--full`, and whenever you run its file by hand. */
+export const fullTier = process.env.TERRARIUM_TIER === "default" ? test.skip : test;
 
 const DISABLED_FEATURES = [
   // Chromium loads these pages for every new window, which takes as long as loading ours.

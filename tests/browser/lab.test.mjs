@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { begun, paused, state } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -77,7 +77,7 @@ test("the quickstart prints in the lab what it prints under Node.js against the 
     assert.deepEqual(marked.map((line) => line.split(" ")[1]), ["producer", "consumer"]);
   }));
 
-test("a graceful restart leaves the group, a kill does not, and programs go back in time", () =>
+fullTier("a graceful restart leaves the group, a kill does not, and programs go back in time", () =>
   inLab("graceful", async (page) => {
     const members = async () => (await state(page)).scene.groups[0].members.length;
     await press(page, "Run");
@@ -106,7 +106,7 @@ test("a graceful restart leaves the group, a kill does not, and programs go back
     await page.getByText("waits for its group").first().waitFor();
   }));
 
-test("the examples with transactions, Avro and TypeScript run", () =>
+fullTier("the examples with transactions, Avro and TypeScript run", () =>
   inLab("transactions", async (page) => {
     await press(page, "Run");
     await advance(page, 2);
@@ -125,7 +125,7 @@ test("the examples with transactions, Avro and TypeScript run", () =>
     }
   }));
 
-test("what cannot run says why, and limits end the program and not the page", () =>
+fullTier("what cannot run says why, and limits end the program and not the page", () =>
   inLab("", async (page) => {
     for (const [source, reason] of [
       ["require('node-rdkafka')", /cannot run in a browser.*terrarium gateway/],
@@ -150,7 +150,7 @@ test("what cannot run says why, and limits end the program and not the page", ()
     assert.deepEqual(await printed(page), ["before", "after 0.05"]);
   }));
 
-test("the lab loads late, and code that came with a session waits for Run", () =>
+fullTier("the lab loads late, and code that came with a session waits for Run", () =>
   withPage(async (page) => {
     const loaded = [];
     page.context().on("request", (request) => loaded.push(...(request.url().match(/lab\/[\w.]+/) ?? [])));

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 
 const button = (page, name) => page.getByRole("button", { name });
 
@@ -18,7 +18,7 @@ async function toTheCauses(page, bet) {
 }
 
 for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["a phone", { width: 390, height: 844 }]]) {
-  test(`a newcomer takes the first lesson on ${device}`, () =>
+  (device === "a laptop" ? test : fullTier)(`a newcomer takes the first lesson on ${device}`, () =>
     withPage(
       async (page) => {
         await button(page, /Start lesson 1/).click();
@@ -40,7 +40,7 @@ for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["
     ));
 }
 
-test("what was learnt is still there after a reload, and the back button leads to the course", () =>
+fullTier("what was learnt is still there after a reload, and the back button leads to the course", () =>
   withPage(
     async (page) => {
       await button(page, /Start lesson 1/).click();
@@ -54,7 +54,7 @@ test("what was learnt is still there after a reload, and the back button leads t
     { front: true },
   ));
 
-test("a lesson leaves the sandbox as it was", () =>
+fullTier("a lesson leaves the sandbox as it was", () =>
   withPage(async (page) => {
     await page.waitForFunction(() => window.terrarium?.state());
     await page.evaluate(() => window.terrarium.command("kafka-topics.sh --create --topic mine"));
@@ -92,7 +92,7 @@ test("the keyboard is enough for a lesson", () =>
     { path: "?lesson=1.1" },
   ));
 
-test("before the bet nothing on the page tells the cause, but Kafka's tools do", () =>
+fullTier("before the bet nothing on the page tells the cause, but Kafka's tools do", () =>
   withPage(
     async (page) => {
       await button(page, /Place your bet/).click();
@@ -117,7 +117,7 @@ test("before the bet nothing on the page tells the cause, but Kafka's tools do",
     { path: "?lesson=12.3" },
   ));
 
-test("who wants little to move sees a run as still pictures, and the keyboard is enough for all of it", () =>
+fullTier("who wants little to move sees a run as still pictures, and the keyboard is enough for all of it", () =>
   withPage(
     async (page) => {
       const heading = (name) => page.getByRole("heading", { name });
@@ -147,7 +147,7 @@ test("who wants little to move sees a run as still pictures, and the keyboard is
     { path: "?lesson=6.1", reducedMotion: "reduce" },
   ));
 
-test("a bet that comes back is about other names", () =>
+fullTier("a bet that comes back is about other names", () =>
   withPage(
     async (page) => {
       await page.getByText("checkout").first().waitFor();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { drop, opened } from "./terrarium.mjs";
 
 /** The most that may arrive before the first text, uncompressed. */
@@ -60,7 +60,7 @@ test("a lesson's text is readable before the page's wasm, and stays until the en
     { path: "?lesson=1.1" },
   ));
 
-test("a file that is dropped before the engine has arrived opens when it does", () =>
+fullTier("a file that is dropped before the engine has arrived opens when it does", () =>
   withPage(
     async (page) => {
       const release = await holdBack(page, /engine_bg/);

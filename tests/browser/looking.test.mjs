@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, pausedAfter, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -31,7 +31,7 @@ test("a message is taken apart: fields and bytes point at each other", () =>
     await page.getByRole("heading", { name: "Produce response" }).waitFor();
   }, wide));
 
-test("records are browsed, filtered and sent", () =>
+fullTier("records are browsed, filtered and sent", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     await tab(page, "Records");
@@ -47,7 +47,7 @@ test("records are browsed, filtered and sent", () =>
     await page.locator(".browser tbody tr", { hasText: "62 79 2d" }).waitFor();
   }, wide));
 
-test("metrics have Kafka's names and follow the cluster", () =>
+fullTier("metrics have Kafka's names and follow the cluster", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     await tab(page, "Metrics");
@@ -61,7 +61,7 @@ test("metrics have Kafka's names and follow the cluster", () =>
     );
   }, wide));
 
-test("a topic's config is checked as it is typed, set and reset", () =>
+fullTier("a topic's config is checked as it is typed, set and reset", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("button", { name: "Configure topic orders" }).click();
@@ -113,7 +113,7 @@ test("sessions are kept, renamed, exported, imported, opened and removed", () =>
     await dialog.locator("li", { hasText: "First light" }).waitFor();
   }, wide));
 
-test("for a hall: large type, a caption, a clicker's keys; embedded: only the stage and playback", async () => {
+fullTier("for a hall: large type, a caption, a clicker's keys; embedded: only the stage and playback", async () => {
   await withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.keyboard.press("f");
@@ -138,7 +138,7 @@ test("for a hall: large type, a caption, a clicker's keys; embedded: only the st
   );
 });
 
-test("the history is judged as Jepsen would, with links to its moments", () =>
+fullTier("the history is judged as Jepsen would, with links to its moments", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.evaluate(async () => {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 
 test("notes follow a presentation, turn it, and go on without it", () =>
   withPage(
@@ -37,7 +37,7 @@ test("notes follow a presentation, turn it, and go on without it", () =>
 /** How many pages a PDF of Chromium's has. */
 const sheets = (pdf) => pdf.toString("latin1").match(/\/Type\s*\/Page\b/g).length;
 
-test("a module of the course is one sheet of paper", () =>
+fullTier("a module of the course is one sheet of paper", () =>
   withPage(
     async (page) => {
       await page.getByRole("button", { name: "Print module 8" }).click();

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { built, host } from "./host.mjs";
 import { opened, paused, state } from "./terrarium.mjs";
 
@@ -60,7 +60,7 @@ test("after its first load the page opens without a network, with the session in
   ));
 
 for (const caching of ["max-age", "last-modified"]) {
-  test(`a new version reaches who has the old one open, from a server with ${caching}`, options, () =>
+  fullTier(`a new version reaches who has the old one open, from a server with ${caching}`, options, () =>
     withHost(
       async (page, server) => {
         await opened(page);
@@ -89,7 +89,7 @@ for (const caching of ["max-age", "last-modified"]) {
 }
 
 for (const caching of ["max-age", "last-modified", "no-store"]) {
-  test(`a first visit downloads each file once, from a server with ${caching}`, options, () =>
+  (caching === "max-age" ? test : fullTier)(`a first visit downloads each file once, from a server with ${caching}`, options, () =>
     withHost(
       async (page, server) => {
         await opened(page);
@@ -109,7 +109,7 @@ for (const caching of ["max-age", "last-modified", "no-store"]) {
     ));
 }
 
-test("a handed-over wasm file that doesn't match the build is not cached", options, () =>
+fullTier("a handed-over wasm file that doesn't match the build is not cached", options, () =>
   withHost(async (page, server) => {
     await opened(page);
     await ready(page);
@@ -122,7 +122,7 @@ test("a handed-over wasm file that doesn't match the build is not cached", optio
     assert.equal(await page.evaluate(isValid, name), true);
   }));
 
-test("the page shows how much is downloaded, and says so if the download fails", options, () =>
+fullTier("the page shows how much is downloaded, and says so if the download fails", options, () =>
   withHost(
     async (page, server) => {
       await opened(page);
@@ -148,7 +148,7 @@ test("the page shows how much is downloaded, and says so if the download fails",
     { caching: "no-store", serviceWorkers: "block", allow: [/503/] },
   ));
 
-test("a version whose files are not all there yet is not taken, and the old one stays whole", options, () =>
+fullTier("a version whose files are not all there yet is not taken, and the old one stays whole", options, () =>
   withHost(
     async (page, server) => {
       await opened(page);
@@ -174,7 +174,7 @@ test("a version whose files are not all there yet is not taken, and the old one 
     { allow: [/503/] },
   ));
 
-test("another version in a folder below opens at its first visit, and stays what it is", options, () =>
+fullTier("another version in a folder below opens at its first visit, and stays what it is", options, () =>
   withHost(
     async (page, server) => {
       await opened(page);
@@ -210,7 +210,7 @@ const asBefore = (from) =>
     );
   });
 
-test("two copies of the page on one host share nothing, and each takes over the sessions of before", options, () =>
+fullTier("two copies of the page on one host share nothing, and each takes over the sessions of before", options, () =>
   withHost(
     async (page, { url }) => {
       await opened(page);
@@ -260,7 +260,7 @@ test("two copies of the page on one host share nothing, and each takes over the 
     { folders: ["/old/", "/a/", "/b/"] },
   ));
 
-test("its manifest says what is installed, and names an icon that is there", () =>
+fullTier("its manifest says what is installed, and names an icon that is there", () =>
   withPage(async (page) => {
     const { manifest, icons, scope } = await page.evaluate(async () => {
       const address = document.querySelector("link[rel=manifest]").href;
@@ -274,7 +274,7 @@ test("its manifest says what is installed, and names an icon that is there", () 
     assert.equal(new URL(scope).pathname, new URL(page.url()).pathname);
   }));
 
-test("a shared lesson has a static page, which also opens offline", options, () =>
+fullTier("a shared lesson has a static page, which also opens offline", options, () =>
   withHost(
     async (page, server) => {
       await page.getByRole("button", { name: /^Start lesson 1/ }).click();

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { built } from "./host.mjs";
 import { opened, state } from "./terrarium.mjs";
 
@@ -45,7 +45,7 @@ test("the sandbox runs, and a reload goes on with its session", () =>
     assert.notEqual((await state(page)).seed, "");
   }));
 
-test("a lesson runs, and what was learnt is still there after a reload", () =>
+fullTier("a lesson runs, and what was learnt is still there after a reload", () =>
   fromAStick("?lesson=1.1", async (page) => {
     await page.getByRole("button", { name: /Place your bet/ }).click();
     await page.getByRole("radio").nth(1).click();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, until } from "./terrarium.mjs";
 
 const overflow = (page) =>
@@ -50,7 +50,7 @@ test("everything can be done from the keyboard", () =>
     await page.locator('[role="tab"][aria-selected="true"]', { hasText: "Timeline" }).waitFor();
   }));
 
-test("single letters are shortcuts, and can be switched off", () =>
+fullTier("single letters are shortcuts, and can be switched off", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.keyboard.press("p");
@@ -62,7 +62,7 @@ test("single letters are shortcuts, and can be switched off", () =>
     assert.equal((await state(page)).scene.producers.length, 3);
   }));
 
-test("the tab key reaches every part and the focus is always seen", () =>
+fullTier("the tab key reaches every part and the focus is always seen", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("tab", { name: "Terminal" }).click();
@@ -83,7 +83,7 @@ test("the tab key reaches every part and the focus is always seen", () =>
     assert.ok([...seen].some((name) => name.startsWith("Cluster: 3 controllers, 3 brokers")), [...seen].join());
   }));
 
-test("the theme is changed and stays", () =>
+fullTier("the theme is changed and stays", () =>
   withPage(async (page) => {
     await opened(page);
     const theme = () => page.evaluate(() => document.documentElement.dataset.theme);
@@ -121,7 +121,7 @@ test("on a phone: one partition at a time, nothing to scroll sideways, targets l
   ));
 
 for (const width of [360, 768, 1024, 1440, 1920]) {
-  test(`nothing to scroll sideways at ${width} pixels`, () =>
+  fullTier(`nothing to scroll sideways at ${width} pixels`, () =>
     withPage(
       async (page) => {
         await pausedAfter(page, 1);
@@ -133,7 +133,7 @@ for (const width of [360, 768, 1024, 1440, 1920]) {
     ));
 }
 
-test("what happens is said, and not too often", () =>
+fullTier("what happens is said, and not too often", () =>
   withPage(async (page) => {
     await opened(page);
     await page.evaluate(() => {

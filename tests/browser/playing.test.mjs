@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, until, written } from "./terrarium.mjs";
 
 test("a new session plays by itself: offsets advance, everything is committed in time, laws hold", () =>
@@ -32,7 +32,7 @@ async function story(page, line, isOver) {
   return { world: after.time - before.time, screen: after.played - before.played };
 }
 
-test("a leader crashes: the next one is seen within 12 seconds of playback", () =>
+fullTier("a leader crashes: the next one is seen within 12 seconds of playback", () =>
   withPage(async (page) => {
     const crash = ({ scene }) => `crash broker ${scene.partitions[0].leader}`;
     const isOver = ({ scene: { partitions: [now] } }, { partitions: [old] }) => now.leader !== null && now.leader !== old.leader;
@@ -42,7 +42,7 @@ test("a leader crashes: the next one is seen within 12 seconds of playback", () 
     assert.ok(screen < 12, `${screen} s on screen`);
   }));
 
-test("a story of the gallery comes to its crash and to the next leader by itself", () =>
+fullTier("a story of the gallery comes to its crash and to the next leader by itself", () =>
   withPage(
     async (page) => {
       await opened(page);
@@ -54,7 +54,7 @@ test("a story of the gallery comes to its crash and to the next leader by itself
     { path: "?scenario=leader-crash" },
   ));
 
-test("a consumer dies: another one has its partitions within 12 seconds of playback", () =>
+fullTier("a consumer dies: another one has its partitions within 12 seconds of playback", () =>
   withPage(async (page) => {
     const isOver = ({ scene }) => scene.consumers.some((c) => c.group === "billing" && c.assigned.length === 3);
     const { world, screen } = await story(page, () => "crash consumer bill-1", isOver);
@@ -62,7 +62,7 @@ test("a consumer dies: another one has its partitions within 12 seconds of playb
     assert.ok(screen < 12, `${screen} s on screen`);
   }));
 
-test("paused, the clock stands; a step is one event", () =>
+fullTier("paused, the clock stands; a step is one event", () =>
   withPage(async (page) => {
     await opened(page);
     const before = await paused(page);
@@ -78,7 +78,7 @@ test("paused, the clock stands; a step is one event", () =>
     await until(page, `(s) => s.playing && s.steps > ${before.steps + 6}`);
   }));
 
-test("the same seed gives the same history, at any speed", async () => {
+fullTier("the same seed gives the same history, at any speed", async () => {
   const hash = (speed) => async (page) => {
     await opened(page);
     await page.evaluate((factor) => window.terrarium.speed(factor), speed);
@@ -95,7 +95,7 @@ test("the same seed gives the same history, at any speed", async () => {
   assert.equal(seen[0], seen[1]);
 });
 
-test("lines of the script language: answers, refusals with their column, and the Add buttons", () =>
+fullTier("lines of the script language: answers, refusals with their column, and the Add buttons", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const list = page.evaluate(() => window.terrarium.command("kafka-topics.sh --list"));
@@ -116,7 +116,7 @@ test("lines of the script language: answers, refusals with their column, and the
     await page.locator(".term pre").filter({ hasText: /^\d+$/ }).waitFor();
   }));
 
-test("with reduced motion nothing plays by itself, and stepping shows everything", () =>
+fullTier("with reduced motion nothing plays by itself, and stepping shows everything", () =>
   withPage(
     async (page) => {
       const first = await opened(page);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { begun, shown, state, until } from "./terrarium.mjs";
 
 const hall = { viewport: { width: 1280, height: 720 } };
@@ -65,7 +65,7 @@ async function click(page, key, said) {
 }
 
 for (const colorScheme of ["light", "dark"]) {
-  test(`a crash is told from its start to its end, and the clicker stops there (${colorScheme})`, () =>
+  fullTier(`a crash is told from its start to its end, and the clicker stops there (${colorScheme})`, () =>
     withPage(
       async (page) => {
         await begun(page, ORDERS);
@@ -90,7 +90,7 @@ for (const colorScheme of ["light", "dark"]) {
     ));
 }
 
-test("a lost record shows the law that is broken", () =>
+fullTier("a lost record shows the law that is broken", () =>
   withPage(async (page) => {
     await begun(page, `${ORDERS}producer kiosk --topic orders --producer-property acks=1\nrun 2s\n`);
     await does(page, "cut broker 2 broker 3", 0);
@@ -107,7 +107,7 @@ test("a lost record shows the law that is broken", () =>
     assert.deepEqual(await hardToRead(page), []);
   }, hall));
 
-test("the death of a consumer shows who reads what", () =>
+fullTier("the death of a consumer shows who reads what", () =>
   withPage(async (page) => {
     await begun(page, BILLING);
     await does(page, "crash consumer c2", 20);
@@ -122,7 +122,7 @@ test("the death of a consumer shows who reads what", () =>
     await page.locator(".shelf", { hasText: "c1" }).getByText("reads 2 partitions").waitFor();
   }, hall));
 
-test("a broker is crashed from its menu in the middle of a presentation", () =>
+fullTier("a broker is crashed from its menu in the middle of a presentation", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     await present(page);
@@ -187,7 +187,7 @@ test("a clicker goes through a lesson, and a hall bets with its hands", () =>
     { ...hall, path: "?lesson=1.1&present" },
   ));
 
-test("a hall needs no bet, and nothing moves for who wants little to move", () =>
+fullTier("a hall needs no bet, and nothing moves for who wants little to move", () =>
   withPage(
     async (page) => {
       await page.getByRole("heading", { name: "The leader crashes. How long can nobody write?" }).waitFor();

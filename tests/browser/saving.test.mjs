@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 test("a page that is loaded again finds the same session", () =>
@@ -24,7 +24,7 @@ test("a page that is loaded again finds the same session", () =>
     assert.ok((await state(page)).steps > before.steps);
   }));
 
-test("a session that plays is saved by itself", () =>
+fullTier("a session that plays is saved by itself", () =>
   withPage(async (page) => {
     await opened(page);
     await page.evaluate(() => window.terrarium.speed(16));
@@ -38,7 +38,7 @@ test("a session that plays is saved by itself", () =>
     assert.ok(after.time > 0 && after.time > time / 4, `${after.time} of ${time}`);
   }));
 
-test("a browser that refuses storage: the session lives, and the page says how long", () =>
+fullTier("a browser that refuses storage: the session lives, and the page says how long", () =>
   withPage(async (page) => {
     await workerWith(page, "Object.defineProperty(self, 'indexedDB', { value: undefined })");
     await page.reload();
@@ -50,7 +50,7 @@ test("a browser that refuses storage: the session lives, and the page says how l
     assert.equal((await state(page)).steps, before.steps + 1);
   }));
 
-test("a browser that refuses even small choices opens the page all the same", () =>
+fullTier("a browser that refuses even small choices opens the page all the same", () =>
   withPage(async (page) => {
     await page.addInitScript(() =>
       Object.defineProperty(window, "localStorage", {
@@ -94,7 +94,7 @@ const saves = (page, bytes) =>
     bytes,
   );
 
-test("a save that cannot be read is put aside, named, offered, and never overwritten", () =>
+fullTier("a save that cannot be read is put aside, named, offered, and never overwritten", () =>
   withPage(async (page) => {
     const address = page.url();
     await opened(page);
@@ -121,7 +121,7 @@ test("a save that cannot be read is put aside, named, offered, and never overwri
     assert.ok(all.session.length > 20);
   }));
 
-test("a second tab says that it works on a copy, and does not save over the first", () =>
+fullTier("a second tab says that it works on a copy, and does not save over the first", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.evaluate(() => window.terrarium.save());
@@ -143,7 +143,7 @@ test("a second tab says that it works on a copy, and does not save over the firs
     assert.equal((await opened(page)).traceHash, before.traceHash);
   }));
 
-test("a worker that dies without a word is noticed, and another goes on from what was saved", () =>
+fullTier("a worker that dies without a word is noticed, and another goes on from what was saved", () =>
   withPage(async (page) => {
     await page.addInitScript(() => {
       const Real = window.Worker;
@@ -176,7 +176,7 @@ test("a worker that dies without a word is noticed, and another goes on from wha
     await page.waitForFunction(() => window.terrarium.state()?.steps > 0);
   }));
 
-test("a browser without room for the session says so, in the bar and in the list of sessions", () =>
+fullTier("a browser without room for the session says so, in the bar and in the list of sessions", () =>
   withPage(
     async (page) => {
       await workerWith(page, 'IDBObjectStore.prototype.put = () => { throw new DOMException("full", "QuotaExceededError"); }');

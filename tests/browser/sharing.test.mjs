@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { begun, opened, pausedAfter, state } from "./terrarium.mjs";
 
 const SCRIPT = "> # Two orders\ncluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\nproducer shop --topic orders --rate 5/s\nrun 5s";
@@ -48,7 +48,7 @@ test("a link opens the same session at the same moment, in the past too", () =>
     { permissions: ["clipboard-read", "clipboard-write"] },
   ));
 
-test("a link that is pasted into the open page keeps the session that was there", () =>
+fullTier("a link that is pasted into the open page keeps the session that was there", () =>
   withPage(async (page) => {
     await begun(page, SCRIPT);
     const link = await shared(page);
@@ -63,7 +63,7 @@ test("a link that is pasted into the open page keeps the session that was there"
     await page.getByRole("button", { name: "My own" }).waitFor();
   }));
 
-test("a link that cannot be opened says why, and the session goes on", () =>
+fullTier("a link that cannot be opened says why, and the session goes on", () =>
   withPage(async (page) => {
     const before = await pausedAfter(page, 1);
     const link = await shared(page);
@@ -76,7 +76,7 @@ test("a link that cannot be opened says why, and the session goes on", () =>
     assert.equal((await state(page)).traceHash, before.traceHash);
   }));
 
-test("a session that is too long for a link is saved as a file", () =>
+fullTier("a session that is too long for a link is saved as a file", () =>
   withPage(async (page) => {
     // Noise cannot be packed.
     let noise = "";
@@ -89,7 +89,7 @@ test("a session that is too long for a link is saved as a file", () =>
     assert.equal((await download).suggestedFilename(), "kafka-terrarium-Long.save");
   }));
 
-test("a story is chosen by its picture and begins where it happens", () =>
+fullTier("a story is chosen by its picture and begins where it happens", () =>
   withPage(async (page) => {
     await opened(page);
     await page.getByRole("button", { name: "New cluster" }).click();
@@ -102,7 +102,7 @@ test("a story is chosen by its picture and begins where it happens", () =>
     assert.ok(scene.brokers.every((broker) => broker.process === "running"), "and nothing has happened yet");
   }));
 
-test("an address names a moment", () =>
+fullTier("an address names a moment", () =>
   withPage(async (page) => {
     await pausedAfter(page, 4);
     const { time } = await state(page);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { opened, shown, state, until } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
@@ -34,7 +34,7 @@ test("typing goes to the prompt however the terminal was reached", () =>
     assert.equal(await page.locator(".term > li").count(), 1);
   }, still));
 
-test("letters don't change a cluster that is hidden or behind a dialog", () =>
+fullTier("letters don't change a cluster that is hidden or behind a dialog", () =>
   withPage(
     async (page) => {
       const { traceHash } = await opened(page);
@@ -53,7 +53,7 @@ test("letters don't change a cluster that is hidden or behind a dialog", () =>
     { ...still, front: true },
   ));
 
-test("in a lesson's task, typing goes to the prompt", () =>
+fullTier("in a lesson's task, typing goes to the prompt", () =>
   withPage(
     async (page) => {
       await page.locator(".lesson[data-state=task] #line").waitFor();
@@ -65,7 +65,7 @@ test("in a lesson's task, typing goes to the prompt", () =>
     { ...still, path: "?lesson=6.1&step=task" },
   ));
 
-test("the shortcuts in an open menu work, and no others do", () =>
+fullTier("the shortcuts in an open menu work, and no others do", () =>
   withPage(async (page) => {
     await opened(page);
     const processes = async () => (await state(page)).scene.brokers.map((it) => it.process).sort();

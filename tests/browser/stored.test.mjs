@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, pausedAfter, state, workerWith } from "./terrarium.mjs";
 
 const command = (page, line) => page.evaluate((line) => window.terrarium.command(line), line);
@@ -25,7 +25,7 @@ async function sessions(page) {
   return page.getByRole("dialog", { name: "Sessions" });
 }
 
-test("a full disk: it is said, the session goes on, nothing that was stored is lost, and saving is tried again", () =>
+fullTier("a full disk: it is said, the session goes on, nothing that was stored is lost, and saving is tried again", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await command(page, "producer early --topic orders --rate 3/s");
@@ -49,7 +49,7 @@ test("a full disk: it is said, the session goes on, nothing that was stored is l
     assert.equal(await save(page), true);
   }));
 
-test("on a full disk no session takes the place of another", () =>
+fullTier("on a full disk no session takes the place of another", () =>
   withPage(async (page) => {
     page.on("dialog", (dialog) => dialog.accept("A copy"));
     await pausedAfter(page, 1);
@@ -93,7 +93,7 @@ for (const [how, leave] of [
     },
   ],
 ]) {
-  test(`a command that was typed in the last moment before the tab ${how} is there afterwards`, () =>
+  fullTier(`a command that was typed in the last moment before the tab ${how} is there afterwards`, () =>
     withPage(async (page) => {
       await page.getByText("Saved in this browser").waitFor();
       for (let n = 1; n <= 6; n += 1) {
@@ -113,7 +113,7 @@ for (const [how, leave] of [
     }));
 }
 
-test("undone in the last moment is undone, and time that was let pass has passed", () =>
+fullTier("undone in the last moment is undone, and time that was let pass has passed", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await command(page, "producer wrong --topic orders --rate 3/s");
@@ -130,7 +130,7 @@ test("undone in the last moment is undone, and time that was let pass has passed
     assert.ok((await state(page)).time >= time + 20 - 1e-6);
   }));
 
-test("a connection that the browser closes is opened again", () =>
+fullTier("a connection that the browser closes is opened again", () =>
   withPage(async (page) => {
     await workerWith(
       page,
@@ -159,7 +159,7 @@ test("a connection that the browser closes is opened again", () =>
     assert.ok(names.includes("one") && names.includes("two"), `${names}`);
   }));
 
-test("a browser that refuses locks opens the page, and two tabs do not overwrite each other", () =>
+fullTier("a browser that refuses locks opens the page, and two tabs do not overwrite each other", () =>
   withPage(async (page) => {
     const refuse = `LockManager.prototype.request = () => Promise.reject(new DOMException("refused", "SecurityError"))`;
     await workerWith(page, refuse);
@@ -180,7 +180,7 @@ test("a browser that refuses locks opens the page, and two tabs do not overwrite
     assert.ok((await producers(second)).includes("second"));
   }));
 
-test("the browser is asked once to keep the sessions, after the first command, and its answer is shown", () =>
+fullTier("the browser is asked once to keep the sessions, after the first command, and its answer is shown", () =>
   withPage(async (page) => {
     await page.addInitScript(() => {
       StorageManager.prototype.persist = async () => {
@@ -204,7 +204,7 @@ test("the browser is asked once to keep the sessions, after the first command, a
     await (await sessions(page)).getByText("This browser has promised to keep sessions until you remove them.").waitFor();
   }));
 
-test("a session that somebody worked on is kept when another is begun in its place", () =>
+fullTier("a session that somebody worked on is kept when another is begun in its place", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.evaluate(() => window.terrarium.restart());

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { begun, opened, paused } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -28,7 +28,7 @@ async function causes(page, lines, thing) {
   return (await list.locator("li").allInnerTexts()).map((text) => text.replace(/^[\d.]+ s /, "").replaceAll(/\s+/g, " "));
 }
 
-test("while the cluster plays, the story is told and announced, and routine is not", () =>
+fullTier("while the cluster plays, the story is told and announced, and routine is not", () =>
   withPage(async (page) => {
     await opened(page);
     await paused(page);
@@ -66,7 +66,7 @@ test("a crash: its causes in order of time, with the setting; the messages one c
     await chain.waitFor();
   }, wide));
 
-test("a follower whose link is cut: no fetch, and the setting behind it", () =>
+fullTier("a follower whose link is cut: no fetch, and the setting behind it", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     const found = await causes(page, [["cut broker 2 broker 3", 20]]);
@@ -75,7 +75,7 @@ test("a follower whose link is cut: no fetch, and the setting behind it", () =>
     assert.match(found[2], /^Broker 3 left the ISR of orders-0\./);
   }, wide));
 
-test("a lost record: the cut links, the promise, the crash, the new leader", () =>
+fullTier("a lost record: the cut links, the promise, the crash, the new leader", () =>
   withPage(async (page) => {
     await begun(page, ORDERS);
     const lines = [["cut broker 2 broker 3", 0], ["cut broker 2 broker 1", 0], ["send kiosk value=a", 1], ["crash broker 2", 14]];
@@ -86,7 +86,7 @@ test("a lost record: the cut links, the promise, the crash, the new leader", () 
     assert.match(found.at(-1), /^1 acknowledged record was lost due to acks=1: leader 3 does not have it\.$/);
   }, wide));
 
-test("a dead consumer: no heartbeat, and who reads its partitions now", () =>
+fullTier("a dead consumer: no heartbeat, and who reads its partitions now", () =>
   withPage(async (page) => {
     await begun(
       page,

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { begun, opened, paused, state, until } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
@@ -15,7 +15,7 @@ async function choose(page, title) {
   await page.locator(".scen", { hasText: title }).waitFor();
 }
 
-test("after 4× and then 1×, a scenario plays at the default pace, also after a reload", () =>
+fullTier("after 4× and then 1×, a scenario plays at the default pace, also after a reload", () =>
   withPage(async (page) => {
     await opened(page);
     await button(page, "Speed 4×").click();
@@ -28,7 +28,7 @@ test("after 4× and then 1×, a scenario plays at the default pace, also after a
     assert.equal((await state(page)).scene.brokers[0].process, "down");
   }, { viewport: still.viewport }));
 
-test("after a seek, Metrics shows current values and leaves skipped time empty", () =>
+fullTier("after a seek, Metrics shows current values and leaves skipped time empty", () =>
   withPage(async (page) => {
     await begun(page, "cluster --brokers 3 --controllers 1\nkafka-topics.sh --create --topic t --replica-assignment 1:2:3\nrun 9s\ncrash broker 1\nrun 20s\n");
     await page.getByRole("tab", { name: "Metrics" }).click();
@@ -67,7 +67,7 @@ test("the selection, an armed tool, and the terminal's tools stay with their ses
     await becomes(async () => (await page.locator(".term > li").allTextContents()).map((it) => /\$ show leo\(orders-0\)\d+$/.test(it)), [true]);
   }, still));
 
-test("command() settles for a Kafka tool while playback is paused, and leaves it paused", () =>
+fullTier("command() settles for a Kafka tool while playback is paused, and leaves it paused", () =>
   withPage(async (page) => {
     await opened(page);
     assert.match(await command(page, "kafka-topics.sh --list"), /^orders$/m);
@@ -77,7 +77,7 @@ test("command() settles for a Kafka tool while playback is paused, and leaves it
     assert.equal((await state(page)).playing, false);
   }, still));
 
-test("advance() after command() still advances by exactly that much", () =>
+fullTier("advance() after command() still advances by exactly that much", () =>
   withPage(async (page) => {
     await opened(page);
     const before = await paused(page);

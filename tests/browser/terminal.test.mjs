@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, fullTier, withPage } from "./harness.mjs";
 import { opened, paste, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 }, path: "?tab=terminal" };
@@ -46,7 +46,7 @@ test("a tool answers within a second while all stands still, and then it stands 
     assert.ok(after.time > before.time && after.time < before.time + 3, `${before.time} to ${after.time}`);
   }, wide));
 
-test("what has changed since the same line is marked", () =>
+fullTier("what has changed since the same line is marked", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const describe = "kafka-topics.sh --describe --topic orders";
@@ -76,7 +76,7 @@ test("Tab completes tools, flags and names", () =>
     assert.match(await answer(page, "billing"), /bill-1/);
   }, wide));
 
-test("earlier lines come back by arrow and by search, also after the page was loaded again", () =>
+fullTier("earlier lines come back by arrow and by search, also after the page was loaded again", () =>
   withPage(async (page) => {
     await opened(page);
     await type(page, "show hw(orders-0)");
@@ -99,7 +99,7 @@ test("earlier lines come back by arrow and by search, also after the page was lo
     assert.match(await answer(page, "show hw"), /^\d+$/);
   }, wide));
 
-test("lines that are pasted run in turn, and the last waits to be looked at", () =>
+fullTier("lines that are pasted run in turn, and the last waits to be looked at", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const text = "# a tutorial\n$ bin/kafka-topics.sh --create --topic quickstart \\\n    --partitions 2\n\n$ bin/kafka-topics.sh --describe --topic quickstart\nstatus";
@@ -110,7 +110,7 @@ test("lines that are pasted run in turn, and the last waits to be looked at", ()
     await becomes(() => line(page).inputValue(), "status");
   }, wide));
 
-test("a console producer sends what is typed, and a console consumer prints it, until they are stopped", () =>
+fullTier("a console producer sends what is typed, and a console consumer prints it, until they are stopped", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await type(page, "bin/kafka-console-producer.sh --topic orders --bootstrap-server localhost:9092");
@@ -132,7 +132,7 @@ test("a console producer sends what is typed, and a console consumer prints it, 
     assert.equal(await blocks(page).count(), 2);
   }, wide));
 
-test("time that a line lets pass is seen to pass, and can be stopped", () =>
+fullTier("time that a line lets pass is seen to pass, and can be stopped", () =>
   withPage(async (page) => {
     const { time } = await pausedAfter(page, 1);
     await type(page, "run 100h");
@@ -146,7 +146,7 @@ test("time that a line lets pass is seen to pass, and can be stopped", () =>
     assert.equal((await state(page)).time, stopped.time);
   }, wide));
 
-test("help is no refusal, a refusal says what is wrong, and clear leaves nothing", () =>
+fullTier("help is no refusal, a refusal says what is wrong, and clear leaves nothing", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await type(page, "kafka-topics.sh --help");
@@ -161,7 +161,7 @@ test("help is no refusal, a refusal says what is wrong, and clear leaves nothing
     await blocks(page).first().waitFor({ state: "detached" });
   }, wide));
 
-test("the newest output stays in sight, and so does the line below it", () =>
+fullTier("the newest output stays in sight, and so does the line below it", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     for (let n = 0; n < 3; n += 1) await type(page, "kafka-topics.sh --help");
@@ -173,7 +173,7 @@ test("the newest output stays in sight, and so does the line below it", () =>
     assert.ok(prompt.y > panel.y + panel.height - 100, "below a long output it stands at the lower end");
   }, wide));
 
-test("it is beside the stage, below it or in its place, and stays where it was put", () =>
+fullTier("it is beside the stage, below it or in its place, and stays where it was put", () =>
   withPage(async (page) => {
     await opened(page);
     const box = () => page.getByRole("tabpanel", { name: "Terminal" }).boundingBox();
@@ -189,7 +189,7 @@ test("it is beside the stage, below it or in its place, and stays where it was p
     assert.ok(below.y > 350 && below.height > 350 && below.width > 1_300, JSON.stringify(below));
   }, wide));
 
-test("on a phone it fills the page, and a tap completes", () =>
+fullTier("on a phone it fills the page, and a tap completes", () =>
   withPage(async (page) => {
     await opened(page);
     await line(page).pressSequentially("kafka-topics.sh --li");

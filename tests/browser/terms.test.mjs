@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { pausedAfter } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -13,7 +13,7 @@ const box = (locator) => locator.boundingBox();
 const overlap = (a, b) =>
   a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
 
-test("every term that the page marks has a card", () =>
+fullTier("every term that the page marks has a card", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const marked = new Set();
@@ -55,7 +55,7 @@ test("a pointer that rests on a term opens its card, beside the term, and the ca
     await card(page, "High watermark").waitFor({ state: "detached" });
   }, wide));
 
-test("a term on the stage has a card that covers neither it nor what it speaks of", () =>
+fullTier("a term on the stage has a card that covers neither it nor what it speaks of", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const stage = await box(page.locator("canvas[role=listbox]"));
@@ -76,7 +76,7 @@ test("a term on the stage has a card that covers neither it nor what it speaks o
     assert.ok(!overlap({ x, y, width: 1, height: 1 }, await box(page.locator(".card"))));
   }, wide));
 
-test("by keyboard: E explains what has the focus, Tab moves into the card, Escape comes back", () =>
+fullTier("by keyboard: E explains what has the focus, Tab moves into the card, Escape comes back", () =>
   withPage(async (page) => {
     await pausedAfter(page, 2);
     const stage = page.locator("canvas[role=listbox]");
@@ -97,14 +97,14 @@ test("by keyboard: E explains what has the focus, Tab moves into the card, Escap
     assert.ok(await term.evaluate((it) => it === document.activeElement));
   }, wide));
 
-test("laws have cards, too", () =>
+fullTier("laws have cards, too", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.locator(".laws").getByRole("button", { name: "No acknowledged record lost" }).click();
     await card(page, "No acknowledged record lost").getByText("It has held since the start.").waitFor();
   }, wide));
 
-test("by finger the card is a sheet at the lower edge", () =>
+fullTier("by finger the card is a sheet at the lower edge", () =>
   withPage(
     async (page) => {
       await pausedAfter(page, 2);

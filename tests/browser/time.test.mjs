@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, pausedAfter, shown, state, until } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
@@ -52,7 +52,7 @@ test("a leader crashes, the person goes back before it and does otherwise", () =
     assert.deepEqual(picture(await state(page)), picture(after), "the first future is still there");
   }, wide));
 
-test("a step back is undone by a step forward, and the arrow keys do both", () =>
+fullTier("a step back is undone by a step forward, and the arrow keys do both", () =>
   withPage(async (page) => {
     const there = await pausedAfter(page, 1);
     await call(page, "step");
@@ -66,7 +66,7 @@ test("a step back is undone by a step forward, and the arrow keys do both", () =
     assert.equal((await state(page)).steps, stepped.steps - 5);
   }));
 
-test("a command is undone and done again from the keyboard", () =>
+fullTier("a command is undone and done again from the keyboard", () =>
   withPage(async (page) => {
     await pausedAfter(page, 1);
     const before = await state(page);
@@ -83,7 +83,7 @@ test("a command is undone and done again from the keyboard", () =>
     assert.deepEqual(picture(await state(page)), picture(after));
   }));
 
-test("the timeline: marks lead to their moments, the track is moved by keys, lanes say who led", () =>
+fullTier("the timeline: marks lead to their moments, the track is moved by keys, lanes say who led", () =>
   withPage(async (page) => {
     const { after } = await elected(page);
     await page.getByRole("button", { name: "Previous event worth stopping at" }).click();
@@ -102,7 +102,7 @@ test("the timeline: marks lead to their moments, the track is moved by keys, lan
     await page.waitForTimeout(500);
   }, wide));
 
-test("a page that is loaded again while it shows the past has the whole session", () =>
+fullTier("a page that is loaded again while it shows the past has the whole session", () =>
   withPage(async (page) => {
     const { before, after } = await elected(page);
     await call(page, "seek", before.time);
@@ -115,7 +115,7 @@ test("a page that is loaded again while it shows the past has the whole session"
     assert.equal((await state(page)).traceHash, after.traceHash);
   }));
 
-test("pausing stays where the picture is, whatever was computed ahead", () =>
+fullTier("pausing stays where the picture is, whatever was computed ahead", () =>
   withPage(async (page) => {
     await opened(page);
     await call(page, "speed", 0.25);

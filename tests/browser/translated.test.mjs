@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { opened, paused, state, until } from "./terrarium.mjs";
 
 /**
@@ -51,7 +51,7 @@ async function use(page) {
   await until(page, (it) => it.scene.brokers.every((b) => b.process === "running"));
 }
 
-test("a browser that translates the page leaves alone what the program keeps writing", () =>
+fullTier("a browser that translates the page leaves alone what the program keeps writing", () =>
   withPage(async (page) => {
     await opened(page);
     await page.evaluate(translate, true);

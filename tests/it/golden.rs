@@ -149,33 +149,55 @@ fn stories_of_the_page_do_what_their_pictures_show() {
     }
 }
 
-#[test]
-fn stories_of_the_page_are_true_of_every_seed() {
+fn check_stories(seeds: &[u64]) {
     for scenario in &SCENARIOS {
         assert!(!scenario.title().is_empty() && !scenario.text().is_empty(), "{} says what it shows", scenario.name);
-        for seed in [STORY_SEED, 2, 3, 4] {
-            let mut runner = Runner::new(Script::parse(scenario.script).expect("a script that can be read"), seed);
+        for seed in seeds {
+            let mut runner = Runner::new(Script::parse(scenario.script).expect("a script that can be read"), *seed);
             runner.finish();
             assert!(is_good(&runner), "{} with seed {seed}:\n{}", scenario.name, printed(runner.outputs()));
         }
     }
 }
 
-#[test]
-fn golden_scripts_run_the_same_twice() {
+fn check_scripts(seeds: &[u64]) {
     for path in scripts() {
-        let (first, second) = (run(&path, SEED), run(&path, SEED));
-        assert_eq!(first.summary(), second.summary(), "{}", path.display());
-        assert_eq!(first.outputs(), second.outputs(), "{}", path.display());
+        for seed in seeds {
+            let runner = run(&path, *seed);
+            assert!(is_good(&runner), "{} with seed {seed}:\n{}", path.display(), printed(runner.outputs()));
+        }
     }
 }
 
 #[test]
-fn golden_stories_are_true_of_every_seed() {
-    for path in scripts() {
-        for seed in 1..10 {
-            let runner = run(&path, seed);
-            assert!(is_good(&runner), "{} with seed {seed}:\n{}", path.display(), printed(runner.outputs()));
+fn stories_of_the_page_are_true_of_their_own_seed() {
+    check_stories(&[STORY_SEED]);
+}
+
+#[test]
+fn golden_stories_are_true_of_another_seed() {
+    check_scripts(&[2]);
+}
+
+mod full_tier {
+    use super::*;
+
+    #[test]
+    fn stories_of_the_page_are_true_of_every_seed() {
+        check_stories(&[2, 3, 4]);
+    }
+
+    #[test]
+    fn golden_stories_are_true_of_every_seed() {
+        check_scripts(&[1, 3, 4, 5, 6, 7, 8, 9]);
+    }
+
+    #[test]
+    fn golden_scripts_run_the_same_twice() {
+        for path in scripts() {
+            let (first, second) = (run(&path, SEED), run(&path, SEED));
+            assert_eq!(first.summary(), second.summary(), "{}", path.display());
+            assert_eq!(first.outputs(), second.outputs(), "{}", path.display());
         }
     }
 }

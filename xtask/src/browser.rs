@@ -5,6 +5,7 @@ use crate::project::Project;
 use crate::report::Outcome;
 use crate::server::{self, Live};
 use crate::steps::run;
+use crate::test::Tier;
 use crate::{offline, one_file, scorm, setup, test};
 use anyhow::{Context, Result, bail};
 use std::env;
@@ -22,8 +23,11 @@ const BROWSERS: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "g
 
 const NO_BROWSER: &str = "install the Debian package chromium, or name a Chrome in CHROME_PATH";
 
-/// Serves the page on a free port and runs every test against it.
-pub fn part(project: &Project) -> Result<Outcome> {
+/// How many test files run at a time. Node's default, one less than the number of cores, would leave one of two cores idle.
+const CONCURRENCY: &str = "--test-concurrency=2";
+
+/// Serves the page on a free port and runs the tier's tests against it.
+pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
     if let Some(skipped) = test::node_is_missing(project) {
         return Ok(skipped);
     }
@@ -43,7 +47,8 @@ pub fn part(project: &Project) -> Result<Outcome> {
     let address = server::start(server::listen(0)?, Live::new(site, false))?;
     run(&mut project.build_terrarium())?;
     let mut node = project.command("node");
-    node.arg("--test").args(tests(project)?).env("TERRARIUM_URL", address).env("TERRARIUM_BUILT", built);
+    node.args(["--test", CONCURRENCY]).args(tests(project)?).env("TERRARIUM_TIER", tier.pick("default", "full"));
+    node.env("TERRARIUM_URL", address).env("TERRARIUM_BUILT", built);
     node.env("TERRARIUM_BIN", project.terrarium("debug")).env("CHROME_PATH", browser);
     run(&mut node).context("a browser test failed: see the part's output")?;
     Ok(test::passed())

@@ -1,7 +1,7 @@
 //! `cargo xtask test`: runs the project's checks and prints one table of results.
 //!
-//! There are two tiers. The default one covers every area with fewer seeds and client combinations, so that CI fits on two
-//! cores. `--full` runs everything.
+//! There are two tiers. The default one covers every area with fewer seeds, client combinations, and browser tests, so that CI
+//! fits on two cores. `--full` runs everything.
 
 use crate::browser;
 use crate::clients;
@@ -59,7 +59,7 @@ const PARTS: [Part; 17] = [
     ("wasm", |project, _| wasm(project)),
     ("determinism", determinism),
     ("clients", clients::part),
-    ("browser", |project, _| browser::part(project)),
+    ("browser", browser::part),
     ("firefox", |project, _| firefox::part(project)),
     ("release", |project, _| release(project)),
     ("install", |project, _| install::part(project)),
@@ -283,7 +283,7 @@ fn core_dependencies(direct: &[String], all: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// The Rust tests. Those in a module named `full_tier` repeat another test with more seeds.
+/// The Rust tests. Those in a module named `full_tier` repeat another test with more seeds or runs.
 fn rust(project: &Project, tier: Tier) -> Result<Outcome> {
     let filter: &[&str] = tier.pick(&["--", "--skip=full_tier::"], &[]);
     run(project.cargo(&["test", "--no-fail-fast"]).args(filter))?;

@@ -27,7 +27,7 @@ pub(crate) fn sentence(who: &str, fact: &ConnectFact) -> Option<(Weight, String)
         ConnectFact::OffsetsReset { connector } => {
             (Weight::Notable, format!("{who} resets the offsets of {connector}."))
         }
-        ConnectFact::Trouble { message } => (Weight::Alarm, format!("{who} {}.", message.trim_end_matches('.'))),
+        ConnectFact::Trouble { message } => (Weight::Alarm, format!("{who} {}.", super::reasons::shown(message))),
         ConnectFact::Copied { .. } | ConnectFact::NotPut { .. } => return None,
     })
 }

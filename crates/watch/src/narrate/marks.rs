@@ -3,7 +3,7 @@
 use super::Before;
 use super::groups::member_client;
 use super::registry::schema_event;
-use super::{halt_text, name};
+use super::{name, reasons};
 use crate::base::{SimTime, TopicPartition};
 use crate::check::{LOSS_LAW, LawReport};
 use crate::machine::LogStartMove;
@@ -280,7 +280,7 @@ fn detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
         Fact::Truncated { from, to, .. } => MarkDetail::Truncated { from: *from, to: *to },
         Fact::Registry(fact) => MarkDetail::Schema(who()?, schema_event(fact)?),
         Fact::FatalFault { reason } if Halt::of(reason) == Some(Halt::OldSession) => MarkDetail::OldSession,
-        Fact::FatalFault { reason } => MarkDetail::Halted(halt_text(reason).into()),
+        Fact::FatalFault { reason } => MarkDetail::Halted(reasons::shown(reason)),
         _ => return None,
     })
 }

@@ -6,13 +6,13 @@ mod groups;
 mod marks;
 mod members;
 mod mirroring;
+pub(crate) mod reasons;
 mod registry;
 mod retention;
 mod streams;
 mod transactions;
 mod zookeeper;
 
-use crate::machine::reasons::Halt;
 use crate::sim::Unreachable;
 pub use done::done;
 pub(crate) use groups::{group_text, member_client};
@@ -193,7 +193,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         Fact::Unreachable { address, reason } => {
             (Alarm, format!("{who} cannot reach {address}: {}.", Unreachable::explain(address, reason)?))
         }
-        Fact::FrameRefused { reason, .. } => (Alarm, format!("{who} closes a connection: {reason}.")),
+        Fact::FrameRefused { reason, .. } => (Alarm, format!("{who} closes a connection: {}.", reasons::shown(reason))),
         Fact::Refused { partition, error } => (Alarm, format!("{who} refuses a request for {partition}: {error}.")),
         Fact::ProducerIdSet { producer_id: -1, .. } => {
             (Notable, format!("{who} has used up its id's epochs and asks for another id."))
@@ -214,7 +214,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
             let replicas = count(partitions.len() as i64, "replica");
             (Alarm, format!("{who} takes {path} offline, with {replicas}: the disk {why}."))
         }
-        Fact::FatalFault { reason } => (Alarm, format!("{who} ends by a fatal fault: {}.", halt_text(reason))),
+        Fact::FatalFault { reason } => (Alarm, format!("{who} ends by a fatal fault: {}.", reasons::shown(reason))),
         Fact::CoordinatorLoaded { .. }
         | Fact::CoordinatorUnloaded { .. }
         | Fact::CoordinatorFailed { .. }
@@ -399,8 +399,8 @@ fn replica_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
             let records = records_text(*before);
             (Notable, format!("{who} compacts {partition}: {after} of {records} are left, {to} of {from} bytes."))
         }
-        Fact::CleaningFailed { partition, reason } => {
-            (Alarm, format!("{who} cannot compact {partition}, and tries no more: {reason}."))
+        Fact::CleaningFailed { partition, .. } => {
+            (Alarm, format!("{who} stops compacting {partition}, because its log contains a corrupt batch."))
         }
         Fact::LogsRecovered { clean: true, logs, .. } => {
             (Notable, format!("{who} opens {} as it closed them.", count(i64::from(*logs), "log")))
@@ -463,16 +463,6 @@ fn started(scene: &Scene, host: Option<HostId>, fallback: &str) -> String {
         Role::Consumer | Role::Copier | Role::Tool | Role::Application(_) => {
             format!("{} {}", capital(view.role.word()), view.name)
         }
-    }
-}
-
-/// Why a process halted, without a final period. Most reasons are the message in Kafka's log.
-pub(crate) fn halt_text(reason: &str) -> &str {
-    match Halt::of(reason) {
-        Some(Halt::OldSession) => {
-            "NodeExistsException: its znode still belongs to its old session, which has to expire first"
-        }
-        _ => reason.trim_end_matches('.'),
     }
 }
 

@@ -28,7 +28,7 @@ pub(crate) fn streams_text(fact: &StreamsFact, who: &str) -> Option<(Weight, Str
         }
         StreamsFact::Committing { .. } => return None,
         StreamsFact::Migrated { reason } => {
-            let reason = reason.trim_end_matches('.');
+            let reason = super::reasons::shown(reason);
             (Weight::Alarm, format!("{who} drops its tasks and what they have not committed: {reason}."))
         }
     })

@@ -4,7 +4,7 @@ use super::past::{Note, Past, What};
 use crate::base::{EventId, HostId};
 use crate::machine::Fact;
 use crate::machine::reasons::Halt;
-use crate::narrate::halt_text;
+use crate::narrate::reasons;
 use crate::script::{Fault, Named};
 use crate::script::{Line, Statement};
 use crate::sim::Command;
@@ -153,7 +153,7 @@ impl Past<'_> {
             What::Fact(fact) if let Fact::FatalFault { reason } = &**fact => &**reason,
             _ => "",
         };
-        let text = format!("{} ended by a fault: {}.", self.subject(note.host), halt_text(reason));
+        let text = format!("{} ended by a fault: {}.", self.subject(note.host), reasons::shown(reason));
         let before = match Halt::of(reason) {
             Some(Halt::OldSession) => self.started_too_soon(note),
             Some(Halt::LogDir) => Vec::from_iter(self.disk_impaired(note)),
