@@ -11,7 +11,7 @@ pub const SCHEMAS_TOPIC: &str = "_schemas";
 /// What stands in the trace where a Kafka message has its API key and version.
 pub const HTTP_API: i16 = -2;
 
-/// The `version` of a packet that carries a [`ZkMessage`]. Its `api` is [`ZkMessage::kind`].
+/// The `version` of a packet that carries a `ZkMessage`. Its `api` is `ZkMessage::kind`.
 pub const ZOOKEEPER_API: i16 = -3;
 
 /// Kafka's limit on the length of a topic's name, set by file names of 255 characters.

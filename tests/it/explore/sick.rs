@@ -47,7 +47,16 @@ fn prove(case: &Case) {
 
 #[test]
 fn every_sickness_is_real_and_can_be_found_and_cured() {
-    Sickness::ALL.into_iter().flat_map(|kind| cases(kind).take(3)).for_each(|case| prove(&case));
+    Sickness::ALL.into_iter().flat_map(|kind| cases(kind).take(1)).for_each(|case| prove(&case));
+}
+
+mod full_tier {
+    use super::*;
+
+    #[test]
+    fn every_sickness_can_be_cured_with_other_seeds() {
+        Sickness::ALL.into_iter().flat_map(|kind| cases(kind).skip(1).take(2)).for_each(|case| prove(&case));
+    }
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Two histories side by side, with one playhead.
 //!
-//! The worker has a [`Pair`]: copies of both, so that comparing changes neither. The page has a [`PairPlayer`]. A
+//! The worker has a [`Pair`]: copies of both, so that comparing changes neither. The page has a `PairPlayer`. A
 //! [`Comparison`] is what can be said of the two as a whole.
 
 mod contrasts;
