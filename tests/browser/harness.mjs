@@ -11,7 +11,7 @@ import { chromium } from "playwright-core";
 const { TERRARIUM_URL: url, CHROME_PATH: executablePath } = process.env;
 assert.ok(url && executablePath, "run this through `cargo xtask test --only browser`, or set the variables above");
 
-/** Declares a test that the default tier skips. It runs with `--full`, and whenever you run its file by hand. */
+/** Declares a test that the default tier skips. The test runs with `--full`, and whenever you run its file by hand. */
 export const fullTier = process.env.TERRARIUM_TIER === "default" ? test.skip : test;
 
 const DISABLED_FEATURES = [

@@ -10,7 +10,8 @@ use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use wasm_bindgen_cli_support::Bindgen;
 
-/// The settings in this file and the version of wasm-opt. The input itself contains the version of wasm-bindgen.
+/// What the output depends on besides the input: this file's settings and the wasm-opt version. The wasm-bindgen version
+/// is already in the input.
 const RECIPE: [&str; 2] = [include_str!("bindgen.rs"), include_str!("../../package.json")];
 
 /// Who loads what is made.

@@ -23,7 +23,8 @@ const BROWSERS: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "g
 
 const NO_BROWSER: &str = "install the Debian package chromium, or name a Chrome in CHROME_PATH";
 
-/// How many test files run at a time. Node's default, one less than the number of cores, would leave one of two cores idle.
+/// How many test files run at a time. Node defaults to one less than the number of cores, which would leave half of a
+/// two-core machine idle.
 const CONCURRENCY: &str = "--test-concurrency=2";
 
 /// Serves the page on a free port and runs the tier's tests against it.

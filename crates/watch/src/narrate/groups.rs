@@ -44,9 +44,13 @@ pub(crate) fn group_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         Fact::CoordinatorUnloaded { partition } => {
             (Routine, format!("{who} does not coordinate {} any more.", coordinated(partition)))
         }
-        Fact::CoordinatorFailed { partition, .. } => {
-            (Alarm, format!("{who} can’t coordinate {}, because a record there is unreadable.", coordinated(partition)))
-        }
+        Fact::CoordinatorFailed { partition, .. } => (
+            Alarm,
+            format!(
+                "{who} can’t coordinate {}, because that partition contains an unreadable record.",
+                coordinated(partition)
+            ),
+        ),
         Fact::MemberJoined { group, member, instance } => {
             let whom = match instance {
                 Some(instance) => format!("static member {instance} ({})", short_member(member)),

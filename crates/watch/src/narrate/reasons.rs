@@ -1,7 +1,7 @@
 //! The wording of the reasons in facts.
 //!
-//! A fact's reason is part of the trace hash, so the engine's wording is frozen. This table says what users read instead. Reword
-//! the right column freely. A reason that isn't listed is one of Kafka's own messages, and is quoted as it is.
+//! A fact's reason is part of the trace hash, so the engine's wording is frozen. This table has the wording that users see
+//! instead. Reword the right column freely. A reason that isn't listed, such as one of Kafka's own messages, is quoted as it is.
 
 /// Frozen wording and shown wording. Each `{}` on the right gets the value of the matching `{}` on the left.
 const WORDING: &[(&str, &str)] = &[
@@ -33,18 +33,18 @@ const WORDING: &[(&str, &str)] = &[
     ("the metadata log dir {} {}", "the metadata log dir {} {}"),
     ("all log dirs in {} have failed", "all log dirs in {} have failed"),
     ("a node refuses requests of this cluster", "another node rejected its request with CLUSTER_AUTHORIZATION_FAILED"),
-    ("the answer to a fetch came to a {}", "it received a Fetch response in the role of {}"),
+    ("the answer to a fetch came to a {}", "it received a Fetch response while in the {} state"),
     ("the leader's records do not go on where this log ends", "the leader’s records don’t start at its log end offset"),
     (
         "the leader's log parts at {}, but {} is committed",
         "the leader’s log diverges at offset {}, before the high watermark {}",
     ),
     ("the high watermark falls from {} to {}", "the high watermark moved back from {} to {}"),
-    ("a piece of a snapshot came to a {}", "it received a FetchSnapshot response in the role of {}"),
-    ("a piece at {} of snapshot {} came unasked", "it didn’t request position {} of snapshot {}"),
+    ("a piece of a snapshot came to a {}", "it received a FetchSnapshot response while in the {} state"),
+    ("a piece at {} of snapshot {} came unasked", "it received an unrequested chunk at position {} of snapshot {}"),
     (
         "cannot follow {} in epoch {}: it is no other voter",
-        "it can’t follow {} in epoch {}, because that isn’t one of the other voters",
+        "it can’t follow node {} in epoch {}, because that node isn’t one of the other voters",
     ),
     (
         "told of leader {} of epoch {}, but knows {} as leader of {}",
