@@ -28,7 +28,7 @@ test("the course list is readable without any wasm, in less than 100 kB", () =>
       const sizes = [];
       page.on("response", (response) => sizes.push(response.body().then((body) => body.length, () => 0)));
       await page.reload({ waitUntil: "commit" });
-      await page.getByRole("heading", { name: "A Kafka cluster that you can watch" }).waitFor();
+      await page.getByRole("heading", { name: "Learn Apache Kafka by breaking it" }).waitFor();
       await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
       assert.equal(await page.getByRole("navigation", { name: "Lessons" }).getByRole("link").count(), lessons);
       const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
@@ -67,7 +67,8 @@ fullTier("a file that is dropped before the engine has arrived opens when it doe
       await page.reload();
       await page.getByRole("button", { name: "Open the sandbox" }).waitFor();
       await drop(page, "compose.yml", readFileSync(new URL("../config/files/mistakes.yml", import.meta.url), "utf8"));
-      await page.getByText("Starting the world…").waitFor();
+      await page.getByText("Downloading the simulator…").waitFor();
+      assert.equal(await page.locator(".tool").first().evaluate((tool) => getComputedStyle(tool).pointerEvents), "none");
       release();
       await page.getByRole("heading", { name: "6 warnings" }).waitFor();
       await page.locator(".scen", { hasText: "compose.yml" }).waitFor();

@@ -49,8 +49,8 @@ pub fn pages(template: &str, lessons: &[Outline]) -> Result<Site> {
         let head =
             head(&title, &lesson.setup.first().map_or(DESCRIPTION.into(), |text| text.replace('`', ""))) + &redirect;
         let paragraphs: String = lesson.setup.iter().map(|text| format!("<p>{}</p>", prose(text))).collect();
-        let page =
-            fill(&fill(template, "head", &head)?, "text", &format!("<h2>{}</h2>{paragraphs}", prose(&lesson.title)))?;
+        let text = format!(r#"<h2>{}</h2>{paragraphs}<p><a href="./">All lessons</a></p>"#, prose(&lesson.title));
+        let page = fill(&fill(template, "head", &head)?, "text", &text)?;
         site.insert(format!("lesson-{}.html", lesson.id), page.into_bytes());
     }
     Ok(site)
