@@ -9,7 +9,8 @@
 
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { brotliCompressSync } from "node:zlib";
+import { promisify } from "node:util";
+import { brotliCompress, brotliCompressSync } from "node:zlib";
 import { withPage } from "./harness.mjs";
 import { opened, paused, state } from "./terrarium.mjs";
 
@@ -99,7 +100,7 @@ async function slow() {
     const path = request.url.split("?")[0];
     if (!packed.has(path)) {
       const file = await fetch(new URL(path, process.env.TERRARIUM_URL));
-      packed.set(path, [file.headers.get("Content-Type"), brotliCompressSync(Buffer.from(await file.arrayBuffer()))]);
+      packed.set(path, [file.headers.get("Content-Type"), await promisify(brotliCompress)(await file.arrayBuffer())]);
     }
     const [type, bytes] = packed.get(path);
     if (isThrottled) await sleep(150);
@@ -132,7 +133,7 @@ async function slow() {
           if (isThrottled) console.log(`${what}: ${((await page.evaluate(() => performance.now())) / 1e3).toFixed(1)} s`);
         }
         await page.context().close();
-      }, { path: "www/icon.svg" });
+      }, { path: "www/icon.svg", allow: [/favicon/] });
     }
   }
   proxy.close();
