@@ -67,8 +67,7 @@ fullTier("a file that is dropped before the engine has arrived opens when it doe
       await page.reload();
       await page.getByRole("button", { name: "Open the sandbox" }).waitFor();
       await drop(page, "compose.yml", readFileSync(new URL("../config/files/mistakes.yml", import.meta.url), "utf8"));
-      await page.getByText("Downloading the simulator…").waitFor();
-      assert.equal(await page.locator(".tool").first().evaluate((tool) => getComputedStyle(tool).pointerEvents), "none");
+      await page.getByText("Starting the world…").waitFor();
       release();
       await page.getByRole("heading", { name: "6 warnings" }).waitFor();
       await page.locator(".scen", { hasText: "compose.yml" }).waitFor();

@@ -135,6 +135,7 @@ fullTier("the page shows how much is downloaded, and says so if the download fai
       resume = server.stall("engine_bg.wasm");
       await page.reload();
       await page.getByText("Downloading the simulator…").waitFor();
+      assert.equal(await page.locator(".tool").first().evaluate((tool) => getComputedStyle(tool).pointerEvents), "none");
       resume();
       await opened(page);
 

@@ -10,7 +10,6 @@ const ENGINE = { url: "", bytes: 0 };
  * @returns {{ blob: Promise<Blob>, module: Promise<WebAssembly.Module> }}
  */
 function download({ url, bytes }, report) {
-  report(0);
   const response = fetch(url).then((it) => (it.ok ? it : Promise.reject(new Error(`HTTP ${it.status}`))));
   const blob = response.then(async (it) => {
     let received = 0;
@@ -52,13 +51,12 @@ function enableStyles() {
 /** @type {Promise<unknown> | undefined} */
 let styles;
 const page = download(PAGE, (fraction) => {
-  if (fraction === 0) return;
   styles ??= enableStyles();
   Object.assign(bar, { value: fraction, hidden: false });
   /** @type {Element} */ (bar.nextElementSibling).textContent = `${Math.floor(fraction * 100)}%`;
 });
 
-let reportedAt = -Infinity;
+let reportedAt = 0;
 const engine = page.blob.then(() => {
   return download(ENGINE, (fraction) => {
     // Each report redraws the page.
