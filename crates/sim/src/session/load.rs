@@ -372,7 +372,7 @@ impl SessionLoader {
     fn translate(&self, what: &mut External, session: &Session) -> Option<Option<ConnId>> {
         match what {
             External::Arrive | External::ScriptGoesOn { .. } | External::Program { .. } => Some(None),
-            External::Connect { conn, .. } => Some(Some(*conn)),
+            External::Connect { conn, .. } | External::ConnectHttp { conn, .. } => Some(Some(*conn)),
             External::Send { conn, .. } | External::Close { conn } => {
                 *conn = *self.conns.get(conn)?;
                 // If the history matches, a frame sent on a closing connection is lost just as it was originally.

@@ -53,6 +53,12 @@ pub enum External {
         /// The turn's result, or `None` if the program wasn't allowed to run and was paused.
         reply: Option<Reply>,
     },
+    /// A client connects to the schema registry or a Connect worker.
+    ConnectHttp {
+        /// The server's simulated port.
+        port: u16,
+        conn: ConnId,
+    },
 }
 
 impl Session {
@@ -92,6 +98,14 @@ impl Session {
         let conn = self.runner.world_mut().external_connect(broker)?;
         self.keep(External::Connect { broker, conn });
         Ok(conn)
+    }
+
+    /// Opens an external connection to the schema registry or a Connect worker, by its simulated port.
+    pub fn external_connect_http(&mut self, port: u16) -> ConnId {
+        self.runner.settle();
+        let conn = self.runner.world_mut().external_connect_http(port);
+        self.keep(External::ConnectHttp { port, conn });
+        conn
     }
 
     /// Sends a frame, without its length prefix, on an external connection.
@@ -155,6 +169,7 @@ impl Session {
         match what {
             External::Arrive => self.external_arrive(),
             External::Connect { broker, .. } => made = Some(self.external_connect(broker)?),
+            External::ConnectHttp { port, .. } => made = Some(self.external_connect_http(port)),
             External::Send { conn, frame } => self.external_send(conn, frame),
             External::Close { conn } => self.external_close(conn),
             External::ScriptGoesOn { done } if self.runner.lines_done() as u32 == done => {

@@ -15,6 +15,11 @@ impl World {
         self.hosts().find(|(_, host)| host.node.serves_http(at)).map(|(id, _)| id)
     }
 
+    /// Returns the host and port of every HTTP server, whether or not it's running.
+    pub fn http_servers(&self) -> impl Iterator<Item = (HostId, u16)> {
+        self.hosts().filter_map(|(id, host)| Some((id, host.node.http_port()?)))
+    }
+
     /// Checks that a port is available for a new HTTP server.
     ///
     /// # Errors
@@ -44,7 +49,7 @@ impl Node {
     }
 
     /// Returns the node's HTTP port, if it has one.
-    fn http_port(&self) -> Option<u16> {
+    pub(super) fn http_port(&self) -> Option<u16> {
         match self {
             Self::Registry(registry) => Some(registry.port()),
             Self::Application(process) => process.http_port(),

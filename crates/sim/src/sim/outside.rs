@@ -8,9 +8,10 @@ use super::CommandError;
 use super::host::{Host, Node};
 use super::net::Side;
 use super::world::World;
-use crate::base::{ConnId, HostId, SortedMap, SortedSet};
+use crate::base::{ConnId, Endpoint, HostId, SortedMap, SortedSet};
 use crate::machine::Input;
 use crate::wire::Message;
+use crate::wire::http::HttpRequest;
 use bytes::Bytes;
 
 /// The state of each external connection, and the responses received on it.
@@ -78,19 +79,37 @@ impl World {
         let server = self.brokers().find(|(_, server)| server.id() == broker_id).map(|(_, server)| server);
         let listener = server.and_then(|server| server.outer_address().cloned());
         let listener = listener.ok_or_else(|| CommandError(format!("unknown broker {broker_id}")))?;
+        Ok(self.external_open(listener))
+    }
+
+    /// Opens an external connection to the schema registry or a Connect worker, by its simulated port.
+    pub fn external_connect_http(&mut self, port: u16) -> ConnId {
+        self.external_open(Endpoint { host: "localhost".into(), port })
+    }
+
+    fn external_open(&mut self, listener: Endpoint) -> ConnId {
         let host = self.external_arrive();
         let mut connected = None;
         self.with_host(host, None, |_, ctx| connected = Some(ctx.connect(listener)));
         self.drop_stale_alarms();
-        Ok(connected.expect("the context returned a connection"))
+        connected.expect("the context returned a connection")
     }
 
-    /// Sends a frame, without its length prefix, on an external connection.
+    /// Sends a frame, without its length prefix, on an external connection. On a connection to an HTTP server, the frame
+    /// is one complete request.
     pub fn external_send(&mut self, conn: ConnId, frame: Bytes) {
-        if let Some(host) = self.outside {
-            self.with_host(host, None, |_, ctx| ctx.send(conn, Message::Frame(frame)));
-            self.drop_stale_alarms();
-        }
+        let Some(host) = self.outside else { return };
+        let server = self.connections.get(conn).and_then(|connection| connection.server);
+        let is_http = server.is_some_and(|server| self.host(server).node.http_port().is_some());
+        let request = is_http.then(|| HttpRequest::parse(&frame).ok().flatten()).flatten();
+        let message = request.map_or(Message::Frame(frame), |(request, _)| request.into());
+        self.with_host(host, None, |_, ctx| ctx.send(conn, message));
+        self.drop_stale_alarms();
+    }
+
+    /// Returns the host that represents external clients, once there is one.
+    pub fn external_host(&self) -> Option<HostId> {
+        self.outside
     }
 
     /// Closes an external connection.

@@ -1,0 +1,3 @@
+//! The gateway as WebAssembly.
+
+fn main() {}
