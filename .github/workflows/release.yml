@@ -1,4 +1,5 @@
-# Runs the full test tier for a version tag, and attaches the site archive and the Linux binary archive to a draft release.
+# Runs the full test tier for a version tag, and attaches its files to a draft release: the site archive, the npm package,
+# and the Linux binary archive and wheel.
 # This workflow has been checked with actionlint, but it has not been run.
 name: Release
 
@@ -18,8 +19,8 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup default 1.95
-      # The `install` part writes the same archives as `cargo xtask dist`, and checks them.
+      # The `install` and `packages` parts write the same files as `cargo xtask dist`, and check them.
       - run: .ci/run --full
-      - run: gh release create "$GITHUB_REF_NAME" target/dist/*.tar.gz --draft --verify-tag --generate-notes
+      - run: gh release create "$GITHUB_REF_NAME" target/dist/*.{tar.gz,tgz,whl} --draft --verify-tag --generate-notes
         env:
           GH_TOKEN: ${{ github.token }}

@@ -21,7 +21,7 @@ const BESIDE_NATIVE: &str = "tests/browser/beside-native.mjs";
 /// The executable names of Chromium and related browsers.
 const BROWSERS: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 
-const NO_BROWSER: &str = "install the Debian package chromium, or set CHROME_PATH to a Chrome executable";
+pub const NO_BROWSER: &str = "install the Debian package chromium, or set CHROME_PATH to a Chrome executable";
 
 /// How many test files run at a time. Node defaults to one less than the number of cores, which would leave half of a
 /// two-core machine idle.
@@ -91,7 +91,7 @@ fn tests(project: &Project) -> Result<Vec<PathBuf>> {
 }
 
 /// Finds a browser: CHROME_PATH, or else the first one on the PATH, or else Chrome's macOS location.
-fn browser() -> Option<PathBuf> {
+pub fn browser() -> Option<PathBuf> {
     let named = env::var_os("CHROME_PATH").map(PathBuf::from);
     let path = env::var_os("PATH").unwrap_or_default();
     let on_path = BROWSERS.into_iter().flat_map(|name| env::split_paths(&path).map(move |folder| folder.join(name)));

@@ -1,9 +1,11 @@
-//! `cargo xtask dist`: builds the release archives, one with the static site and one with the `terrarium` binary.
+//! `cargo xtask dist`: builds the release files: an archive of the static site, an archive of the `terrarium` binary,
+//! the npm package, and the Python wheel.
 
 use crate::offline;
 use crate::pack::{self, Cargo, Site};
+use crate::packages;
 use crate::project::Project;
-use crate::steps::{run, step};
+use crate::steps::run;
 use anyhow::{Context, Result};
 use std::env::consts::{ARCH, OS};
 use std::fs;
@@ -16,7 +18,7 @@ pub const DOCUMENTS: [&str; 3] = ["LICENSE", "NOTICE", "README.md"];
 /// Each archive contains one folder, whose name is the archive's without this extension.
 pub const EXTENSION: &str = ".tar.gz";
 
-const VERSION: &str = env!("CARGO_PKG_VERSION");
+pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The paths of the release archives.
 pub struct Archives {
@@ -26,10 +28,11 @@ pub struct Archives {
     pub binary: PathBuf,
 }
 
-/// Builds both archives and prints their paths and sizes.
+/// Builds the release files and prints their paths and sizes.
 pub fn run_all(project: &Project) -> Result<()> {
-    let Archives { site, binary } = archives(project, &page(project)?)?;
-    for path in [site, binary] {
+    let Archives { site, binary } = build(project, &page(project)?)?;
+    let packages = packages::Packages::find(&folder(project))?;
+    for path in [site, binary, packages.npm, packages.wheel] {
         println!("{} ({:.1} MB)", path.display(), fs::metadata(&path)?.len() as f64 / 1e6);
     }
     Ok(())
@@ -42,19 +45,26 @@ pub fn page(project: &Project) -> Result<Site> {
     Ok(site)
 }
 
-/// Builds the release binary with `page` inside, and writes both archives to `target/dist`.
-pub fn archives(project: &Project, page: &Site) -> Result<Archives> {
-    let folder = project.target.join("dist-page");
+/// Returns the directory of the release files.
+pub fn folder(project: &Project) -> PathBuf {
+    project.target.join("dist")
+}
+
+/// Writes the release files for `page` to [`folder`].
+pub fn build(project: &Project, page: &Site) -> Result<Archives> {
+    let page_folder = project.target.join("dist-page");
     // Rewriting an unchanged page would make cargo rebuild the binary, which takes minutes.
     let mut previous = Site::new();
-    if pack::add_folder(&mut previous, &folder, "").is_err() || previous != *page {
-        pack::write(page, &folder)?;
+    if pack::add_folder(&mut previous, &page_folder, "").is_err() || previous != *page {
+        pack::write(page, &page_folder)?;
     }
-    step("building the release binary", || {
-        // build.rs embeds the folder that this variable names.
-        run(project.cargo(&["build", "--release", "--locked", "--bin=terrarium"]).env("TERRARIUM_PAGE", &folder))
-    })?;
-    write(&project.root, page, &project.terrarium("release"), &project.target.join("dist"))
+    // Building the wheel compiles the binary, and the archive reuses it.
+    let packages = packages::release(project, &page_folder)?;
+    let out = folder(project);
+    let archives = write(&project.root, page, &project.terrarium("release"), &out)?;
+    copy_into(&packages.npm, &out)?;
+    copy_into(&packages.wheel, &out)?;
+    Ok(archives)
 }
 
 /// Replaces the contents of `out` with the two archives. The [`DOCUMENTS`] come from `root`.

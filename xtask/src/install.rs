@@ -26,7 +26,7 @@ pub fn part(project: &Project) -> Result<Outcome> {
         return Ok(skipped);
     }
     let page = dist::page(project)?;
-    let archives = dist::archives(project, &page)?;
+    let archives = dist::build(project, &page)?;
     step("checking the archives", || check_archives(&archives, &page))?;
     step("installing from git", || from_git(project))?;
     Ok(test::passed())

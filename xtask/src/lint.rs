@@ -3,28 +3,27 @@
 //! Each tool finds its own files, so new files are covered automatically. The config files at the top level list the
 //! exceptions: `oxlint.json`, `tsconfig.json`, `ruff.toml`, and `ty.toml`.
 
-use crate::clients::{once, python, python_of};
+use crate::clients::python;
 use crate::project::Project;
 use crate::report::Outcome;
 use crate::steps::run;
 use crate::{setup, test};
-use anyhow::{Context, Result, ensure};
-use std::path::{Path, PathBuf};
+use anyhow::{Result, ensure};
 use std::process::Command;
 
-/// The Python linter and type checker. The JavaScript tools are pinned in package.json.
-const PYTHON_TOOLS: [&str; 2] = ["ruff==0.17.8", "ty==1.5.0"];
+/// The Python linter and type checker, and pytest for its types. The JavaScript tools are pinned in package.json.
+const PYTHON_TOOLS: [&str; 3] = ["ruff==0.17.8", "ty==1.5.0", "pytest==8.4.2"];
 
 /// Runs all four tools even if one fails, so that a single run shows every finding.
 pub fn part(project: &Project) -> Result<Outcome> {
     if let Some(skipped) = test::node_is_missing(project) {
         return Ok(skipped);
     }
-    let Ok(python) = python() else {
+    if python().is_err() {
         return Ok(Outcome::Skipped("install Python 3.9 or later (Debian: python3 and python3-venv)".into()));
-    };
+    }
     setup::npm_packages(project)?;
-    let venv_python = install_python_tools(project, &python)?;
+    let venv_python = setup::python_tools(project, "lint", &PYTHON_TOOLS)?;
     let python_tool = |arguments: &[&str]| {
         let mut command = Command::new(&venv_python);
         command.arg("-m").args(arguments).current_dir(&project.root);
@@ -45,17 +44,4 @@ pub fn part(project: &Project) -> Result<Outcome> {
     }
     ensure!(failed.is_empty(), "{} failed: see the part's output", failed.join(", "));
     Ok(test::passed())
-}
-
-/// Installs the Python tools in a virtual environment, and returns its interpreter.
-fn install_python_tools(project: &Project, python: &Path) -> Result<PathBuf> {
-    let venv = project.target.join("tools/lint");
-    once(&venv, &PYTHON_TOOLS.join(" "), || {
-        run(Command::new(python).args(["-m", "venv", "--clear"]).arg(&venv))
-            .context("cannot create a Python virtual environment (Debian: python3-venv)")?;
-        let mut pip = Command::new(python_of(&venv));
-        pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--only-binary=:all:"]);
-        run(pip.args(PYTHON_TOOLS))
-    })?;
-    Ok(python_of(&venv))
 }

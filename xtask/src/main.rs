@@ -29,6 +29,7 @@ mod one_file;
 #[path = "../../crates/course/src/outline.rs"]
 mod outline;
 mod pack;
+mod packages;
 mod prerender;
 mod project;
 mod records;
@@ -59,7 +60,9 @@ Usage: cargo xtask COMMAND
     --without-node                        build: skip everything that needs Node.js (the code lab, wasm-opt, and sizes)
     --one-file                            build: add a single-file version of the page that works without a server
     --scorm                               build: add a SCORM package of the course for a learning management system
-  dist                                    write the release archives to target/dist/: the static site and the binary
+  dist                                    write the site, the binary, the npm package, and the wheel to target/dist/
+  packages [FOLDER] [--bench]             test the npm package and the wheel in FOLDER (default: target/dist/) without
+                                          building them, or benchmark their startup against kfake and a real broker
   test [--full] [--only PART]             run the checks and print one table; --full adds the slow parts, all seeds,
                                           and all client combinations; with --require-all, a skipped part fails
   swarm [--seeds N] [--from S] [--jobs J] check all guarantees against random clusters, loads, and faults
@@ -102,6 +105,7 @@ fn command() -> Result<bool> {
             no_more(&mut arguments)?;
             dist::run_all(&Project::find()?).map(|()| true)
         }
+        "packages" => packages::run_all(&Project::find()?, &mut arguments).map(|()| true),
         "test" => Ok(test::run_all(&Project::find()?, &test::Options::read(&mut arguments)?)),
         "swarm" => swarm::run_all(&Project::find()?, &swarm::Options::read(&mut arguments)?),
         "clients" => clients::run_all(&Project::find()?, &clients::Options::read(&mut arguments)?),

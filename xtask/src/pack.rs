@@ -6,7 +6,7 @@ use crate::html::{self, Directive};
 use crate::lab;
 use crate::manual;
 use crate::prerender;
-use crate::project::{ENGINE_BIN, Project, WASM_PACKAGES, WASM_TARGET};
+use crate::project::{ENGINE_BIN, PAGE_BIN, Project, WASM_PACKAGES, WASM_TARGET};
 use crate::setup;
 use crate::steps::{run, run_keeping_errors, step};
 use anyhow::{Context, Result};
@@ -64,15 +64,22 @@ pub fn pack(project: &Project, kind: Kind, cargo: Cargo) -> Result<Site> {
 }
 
 /// Compiles the page and the engine, and returns their output directory.
-pub fn compile(project: &Project, Kind { release, gallery, .. }: Kind, cargo: Cargo) -> Result<PathBuf> {
+pub fn compile(project: &Project, kind: Kind, cargo: Cargo) -> Result<PathBuf> {
+    compile_bins(project, kind, cargo, &[PAGE_BIN, ENGINE_BIN])
+}
+
+/// Compiles some of the wasm binaries, and returns their output directory.
+pub fn compile_bins(project: &Project, kind: Kind, cargo: Cargo, bins: &[&str]) -> Result<PathBuf> {
+    let Kind { release, gallery, .. } = kind;
     // The native tests run the engine's debug assertions. In wasm, they would only add megabytes.
     let engine = ["base", "protocol", "server", "clients", "tools", "sim", "watch"];
     let unchecked = engine.map(|name| format!("--config=profile.dev.package.terrarium-{name}.debug-assertions=false"));
     let development = unchecked.into_iter().chain(["--config=profile.dev.debug=false".into()]);
     let profile: Vec<String> = if release { vec!["--profile=web".into()] } else { development.collect() };
-    step("compiling the page to WebAssembly", || {
+    step(&format!("compiling the {} to WebAssembly", bins.join(" and the ")), || {
         let mut build = project.cargo(&["build"]);
         build.args(WASM_PACKAGES).args(gallery.then_some("--features=terrarium-page/gallery")).args(profile);
+        build.args(bins.iter().map(|bin| format!("--bin={bin}")));
         match cargo {
             Cargo::Inherit => run(&mut build),
             Cargo::Keep => run_keeping_errors(&mut build),

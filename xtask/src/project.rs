@@ -15,9 +15,13 @@ pub const PAGE_BIN: &str = "page";
 /// The binary that runs in the worker.
 pub const ENGINE_BIN: &str = "engine";
 
-/// Cargo's arguments for the two wasm binaries.
-pub const WASM_PACKAGES: [&str; 4] =
-    ["--target", WASM_TARGET, "--package=terrarium-page", "--package=terrarium-worker"];
+/// The binary that runs in the npm package.
+pub const GATEWAY_BIN: &str = "gateway";
+
+/// Cargo's arguments for the wasm binaries. Every build selects all of these packages, so that their dependencies always
+/// have the same features, and picks its binaries with `--bin`.
+pub const WASM_PACKAGES: [&str; 5] =
+    ["--target", WASM_TARGET, "--package=terrarium-page", "--package=terrarium-worker", "--package=terrarium-node"];
 
 /// The local checkout of the project.
 pub struct Project {

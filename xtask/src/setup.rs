@@ -1,10 +1,12 @@
 //! Installs the tools that a step needs, on demand and only if they're missing.
 
+use crate::clients::{once, python, python_of};
 use crate::project::{Project, WASM_TARGET};
 use crate::steps::{is_there, output, run, step};
 use anyhow::{Context, Result, bail};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// Keep this in sync with deny.toml, whose format depends on the version.
 pub const CARGO_DENY: Tool = Tool { name: "cargo-deny", version: "0.19.0" };
@@ -26,7 +28,7 @@ pub fn wasm_target(project: &Project) -> Result<()> {
     })
 }
 
-/// Installs the npm packages in package-lock.json: wasm-opt, the browser drivers, and the JavaScript checkers.
+/// Installs the npm packages in package-lock.json: wasm-opt, the bundler, the browser drivers, and the checkers.
 pub fn npm_packages(project: &Project) -> Result<()> {
     npm_packages_in(project, ".")
 }
@@ -45,6 +47,27 @@ pub fn npm_packages_in(project: &Project, folder: &str) -> Result<()> {
     }
     step("npm ci", || run(project.npm(&["ci", "--no-audit", "--no-fund"]).current_dir(&folder)))?;
     fs::write(&stamp, lock).with_context(|| format!("writing {}", stamp.display()))
+}
+
+/// Installs Python packages in their own virtual environment in the target directory, and returns its interpreter.
+pub fn python_tools(project: &Project, name: &str, packages: &[&str]) -> Result<PathBuf> {
+    let venv = project.target.join("tools").join(name);
+    once(&venv, &packages.join(" "), || run(pip_install(&new_venv(&venv)?).args(packages)))?;
+    Ok(python_of(&venv))
+}
+
+/// Creates an empty Python virtual environment, and returns its interpreter.
+pub fn new_venv(folder: &Path) -> Result<PathBuf> {
+    run(Command::new(python()?).args(["-m", "venv", "--clear"]).arg(folder))
+        .context("cannot create a Python virtual environment (Debian: python3-venv)")?;
+    Ok(python_of(folder))
+}
+
+/// Returns a `pip install` command that never compiles anything.
+pub fn pip_install(python: &Path) -> Command {
+    let mut pip = Command::new(python);
+    pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--only-binary=:all:"]);
+    pip
 }
 
 /// A program from crates.io, at an exact version. .ci/run installs prebuilt copies of the same versions.

@@ -11,6 +11,7 @@ use crate::install;
 use crate::lab;
 use crate::lint;
 use crate::pack::{self, Cargo};
+use crate::packages;
 use crate::project::{Project, WASM_PACKAGES, WASM_TARGET};
 use crate::report::{self, Outcome, Row};
 use crate::setup;
@@ -46,7 +47,7 @@ type Check = fn(&Project, Tier) -> Result<Outcome>;
 type Part = (&'static str, Check);
 
 /// The parts, in the order that they start.
-const PARTS: [Part; 17] = [
+const PARTS: [Part; 18] = [
     ("format", |project, _| format(project)),
     ("clippy", |project, _| clippy(project)),
     ("clippy-wasm", |project, _| clippy_wasm(project)),
@@ -63,6 +64,7 @@ const PARTS: [Part; 17] = [
     ("firefox", |project, _| firefox::part(project)),
     ("release", |project, _| release(project)),
     ("install", |project, _| install::part(project)),
+    ("packages", packages::part),
     ("deny", |project, _| deny(project)),
 ];
 

@@ -1,0 +1,44 @@
+// A Jest test environment that adds the path of a recording to each failed test's errors. It also stops any clusters
+// that a test file leaves running, because Jest reuses its workers.
+
+import { TRACKER, Tracker, type TrackerHolder } from "./failures";
+
+interface NodeEnvironment {
+  global: TrackerHolder;
+  setup(): Promise<void>;
+  teardown(): Promise<void>;
+}
+
+interface TestEvent {
+  name: string;
+  test?: { name: string; errors: unknown[] };
+}
+
+/** Jest's own environment. With pnpm, only Jest can resolve it, so also look from the running Jest program. */
+const paths = [process.cwd(), __dirname, ...(require.main ? [require.main.path] : [])];
+const base: { TestEnvironment: new () => NodeEnvironment } = require(
+  require.resolve("jest-environment-node", { paths }),
+);
+
+export default class KafkaEnvironment extends base.TestEnvironment {
+  readonly #tracker = new Tracker();
+
+  override async setup(): Promise<void> {
+    await super.setup();
+    this.global[TRACKER] = this.#tracker;
+  }
+
+  async handleTestEvent({ name, test }: TestEvent): Promise<void> {
+    if (!test) return;
+    if (name === "test_start") this.#tracker.startTest(test);
+    if (!["test_done", "test_skip", "test_todo"].includes(name)) return;
+    const note = await this.#tracker.finishTest(test, test.name, name === "test_done" && test.errors.length > 0);
+    // Jest prints an error's stack, so the note replaces it.
+    if (note) test.errors.push(Object.assign(new Error(note), { stack: note }));
+  }
+
+  override async teardown(): Promise<void> {
+    await this.#tracker.stopAll();
+    await super.teardown();
+  }
+}

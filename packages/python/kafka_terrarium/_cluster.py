@@ -1,0 +1,239 @@
+"""`start_kafka`, and the cluster that it returns."""
+
+from __future__ import annotations
+
+import json
+import os
+from base64 import b64decode
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from threading import Event
+from typing import Any, Literal, overload
+
+from ._check import Duration, TerrariumError, flag, invalid, seconds, text, whole_number
+from ._gateway import Gateway
+from ._options import Config, TopicOptions, script_lines
+from ._records import NewRecord, RecordPosition, StoredRecord, decode, encode
+
+# How often `wait_for_group` checks the lag, in seconds.
+_POLL = 0.02
+
+# The control port's limit for one command, in bytes.
+_MAX_COMMAND = 1 << 20
+
+# The functions to call with each new cluster. The pytest plugin adds one.
+observers: list[Callable[[KafkaCluster], None]] = []
+
+
+@dataclass(frozen=True)
+class CommandResult:
+    time: float
+    """The cluster's time when the command finished, in seconds since it started."""
+    value: Any
+    """The result of `show`. Durations are in seconds, sets are lists, and `none` is None."""
+    stdout: str
+    """What a tool or `status` printed."""
+    stderr: str
+
+
+@dataclass(frozen=True)
+class Summary:
+    ok: bool
+    """Whether every `expect` command passed and none of Kafka's guarantees were broken."""
+    failed_expectations: int
+    broken_guarantees: list[str]
+
+
+def start_kafka(
+    *,
+    brokers: int | None = None,
+    topics: Mapping[str, TopicOptions] | None = None,
+    config: Config | None = None,
+    schema_registry: bool = False,
+    connect: bool | int = False,
+    script: str = "",
+    seed: int = 1,
+    record: bool = True,
+) -> KafkaCluster:
+    """Starts a simulated Kafka cluster on free loopback ports. It can't outlive this process.
+
+    Args:
+        brokers: The number of brokers. Default: 3.
+        topics: The topics to create, such as `{"orders": {"partitions": 3}}`.
+        config: Configs for every broker. The defaults are Kafka's, except that `group.initial.rebalance.delay.ms` is 0.
+        schema_registry: Whether to start a schema registry.
+        connect: Whether to start a Kafka Connect worker, or how many. They're named `w1`, `w2`, and so on.
+        script: Commands to run last, before any client connects. A `cluster` line replaces `brokers` and `config`.
+        seed: The simulation's random seed.
+        record: Whether to keep the clients' traffic in memory, so that the run can be saved as a recording.
+
+    Raises:
+        TerrariumError: If an option is invalid.
+    """
+    __tracebackhide__ = True
+    try:
+        lines = script_lines(brokers, topics, config, schema_registry, connect, script)
+        gateway = Gateway(lines, whole_number("seed", seed, 0, 2**64 - 1), flag("record", record))
+    except TerrariumError as error:
+        # The message says what's wrong, so leave our own frames out of the traceback.
+        raise error.with_traceback(None) from None
+    cluster = KafkaCluster(gateway, record)
+    for observer in observers:
+        observer(cluster)
+    return cluster
+
+
+class KafkaCluster:
+    """A running cluster, which stops at the end of a `with` block. Its methods raise `TerrariumError`."""
+
+    bootstrap_servers: str
+    """The brokers' addresses separated by commas, for `bootstrap.servers`."""
+    brokers: list[str]
+    """Each broker's `host:port`."""
+    connect_urls: list[str]
+    """The URL of each Connect worker's REST API."""
+
+    def __init__(self, gateway: Gateway, is_recording: bool) -> None:
+        self._gateway = gateway
+        self._is_recording = is_recording
+        self._final_recording: bytes | None = None
+        self.bootstrap_servers = gateway.ready["bootstrap"]
+        self.brokers = self.bootstrap_servers.split(",")
+        self.connect_urls = gateway.ready.get("connect", [])
+
+    def __repr__(self) -> str:
+        return f"<KafkaCluster {self.bootstrap_servers}>"
+
+    def __enter__(self) -> KafkaCluster:  # noqa: PYI034 (`Self` needs Python 3.11)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    @property
+    def schema_registry_url(self) -> str:
+        """The schema registry's URL. Raises if the cluster doesn't have one."""
+        if "schema_registry" not in self._gateway.ready:
+            raise TerrariumError("missing schema registry: start the cluster with `schema_registry=True`")
+        return self._gateway.ready["schema_registry"]
+
+    @property
+    def connect_url(self) -> str:
+        """The URL of the first Connect worker's REST API. Raises if the cluster doesn't have one."""
+        if not self.connect_urls:
+            raise TerrariumError("missing Connect worker: start the cluster with `connect=True`")
+        return self.connect_urls[0]
+
+    def command(self, command: str) -> CommandResult:
+        """Runs a script command, such as `crash leader(orders-0)`, `show isr(orders-0)`, or `kafka-topics.sh --list`.
+
+        Raises if the command is invalid, an expectation fails, or a tool exits with an error.
+        """
+        __tracebackhide__ = True
+        line = text("command", command).strip()
+        if len(line.encode()) > _MAX_COMMAND:
+            raise invalid("command", line, "at most 1 MiB of text")
+        shown = f"{line[:200]}…" if len(line) > 200 else line
+        answer = _last_answer(self._gateway.send(line), f"`{shown}` failed: ")
+        return CommandResult(answer["t"], answer.get("value"), answer.get("out", ""), answer.get("err", ""))
+
+    def advance(self, duration: Duration) -> None:
+        """Skips the cluster's clock ahead. Your client's own timers, such as its heartbeats, aren't skipped."""
+        __tracebackhide__ = True
+        self.command(f"run {round(seconds('duration', duration) * 1e6)}us")
+
+    def produce(self, topic: str, records: Iterable[NewRecord | str | bytes]) -> list[RecordPosition]:
+        """Writes records with `acks=all`, and returns their positions. A string or bytes is just a record's value."""
+        __tracebackhide__ = True
+        positions = []
+        for chunk in encode(records):
+            placed = self._request({"produce": {"topic": text("topic", topic), "records": chunk}})
+            positions += [RecordPosition(it["partition"], it["offset"]) for it in placed]
+        return positions
+
+    @overload
+    def records(self, topic: str, *, raw: Literal[False] = False) -> list[StoredRecord[str]]: ...
+
+    @overload
+    def records(self, topic: str, *, raw: Literal[True]) -> list[StoredRecord[bytes]]: ...
+
+    def records(self, topic: str, *, raw: bool = False) -> list[StoredRecord[Any]]:
+        """Returns the records that a `read_committed` consumer would get, by partition and then by offset.
+
+        Keys, values, and header values are strings, or bytes if `raw` is true.
+        """
+        __tracebackhide__ = True
+        flag("raw", raw)
+        return [decode(topic, it, raw) for it in self._request({"records": {"topic": text("topic", topic)}})]
+
+    def lag(self, group: str, *, topics: Sequence[str] | None = None) -> int | None:
+        """Returns how many records a consumer group hasn't committed yet, or None if the group hasn't joined.
+
+        By default, this covers the topics that the group has been assigned or has committed offsets for.
+        """
+        __tracebackhide__ = True
+        if topics is not None and not (isinstance(topics, (list, tuple)) and topics):
+            raise invalid("topics", topics, "a list of topic names")
+        names = topics and [text("topics", topic) for topic in topics]
+        return self._request({"lag": {"group": text("group", group), "topics": names}})
+
+    def wait_for_group(self, group: str, *, topics: Sequence[str] | None = None, timeout: Duration = "30s") -> None:
+        """Waits until a consumer group has committed every record in its topics. The timeout is in real time.
+
+        This blocks, so the consumer has to run in another thread or process.
+        """
+        __tracebackhide__ = True
+        limit = seconds("timeout", timeout)
+        # Count the waits instead of using `time`, which a test may have frozen or mocked.
+        waits = round(limit / _POLL)
+        while (lag := self.lag(group, topics=topics)) != 0:
+            if waits == 0:
+                reason = "no consumer has joined it" if lag is None else f"its lag is still {lag}"
+                raise TerrariumError(f"group `{group}` didn't catch up within {limit:g} s: {reason}")
+            Event().wait(_POLL)
+            waits -= 1
+
+    def save(self, path: str | os.PathLike[str]) -> Path:
+        """Saves the run so far as a recording that opens in the page, and returns its path. Works after `stop`."""
+        __tracebackhide__ = True
+        if not self._is_recording:
+            raise TerrariumError("cannot save: the cluster was started with `record=False`")
+        recording, file = self._recording(), Path(path).absolute()
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(recording)
+        return file
+
+    def stop(self) -> Summary:
+        """Stops the cluster and closes its ports. It's safe to call this more than once."""
+        __tracebackhide__ = True
+        try:
+            # If the gateway has already exited, stopping it reports why.
+            with suppress(TerrariumError):
+                self._final_recording = self._recording() if self._is_recording else None
+        finally:
+            result = self._gateway.stop()
+        return Summary(result["ok"], result["expectations"]["failed"], result["laws_broken"])
+
+    def _recording(self) -> bytes:
+        return self._final_recording or b64decode(self._request({"save": {}}))
+
+    def _request(self, request: object) -> Any:
+        __tracebackhide__ = True
+        return _last_answer(self._gateway.send(json.dumps(request)))["value"]
+
+
+def _last_answer(responses: list[dict[str, Any]], prefix: str = "") -> dict[str, Any]:
+    """Returns the last response, or raises the first error."""
+    __tracebackhide__ = True
+    for response in responses:
+        if "error" in response:
+            raise TerrariumError(prefix + response["error"]["message"])
+        answer = response["ok"]
+        if answer.get("exit"):
+            output = answer.get("out", "") + answer.get("err", "")
+            raise TerrariumError(f"{prefix}exit status {answer['exit']}\n{output}".rstrip())
+    if not responses:
+        raise TerrariumError(f"{prefix}the cluster closed the connection without responding")
+    return responses[-1]["ok"]

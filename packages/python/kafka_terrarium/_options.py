@@ -1,0 +1,96 @@
+"""Turns the options of `start_kafka` into a script. packages/node/src/options.ts does the same for Node.js."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Mapping
+from typing import TypedDict, Union
+
+from ._check import TerrariumError, flag, invalid, mapping, text, whole_number
+
+Config = Mapping[str, Union[str, int, float, bool]]
+"""Kafka configs by name, such as {"min.insync.replicas": 2}."""
+
+# Kafka waits three seconds for more members before a new group's first rebalance, which would slow every test.
+_DEFAULT_CONFIG = {"group.initial.rebalance.delay.ms": 0}
+
+# The lines that have to come first in a script, and any comments between them.
+_SETUP_LINE = re.compile(r"\s*($|#|>|(cluster|broker|controller)(\s|$))")
+
+
+class TopicOptions(TypedDict, total=False):
+    partitions: int
+    """Default: the broker's `num.partitions`, which is 1."""
+    replication_factor: int
+    """Default: 3, or the number of brokers if there are fewer."""
+    config: Config
+
+
+def script_lines(
+    brokers: int | None,
+    topics: Mapping[str, TopicOptions] | None,
+    config: Config | None,
+    schema_registry: bool,
+    connect: bool | int,
+    script: str,
+) -> list[tuple[str, str]]:
+    """Validates the options. Returns each line of the script, after the name of the option that it came from."""
+    own = re.split(r"\r?\n", text("script", script))
+    end = 0
+    while end < len(own) and (_SETUP_LINE.match(own[end]) or (end > 0 and own[end - 1].endswith("\\"))):
+        end += 1
+    numbered = [(f"`script`, line {number}", line) for number, line in enumerate(own, 1)]
+    lines = numbered[:end]
+
+    cluster = re.search(r"^\s*cluster(?:\s|$).*", "\n".join(own[:end]).replace("\\\n", " "), re.MULTILINE)
+    if cluster is None:
+        count = whole_number("brokers", 3 if brokers is None else brokers, 1)
+        settings = _settings("config", {**_DEFAULT_CONFIG, **mapping("config", _or_empty(config))}, "--set")
+        lines.insert(0, ("`brokers` or `config`", f"cluster --brokers {count}{settings}"))
+    elif brokers is None and config is None:
+        stated = re.search(r"--brokers[\s=]+([0-9]+)", cluster[0])
+        count = int(stated[1]) if stated else 3
+    else:
+        raise TerrariumError("cannot use `brokers` or `config` with a script that has its own `cluster` line")
+
+    for name, topic in mapping("topics", _or_empty(topics)).items():
+        lines.append(_create_topic(name, topic, count))
+    if flag("schema_registry", schema_registry):
+        lines.append(("`schema_registry`", "registry"))
+    workers = int(connect) if isinstance(connect, bool) else whole_number("connect", connect, 0, 100)
+    lines += [("`connect`", f"worker w{number}") for number in range(1, workers + 1)]
+    if schema_registry or workers:
+        # Skip the time that the services take to start, so that the first request doesn't have to wait.
+        lines.append(("`schema_registry` or `connect`", "run 5s"))
+    return lines + numbered[end:]
+
+
+def _or_empty(value: object) -> object:
+    return {} if value is None else value
+
+
+def _create_topic(name: str, options: object, brokers: int) -> tuple[str, str]:
+    path = f"topics.{name}"
+    if not re.fullmatch(r"[\w.-]{1,249}", name, re.ASCII):
+        raise invalid("topics", name, "topic names with up to 249 letters, digits, periods, underscores, and hyphens")
+    topic = mapping(path, options, ["partitions", "replication_factor", "config"])
+    line = f"kafka-topics.sh --create --topic={name}"
+    if "partitions" in topic:
+        line += f" --partitions {whole_number(f'{path}.partitions', topic['partitions'], 1)}"
+    replicas = topic.get("replication_factor", min(3, brokers))
+    line += f" --replication-factor {whole_number(f'{path}.replication_factor', replicas, 1, brokers)}"
+    line += _settings(f"{path}.config", topic.get("config", {}), "--config")
+    return f"`{path}`", line
+
+
+def _settings(name: str, config: object, option: str) -> str:
+    words = ""
+    for key, value in mapping(name, config).items():
+        if not re.fullmatch(r"[\w.-]+", key, re.ASCII):
+            raise invalid(name, key, "config names such as 'retention.ms'")
+        if not isinstance(value, (str, int, float)) or re.search(r"[\r\n]", str(value)):
+            raise invalid(f"{name}.{key}", value, "a number, a boolean, or one line of text")
+        setting = f"{key}={str(value).lower() if isinstance(value, bool) else value}"
+        words += f" {option} {shlex.quote(setting)}"
+    return words

@@ -1,0 +1,90 @@
+"""The `kafka` fixture, and recordings of failed tests. pytest loads this module automatically."""
+
+from __future__ import annotations
+
+import inspect
+import os
+import re
+import tempfile
+from collections.abc import Generator, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from ._check import TerrariumError, mapping
+from ._cluster import KafkaCluster, observers, start_kafka
+
+_ADVICE = "To watch it, run `terrarium serve --open`, and drop the file on the page."
+
+# The clusters that were started since the current test's setup began.
+_started: list[KafkaCluster] = []
+
+# The clusters that earlier tests and their fixtures left running.
+_earlier: list[KafkaCluster] = []
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "kafka(**options): configure the `kafka` fixture, as in `start_kafka`")
+    observe = _started.append
+    observers.append(observe)
+    config.add_cleanup(lambda: observers.remove(observe))
+
+
+@pytest.fixture
+def kafka_options() -> dict[str, Any]:
+    """The default options of the `kafka` fixture. Override this fixture in conftest.py to change them."""
+    return {}
+
+
+@pytest.fixture
+def kafka(request: pytest.FixtureRequest, kafka_options: dict[str, Any]) -> Iterator[KafkaCluster]:
+    """A new simulated Kafka cluster for each test. Configure it with `@pytest.mark.kafka(...)`."""
+    __tracebackhide__ = True
+    options = dict(mapping("kafka_options", kafka_options))
+    # The closest marker comes first, and it wins.
+    for marker in reversed(list(request.node.iter_markers("kafka"))):
+        if marker.args:
+            raise TerrariumError("invalid `kafka` marker: expected keyword arguments, such as `brokers=3`")
+        options.update(marker.kwargs)
+    mapping("pytest.mark.kafka", options, list(inspect.signature(start_kafka).parameters))
+    with start_kafka(**options) as cluster:
+        yield cluster
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup() -> None:
+    _earlier[:] = [cluster for cluster in _earlier + _started if cluster._gateway.is_running]
+    _started.clear()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+    report = (yield).get_result()
+    if not report.failed:
+        return
+    # A fixture with a wider scope may have started its cluster during an earlier test.
+    fixtures = getattr(item, "funcargs", {}).values()
+    shared = [cluster for cluster in _earlier if any(cluster is value for value in fixtures)]
+    clusters = [cluster for cluster in (shared + _started or _earlier) if cluster._is_recording]
+    if not clusters:
+        return
+    note = _save(clusters, item.name)
+    if hasattr(report.longrepr, "addsection"):
+        report.longrepr.addsection("Kafka Terrarium", note)
+    else:
+        report.sections.append(("Kafka Terrarium", note))
+
+
+def _save(clusters: list[KafkaCluster], test: str) -> str:
+    """Saves a failed test's recordings, and returns the text to add to its report."""
+    try:
+        parent = Path(os.environ.get("TERRARIUM_RECORDINGS") or tempfile.gettempdir())
+        parent.mkdir(parents=True, exist_ok=True)
+        folder = Path(tempfile.mkdtemp(prefix="kafka-terrarium-", dir=parent))
+        stem = re.sub(r"[^\w.]+", "-", test, flags=re.ASCII).strip("-.")[:80] or "test"
+        names = [f"{stem}.save", *(f"{stem}-{number}.save" for number in range(2, len(clusters) + 1))]
+        paths = [cluster.save(folder / name) for cluster, name in zip(clusters, names)]
+    except (OSError, TerrariumError) as error:
+        return f"Cannot save the Kafka recording: {error}"
+    return "\n".join([*(f"Kafka recording: {path}" for path in paths), _ADVICE])

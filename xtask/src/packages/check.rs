@@ -1,0 +1,177 @@
+//! Installs the packages as a user would, into empty projects outside the checkout with no Rust on the `PATH`, and runs
+//! the tests, examples, and benchmark there.
+
+use super::{Packages, empty};
+use crate::pack::{self, Site};
+use crate::project::Project;
+use crate::steps::{is_there, output, run, step};
+use crate::test::Tier;
+use crate::{browser, clients, setup};
+use anyhow::{Context, Result, ensure};
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::process::{self, Command};
+use std::{env, fs};
+
+/// The tests for each package. Those in a `full` directory only run in the full tier.
+const TESTS: &str = "tests/packages";
+
+const NODE_CLIENTS: [&str; 2] = [clients::KAFKAJS, "ws@8.23.4"];
+const NODE_FULL_TIER: [&str; 6] = [
+    "@confluentinc/schemaregistry@1.10.1",
+    "@types/node@20.19.43",
+    "jest@30.5.2",
+    "playwright-core@1.65.1",
+    "typescript@5.9.3",
+    "vitest@4.1.12",
+];
+
+/// This is the last pytest that supports Python 3.9. The example uses a newer one where it can.
+const PYTHON_CLIENTS: [&str; 2] = ["confluent-kafka==2.16.1", "pytest==8.4.2"];
+const PYTHON_FULL_TIER: [&str; 2] = ["confluent-kafka[avro,schemaregistry]==2.16.1", "pytest-xdist==3.8.0"];
+
+/// Runs a tier's tests, and in the full tier the examples. It continues after a failure, to show them all.
+pub fn test(project: &Project, packages: &Packages, tier: Tier) -> Result<()> {
+    let machine = Machine::new(project, packages)?;
+    let mut results = vec![
+        step("testing the npm package", || test_node(&machine, tier)),
+        step("testing the wheel", || test_python(&machine, tier)),
+    ];
+    if tier == Tier::Full {
+        for name in ["vitest", "jest"] {
+            results.push(step(&format!("running examples/{name}"), || {
+                let folder = machine.copy(&format!("examples/{name}"))?;
+                run(machine.npm_install(&folder).arg(&packages.npm))?;
+                run(machine.npm(&folder).arg("test"))
+            }));
+        }
+        results.push(step("running examples/pytest", || {
+            let folder = machine.copy("examples/pytest")?;
+            let python = machine.python_project(&folder, &["--requirement=requirements.txt"])?;
+            run(machine.command(python, &folder).args(["-m", "pytest", "--numprocesses=2"]))
+        }));
+    }
+    let errors: Vec<String> = results.into_iter().filter_map(Result::err).map(|error| format!("{error:#}")).collect();
+    ensure!(errors.is_empty(), "{}", errors.join("\n"));
+    Ok(())
+}
+
+fn test_node(machine: &Machine, tier: Tier) -> Result<()> {
+    let folder = machine.copy(&format!("{TESTS}/node"))?;
+    machine.node_project(&folder, &[&NODE_CLIENTS[..], tier.pick(&[][..], &NODE_FULL_TIER)].concat())?;
+    let mut node = machine.command("node", &folder);
+    node.args(["--test", "--test-concurrency=2", "--test-reporter=spec", "--test-timeout=600000"]);
+    for tests in tier.pick(&["."][..], &[".", "full"]) {
+        let paths = fs::read_dir(folder.join(tests))?.flatten().map(|entry| entry.path());
+        node.args(paths.filter(|path| path.to_string_lossy().ends_with(".test.mjs")));
+    }
+    if tier == Tier::Full {
+        node.env("CHROME_PATH", browser::browser().context(browser::NO_BROWSER)?);
+    }
+    run(&mut node)
+}
+
+fn test_python(machine: &Machine, tier: Tier) -> Result<()> {
+    let folder = machine.copy(&format!("{TESTS}/python"))?;
+    let python =
+        machine.python_project(&folder, &[&PYTHON_CLIENTS[..], tier.pick(&[][..], &PYTHON_FULL_TIER)].concat())?;
+    run(machine.command(python, &folder).args(["-m", "pytest"]).args(tier.pick(Some("--ignore=full"), None)))
+}
+
+/// Measures the time to the first acknowledged record. Also includes kfake if Go is installed, and real brokers if Java
+/// is.
+pub fn bench(project: &Project, packages: &Packages) -> Result<()> {
+    let machine = Machine::new(project, packages)?;
+    let folder = machine.copy(&format!("{TESTS}/bench"))?;
+    machine.node_project(&folder, &NODE_CLIENTS)?;
+    let mut bench = machine.command(machine.python_project(&folder, &PYTHON_CLIENTS)?, &folder);
+    if is_there(project.command("go").arg("version")) {
+        // The throughput benchmark's module pins kfake's version.
+        let mut build = project.command("go");
+        build.args(["build", "-mod=readonly", "-o"]).arg(folder.join("kfake")).arg(folder.join("kfake.go"));
+        run(build.current_dir(project.root.join("tests/clients/kfake")))?;
+        bench.env("KFAKE", folder.join("kfake"));
+    } else {
+        println!("skipping kfake: install Go 1.26 or later");
+    }
+    match clients::java(project) {
+        Ok(java) => drop(bench.envs(java.environment)),
+        Err(why) => println!("skipping the real brokers: {why:#}"),
+    }
+    run(bench.arg("startup.py"))
+}
+
+/// A stand-in for a user's machine: a temporary directory, and a `PATH` without Rust.
+struct Machine<'a> {
+    project: &'a Project,
+    packages: &'a Packages,
+    home: PathBuf,
+    path: OsString,
+}
+
+impl<'a> Machine<'a> {
+    fn new(project: &'a Project, packages: &'a Packages) -> Result<Self> {
+        let all = env::var_os("PATH").unwrap_or_default();
+        let has_rust = |folder: &PathBuf| ["cargo", "rustc"].iter().any(|name| folder.join(name).exists());
+        // A system-wide Rust shares its directory with programs that the tests need.
+        let is_needed = |folder: &PathBuf| ["node", "sh"].iter().any(|name| folder.join(name).exists());
+        let path = env::join_paths(env::split_paths(&all).filter(|folder| !has_rust(folder) || is_needed(folder)))?;
+        let home = empty(env::temp_dir().join(format!("terrarium-packages-{}", process::id())))?;
+        Ok(Self { project, packages, home, path })
+    }
+
+    /// Copies a directory from the checkout, without anything that was installed in it, and returns the copy.
+    fn copy(&self, name: &str) -> Result<PathBuf> {
+        let list = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
+        let (from, to) = (self.project.root.join(name), self.home.join(name.replace('/', "-")));
+        let names = output(Command::new("git").args(list).current_dir(&from))?;
+        let read = |name: &str| Some((name.to_owned(), fs::read(from.join(name)).ok()?));
+        pack::write(&names.split_terminator('\0').filter_map(read).collect::<Site>(), &to)?;
+        Ok(to)
+    }
+
+    /// Installs the npm package without a registry, and then the other packages.
+    fn node_project(&self, folder: &Path, others: &[&str]) -> Result<()> {
+        fs::write(folder.join("package.json"), "{}\n")?;
+        run(self.npm_install(folder).arg("--offline").arg(&self.packages.npm))?;
+        run(self.npm_install(folder).args(others))
+    }
+
+    /// Installs the wheel without an index in a new virtual environment, and then the other packages. Returns its Python.
+    fn python_project(&self, folder: &Path, others: &[&str]) -> Result<PathBuf> {
+        let python = setup::new_venv(&folder.join(".venv"))?;
+        run(self.enter(&mut setup::pip_install(&python), folder).arg("--no-index").arg(&self.packages.wheel))?;
+        run(self.enter(&mut setup::pip_install(&python), folder).args(others))?;
+        Ok(python)
+    }
+
+    fn npm_install(&self, folder: &Path) -> Command {
+        let mut npm = self.npm(folder);
+        npm.args(["install", "--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error"]);
+        npm
+    }
+
+    fn npm(&self, folder: &Path) -> Command {
+        let mut npm = self.project.npm(&[]);
+        self.enter(&mut npm, folder);
+        npm
+    }
+
+    fn command(&self, program: impl AsRef<OsStr>, folder: &Path) -> Command {
+        let mut command = Command::new(program);
+        self.enter(&mut command, folder);
+        command
+    }
+
+    fn enter<'c>(&self, command: &'c mut Command, folder: &Path) -> &'c mut Command {
+        command.current_dir(folder).env("PATH", &self.path).env_remove("CARGO").env_remove("TERRARIUM_PAGE")
+    }
+}
+
+impl Drop for Machine<'_> {
+    fn drop(&mut self) {
+        if let Err(error) = fs::remove_dir_all(&self.home) {
+            println!("cannot remove {}: {error}", self.home.display());
+        }
+    }
+}
