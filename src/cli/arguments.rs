@@ -153,6 +153,10 @@ pub struct GatewayArguments {
     pub tools: Option<PathBuf>,
     /// Client properties files to check against the cluster.
     pub clients: Vec<PathBuf>,
+    /// Serve the live view.
+    pub live: bool,
+    /// Open the live view in a browser.
+    pub open: bool,
     /// Exit when stdin closes.
     pub until_eof: bool,
     /// Don't log events to stderr.
@@ -553,6 +557,8 @@ fn gateway(parser: &mut Parser) -> Result<Call, String> {
         record: None,
         tools: None,
         clients: Vec::new(),
+        live: false,
+        open: false,
         until_eof: false,
         quiet: false,
     };
@@ -567,6 +573,8 @@ fn gateway(parser: &mut Parser) -> Result<Call, String> {
             Arg::Long("record") => arguments.record = Some(parser.value().map_err(wrong)?.into()),
             Arg::Long("tools") => arguments.tools = Some(parser.value().map_err(wrong)?.into()),
             Arg::Long("client") => arguments.clients.push(parser.value().map_err(wrong)?.into()),
+            Arg::Long("live") => arguments.live = true,
+            Arg::Long("open") => (arguments.live, arguments.open) = (true, true),
             Arg::Long("until-eof") => arguments.until_eof = true,
             Arg::Long("quiet") => arguments.quiet = true,
             Arg::Value(value) if arguments.file.is_none() => arguments.file = Some(PathBuf::from(value)),
@@ -580,7 +588,7 @@ fn gateway(parser: &mut Parser) -> Result<Call, String> {
                 let problem = wrong(other.unexpected());
                 return Err(format!(
                     "{problem}: `gateway` takes --seed, --listen, --advertised-host, --control, --wire, \
-                     --record, --tools, --client, --until-eof, and --quiet"
+                     --record, --tools, --client, --open, --live, --until-eof, and --quiet"
                 ));
             }
         }

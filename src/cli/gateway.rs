@@ -3,13 +3,18 @@
 use super::arguments::{GatewayArguments, LISTEN};
 use super::import::Reports;
 use super::lines::JsonLines;
-use super::narrator::Narrator;
-use super::run::{json, name_of, read};
-use super::{Console, Status, keyboard, tool};
-use crate::gateway::{Commander, Commands, Gateway, GatewayError, GatewaySpec, Stopped, answer_line};
+use super::run::{name_of, read};
+use super::wire::WireLog;
+use super::{Console, Status, http, keyboard, live, serve, tool};
+use crate::gateway::{Commander, Gateway, GatewayError, GatewaySpec, Service, Stopped, Watcher, answer_line};
+use crate::script::Output;
+use crate::session::Session;
+use crate::sim::TraceEvent;
 use serde_json::json;
 use std::io::{BufRead as _, Write as _};
 use std::path::Path;
+use std::sync::Arc;
+use terrarium_gateway::{Commands, DEFAULT_LIVE_SCRIPT, Narrator, summary_json};
 
 pub(super) fn gateway(arguments: &GatewayArguments, console: &mut Console<'_>) -> Status {
     match attempt(arguments, console) {
@@ -26,10 +31,12 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
     let mut reports = Reports::default();
     let on_host = arguments.listen == LISTEN && arguments.advertised_host.is_none();
     let script = arguments.file.as_deref().map(|file| reports.script_of(file, read(file)?, on_host));
-    let script = script.transpose()?.unwrap_or_default();
+    let script = script.transpose()?.unwrap_or_else(|| if arguments.live { DEFAULT_LIVE_SCRIPT } else { "" }.into());
+    let page = arguments.live.then(serve::page).transpose().map_err(|message| format!("terrarium: {message}"))?;
     reports.check_clients(&arguments.clients, &script)?;
     reports.print(console, arguments.quiet);
-    let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?;
+    let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?.map(|file| (file, WireLog::default()));
+    let narrator = Narrator::new(name.clone(), !arguments.quiet, print);
     let spec = GatewaySpec {
         script,
         seed: arguments.seed,
@@ -37,9 +44,10 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
         advertised_host: arguments.advertised_host.clone(),
         control: Some(arguments.control),
         record: arguments.record.is_some(),
-        watcher: Some(Box::new(Narrator::new(name.clone(), !arguments.quiet, wire))),
+        watcher: Some(Box::new(Logs { narrator, wire })),
     };
-    let gateway = Gateway::start(spec).map_err(|error| told(&name, &error))?;
+    let reel = arguments.live.then(Arc::default);
+    let gateway = Gateway::start_with(spec, reel.clone()).map_err(|error| told(&name, &error))?;
     for (what, address) in [("Kafka clients", arguments.listen), ("commands", arguments.control)] {
         if !address.ip().is_loopback() {
             console.err(&format!(
@@ -62,12 +70,20 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
             ));
         }
     }
+    let link = page.zip(reel).map(|(page, reel)| live::start(page, reel, gateway.commander()));
+    let link = link.transpose().map_err(|message| format!("terrarium: {message}"))?;
     let mut ready = serde_json::to_string(gateway.ready()).expect("addresses serialize to JSON");
-    for (name, list) in reports.fields() {
+    for (name, list) in urls(gateway.services(), link.as_deref()).chain(reports.fields()) {
         // Splice the fields in as text, so that the addresses stay first.
         ready.insert_str(ready.len() - 1, &format!(",\"{name}\":{list}"));
     }
     console.out(&format!("{{\"ready\":{ready}}}\n"));
+    if let Some(link) = &link {
+        console.err(&format!("Watch the cluster at {link}\n"));
+        if let Some(Err(message)) = arguments.open.then(|| http::open(link)) {
+            console.err(&format!("terrarium: {message}\n"));
+        }
+    }
     let reads_stdin = arguments.file.as_deref().and_then(Path::to_str) != Some("-");
     if reads_stdin {
         take_stdin(gateway.commander(), arguments.until_eof);
@@ -76,11 +92,47 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
     end(arguments, console, &stopped)
 }
 
+/// Returns the fields of the ready line that only some gateways have.
+fn urls(services: &[Service], link: Option<&str>) -> impl Iterator<Item = (&'static str, serde_json::Value)> {
+    let registry = services.iter().find(|it| it.is_registry()).map(|it| ("schema_registry", json!(it.url())));
+    let workers: Vec<String> = services.iter().filter(|it| !it.is_registry()).map(Service::url).collect();
+    let connect = (!workers.is_empty()).then(|| ("connect", json!(workers)));
+    [registry, connect, link.map(|link| ("live", json!(link)))].into_iter().flatten()
+}
+
+/// Logs events to stderr, and protocol messages to the `--wire` file.
+struct Logs {
+    narrator: Narrator,
+    wire: Option<(JsonLines, WireLog)>,
+}
+
+impl Watcher for Logs {
+    fn events(&mut self, session: &Session, events: &[TraceEvent]) -> Result<(), String> {
+        if let Some((file, log)) = &mut self.wire {
+            file.write(events.iter().filter_map(|event| log.line(session.world(), event)))?;
+        }
+        self.narrator.events(session, events)
+    }
+
+    fn output(&mut self, output: &Output) {
+        self.narrator.output(output);
+    }
+
+    fn notice(&mut self, sentence: &str) {
+        self.narrator.notice(sentence);
+    }
+}
+
+/// Prints a line to stderr. Errors are ignored, so the gateway keeps running if stderr is closed.
+fn print(line: &str) {
+    let _ = writeln!(std::io::stderr(), "{line}");
+}
+
 fn end(arguments: &GatewayArguments, console: &mut Console<'_>, stopped: &Stopped) -> Result<Status, String> {
     if let (Some(file), Some(save)) = (&arguments.record, &stopped.save) {
         write(file, save)?;
     }
-    console.out(&format!("{}\n", json!({ "stopped": json(&stopped.summary) })));
+    console.out(&format!("{}\n", json!({ "stopped": summary_json(&stopped.summary) })));
     if !arguments.quiet {
         console.err(&format!("{}\n", stopped.summary));
     }

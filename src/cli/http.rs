@@ -4,6 +4,7 @@
 
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
@@ -82,17 +83,24 @@ pub(crate) fn listen(port: u16) -> Result<TcpListener, String> {
 /// Fails if the listener has no local address.
 pub(crate) fn start(listener: TcpListener, answer: Arc<Answer>) -> io::Result<String> {
     let address = format!("http://{}/", listener.local_addr()?);
-    thread::spawn(move || {
-        for stream in listener.incoming().flatten() {
-            let answer = Arc::clone(&answer);
-            // Ignore errors, which just mean that the browser disconnected.
-            thread::spawn(move || drop(respond(&stream, &*answer)));
-        }
-    });
+    serve_each(listener, move |stream| respond(&stream, &*answer));
     Ok(address)
 }
 
-fn respond(mut stream: &TcpStream, answer: &Answer) -> io::Result<()> {
+/// Calls `serve` on a new thread for each connection.
+pub(crate) fn serve_each(listener: TcpListener, serve: impl Fn(TcpStream) -> io::Result<()> + Send + Sync + 'static) {
+    let serve = Arc::new(serve);
+    thread::spawn(move || {
+        for stream in listener.incoming().flatten() {
+            let serve = Arc::clone(&serve);
+            // Ignore errors, which just mean that the browser disconnected.
+            thread::spawn(move || drop(serve(stream)));
+        }
+    });
+}
+
+/// Reads one request, and writes its response.
+pub(crate) fn respond(mut stream: &TcpStream, answer: &Answer) -> io::Result<()> {
     stream.set_read_timeout(Some(PATIENCE))?;
     // Read the request line, then skip the headers up to the blank line.
     let mut head = BufReader::new(stream.take(MAX_HEAD));
@@ -119,10 +127,12 @@ fn respond(mut stream: &TcpStream, answer: &Answer) -> io::Result<()> {
 pub(crate) fn open(address: &str) -> Result<(), String> {
     let program = match () {
         () if cfg!(target_os = "macos") => "open",
-        () if cfg!(windows) => "explorer",
+        () if cfg!(windows) => "rundll32",
         () => "xdg-open",
     };
-    let started = std::process::Command::new(program).arg(address).spawn();
+    // Explorer takes a URL with a query for a file name.
+    let arguments: &[&str] = if cfg!(windows) { &["url.dll,FileProtocolHandler", address] } else { &[address] };
+    let started = Command::new(program).args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).spawn();
     started.map(drop).map_err(|error| format!("cannot open a browser with {program}: {error}"))
 }
 

@@ -14,7 +14,7 @@ mod import;
 mod keyboard;
 mod lesson;
 mod lines;
-mod narrator;
+mod live;
 mod run;
 mod search;
 mod serve;

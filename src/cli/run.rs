@@ -10,7 +10,7 @@ use crate::base::SimTime;
 use crate::check::Loss;
 use crate::check::jepsen::AnomalyGroup;
 use crate::gateway::value_json;
-use crate::script::{CommandResult, Line, Output, Reply, Statement, Summary, Value, text_of_file};
+use crate::script::{CommandResult, Line, Output, Reply, Statement, Value, text_of_file};
 use crate::session::{Session, is_save, link_in, save_of_link};
 use crate::sim::History;
 use std::io::Read as _;
@@ -197,7 +197,7 @@ impl Run<'_, '_> {
         let judgement = self.history.take().map(|history| history.judge(self.session.world()));
         let world = self.session.world();
         if self.quiet {
-            let mut object = json(&summary);
+            let mut object = terrarium_gateway::summary_json(&summary);
             if !world.losses().is_empty() {
                 object["lost"] = world.lost().into();
                 object["losses"] = world.losses().iter().map(loss).collect();
@@ -258,18 +258,6 @@ fn loss(loss: &Loss) -> serde_json::Value {
 /// Converts the count for one kind of anomaly to JSON.
 fn anomaly(kind: &AnomalyGroup) -> serde_json::Value {
     serde_json::json!({ "name": kind.name, "count": kind.count, "allowed": kind.is_allowed })
-}
-
-/// Converts a run's summary to JSON.
-pub(super) fn json(summary: &Summary) -> serde_json::Value {
-    serde_json::json!({
-        "seed": summary.seed,
-        "time_us": summary.time.0,
-        "messages": summary.messages,
-        "expectations": { "met": summary.met, "failed": summary.failed },
-        "laws_broken": summary.laws_broken,
-        "trace_hash": format!("{:016x}", summary.trace_hash),
-    })
 }
 
 /// Returns the script's name for error messages.

@@ -2,6 +2,7 @@
 
 use super::arguments::ServeArguments;
 use super::{Console, Status, http};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 // Defines `PAGE`: the files that build.rs found, or the reason there are none.
@@ -28,13 +29,28 @@ pub(super) fn serve(arguments: &ServeArguments, console: &mut Console<'_>) -> St
 }
 
 fn start(arguments: &ServeArguments) -> Result<String, String> {
-    let files: &[(&str, &[u8])] = PAGE?;
-    let listener = http::listen(arguments.port)?;
-    let answer = move |url: &str| {
-        let found = http::file_name(url).and_then(|name| files.iter().find(|(file, _)| *file == name));
-        found.map_or_else(http::Reply::not_found, |(name, bytes)| http::Reply::file(name, bytes.to_vec()))
+    let page = page()?;
+    http::start(http::listen(arguments.port)?, page).map_err(|error| error.to_string())
+}
+
+/// Returns the handler that serves the page's files. A build without a page can use the directory in `TERRARIUM_PAGE`.
+#[expect(clippy::disallowed_methods, reason = "a development build reads the page from a directory")]
+pub(super) fn page() -> Result<Arc<http::Answer>, String> {
+    let folder = std::env::var_os("TERRARIUM_PAGE").map(PathBuf::from);
+    if let (Err(missing), None) = (PAGE, &folder) {
+        return Err(missing.into());
+    }
+    let file = move |name: &str| match PAGE {
+        Ok(files) => files.iter().find(|(file, _)| *file == name).map(|(_, bytes)| bytes.to_vec()),
+        Err(_) => {
+            let is_inside = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));
+            std::fs::read(folder.as_ref().filter(|_| is_inside)?.join(name)).ok()
+        }
     };
-    http::start(listener, Arc::new(answer)).map_err(|error| error.to_string())
+    Ok(Arc::new(move |url: &str| {
+        let found = http::file_name(url).and_then(|name| Some(http::Reply::file(name, file(name)?)));
+        found.unwrap_or_else(http::Reply::not_found)
+    }))
 }
 
 fn wait() {

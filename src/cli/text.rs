@@ -12,7 +12,7 @@ Usage:
   terrarium explore --never EXPRESSION FILE [--faults KINDS] [--max-faults N] [--tries N] [--seed N]
   terrarium explore [--seeds N] [--from S] [--verbose] [--script]
   terrarium sick [--seed N]
-  terrarium gateway [FILE] [--listen 127.0.0.1:9092] [--control 127.0.0.1:PORT] [--tools DIR] [--seed N] ...
+  terrarium gateway [FILE] [--open] [--listen 127.0.0.1:9092] [--tools DIR] [--seed N] ...
   terrarium export FILE [--as docker|javascript|python|java|go] [--to DIR] [--seed N]
   terrarium tool --control 127.0.0.1:PORT TOOL ...
   terrarium serve [--open] [--port 8080]
@@ -151,11 +151,12 @@ Serves a simulated cluster on TCP ports, so that any Kafka client or tool can co
 Usage:
   terrarium gateway [FILE] [--listen 127.0.0.1:9092] [--control 127.0.0.1:PORT] [--seed N]
                     [--advertised-host NAME] [--wire OUT.jsonl] [--record OUT] [--tools DIR] [--until-eof]
-                    [--quiet]
+                    [--open | --live] [--quiet]
 
 The script runs first, in simulated time. The gateway then prints its addresses on stdout, and the
 cluster continues in real time:
   {\"ready\":{\"bootstrap\":\"127.0.0.1:9092\",\"control\":\"127.0.0.1:40123\",\"brokers\":[...]}}
+If the script starts a schema registry or Connect workers, the line also has their URLs.
 Send script commands to the control port or to stdin, one per line. Each gets one line of JSON in
 response. For example, `run 9s` skips ahead nine seconds. To stop the gateway, use `quit`, Ctrl+C, or
 SIGTERM. Its last line on stdout is {\"stopped\":{...}}.
@@ -165,6 +166,9 @@ SIGTERM. Its last line on stdout is {\"stopped\":{...}}.
                           .properties) runs the cluster it describes, on its host ports unless you use
                           --listen. Problems in it are reported on stderr, and under \"warnings\" in the
                           ready line
+  --open                  Watch the cluster and your clients in a browser. Without FILE, the cluster has
+                          a topic named orders, and keeps about 16 MiB per partition
+  --live                  Like --open, but only print the link
   --client FILE           Check a client's properties against the cluster (repeatable)
   --listen ADDRESS        Address of the first broker (default: 127.0.0.1:9092). The other brokers use the
                           following ports, unless the script has `broker N --port P`. Port 0 picks any

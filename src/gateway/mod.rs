@@ -2,26 +2,13 @@
 //!
 //! Every broker has a port. Client frames enter the simulation unchanged, and responses go back as the bytes Kafka
 //! would send, while the simulation still controls faults, time, and determinism. The simulated clock follows the wall
-//! clock: a thread sleeps until the next simulation or socket event, then runs whatever is due. A command can skip time
-//! forward, but never backward.
+//! clock. A command can skip time forward, but never backward.
 //!
 //! The cluster's network settings only apply between brokers. Real sockets have their own latency, so the simulation
 //! adds none for clients unless a command asks for it: `slow link outside broker 1 --latency 50ms`.
 //!
-//! A broker reads a socket the way Kafka's `Selector` does: one request at a time, and the next only after the response
-//! has been sent. This gives clients TCP backpressure, and limits a connection's memory to one request.
-//!
-//! Client traffic is an input, like a typed command. The session can record each piece with its position in the
-//! history, so a recorded run replays to the same trace hash, even in the page.
-//!
-//! | Module | Purpose |
-//! |---|---|
-//! | `setup` | completes the script with ports, host names, the date, and the network |
-//! | `drive` | the event loop for the simulation, the sockets, and the clock |
-//! | `port` | a broker's port, open while its process is running |
-//! | `peer` | a client connection: reads and writes frames |
-//! | `control` | the control port: reads commands and writes one response line for each |
-//! | `clock` | maps wall-clock time to simulated time |
+//! This module supplies the sockets, the clock, and a thread. The logic is in the `terrarium-gateway` crate, which the
+//! npm package shares.
 //!
 //! ```no_run
 //! use kafka_terrarium::gateway::{Gateway, GatewaySpec};
@@ -41,29 +28,21 @@
     reason = "this layer connects the simulation to the real clock, sockets, and a thread"
 )]
 
-mod answer;
-mod clock;
-mod control;
-mod drive;
-mod peer;
 mod port;
-mod setup;
+mod sockets;
 
-pub use answer::{Answer, Refusal, answer_line, value_json};
-pub(crate) use control::Commands;
-pub use control::take_command;
+pub use terrarium_gateway::{
+    Answer, GatewayError, ReadyBroker, Refusal, Service, Stopped, Watcher, answer_line, take_command, value_json,
+};
 
-use crate::script::{self, Output, Summary};
-use crate::session::Session;
-use crate::sim::TraceEvent;
-use drive::{Driver, DriverRequest};
 use mio::Waker;
 use serde::Serialize;
-use std::fmt;
+use sockets::{Booted, Order};
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
+use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
+use terrarium_gateway::Reel;
 
 /// A gateway's configuration.
 pub struct GatewaySpec {
@@ -81,25 +60,6 @@ pub struct GatewaySpec {
     /// Whether to record client traffic for [`Stopped::save`].
     pub record: bool,
     pub watcher: Option<Box<dyn Watcher>>,
-}
-
-/// Receives a gateway's events. Its methods are called on the gateway's thread.
-pub trait Watcher: Send {
-    /// Receives the events since the last call, in order.
-    ///
-    /// # Errors
-    /// Returning an error stops the gateway.
-    fn events(&mut self, session: &Session, events: &[TraceEvent]) -> Result<(), String>;
-
-    /// Receives a command's output. Positions refer to the user's script, not the completed one.
-    fn output(&mut self, output: &Output) {
-        let _ = output;
-    }
-
-    /// Receives a one-sentence message about the gateway itself, rather than the simulation.
-    fn notice(&mut self, sentence: &str) {
-        let _ = sentence;
-    }
 }
 
 impl GatewaySpec {
@@ -127,50 +87,10 @@ pub struct Ready {
     pub brokers: Vec<ReadyBroker>,
 }
 
-/// A broker's address.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct ReadyBroker {
-    /// `node.id`.
-    pub id: i32,
-    /// The advertised host.
-    pub host: String,
-    /// The port it listens on and advertises.
-    pub port: u16,
-}
-
-/// The result of a gateway's run.
-#[derive(Clone, Debug)]
-pub struct Stopped {
-    pub summary: Summary,
-    /// The run as a saved session, if it was recorded. It replays to the same trace hash.
-    pub save: Option<Vec<u8>>,
-}
-
-/// Why a gateway can't run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum GatewayError {
-    /// The script is invalid or stopped with an error. Positions refer to the user's script.
-    Script(script::Error),
-    /// An address can't be bound or advertised.
-    Address(String),
-    /// A system call or the watcher failed.
-    Failed(String),
-}
-
-impl fmt::Display for GatewayError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Script(error) => error.fmt(f),
-            Self::Address(message) | Self::Failed(message) => f.write_str(message),
-        }
-    }
-}
-
-impl std::error::Error for GatewayError {}
-
 /// A running gateway. Dropping it stops it.
 pub struct Gateway {
     ready: Ready,
+    services: Vec<Service>,
     commander: Commander,
     thread: Option<JoinHandle<Result<Stopped, GatewayError>>>,
 }
@@ -178,7 +98,7 @@ pub struct Gateway {
 /// Sends commands to a gateway from any thread.
 #[derive(Clone)]
 pub struct Commander {
-    orders: Sender<DriverRequest>,
+    orders: Sender<Order>,
     waker: Arc<Waker>,
 }
 
@@ -188,16 +108,26 @@ impl Gateway {
     /// # Errors
     /// Fails if the script is invalid or an address is in use.
     pub fn start(spec: GatewaySpec) -> Result<Self, GatewayError> {
+        Self::start_with(spec, None)
+    }
+
+    /// Like [`Gateway::start`], but it also adds the live view's updates to `reel`.
+    pub(crate) fn start_with(spec: GatewaySpec, reel: Option<Arc<Mutex<Reel>>>) -> Result<Self, GatewayError> {
         let (orders, incoming) = channel();
-        let (driver, ready, waker) = Driver::boot(spec, incoming)?;
-        let thread = std::thread::Builder::new().name("gateway".into()).spawn(move || driver.run());
+        let Booted { event_loop, ready, services, waker } = sockets::boot(spec, incoming, reel)?;
+        let thread = std::thread::Builder::new().name("gateway".into()).spawn(move || event_loop.run());
         let thread = thread.map_err(|error| GatewayError::Failed(format!("cannot start a thread: {error}")))?;
-        Ok(Self { ready, commander: Commander { orders, waker }, thread: Some(thread) })
+        Ok(Self { ready, services, commander: Commander { orders, waker }, thread: Some(thread) })
     }
 
     /// Returns the gateway's addresses.
     pub fn ready(&self) -> &Ready {
         &self.ready
+    }
+
+    /// Returns the addresses of the schema registry and the Connect workers that the script started.
+    pub fn services(&self) -> &[Service] {
+        &self.services
     }
 
     /// Runs a script command and waits for the response.
@@ -252,16 +182,21 @@ impl Commander {
     /// Fails if the command is rejected, an `expect` isn't met, or the gateway has stopped.
     pub fn command(&self, line: &str) -> Result<Answer, Refusal> {
         let (answer, answered) = channel();
-        self.give(DriverRequest::Command(line.to_owned(), answer));
+        self.give(Order::Command(line.to_owned(), answer));
         answered.recv().unwrap_or_else(|_| Err(Refusal { message: "the gateway has stopped".into(), column: 1 }))
+    }
+
+    /// Runs a command from the live view, whose updates carry the response.
+    pub(crate) fn live_command(&self, line: &str) {
+        self.give(Order::Live(line.to_owned()));
     }
 
     /// Asks the gateway to stop.
     pub fn stop(&self) {
-        self.give(DriverRequest::Stop);
+        self.give(Order::Stop);
     }
 
-    fn give(&self, order: DriverRequest) {
+    fn give(&self, order: Order) {
         // The send fails if the gateway has stopped. A waiting caller finds out when its response channel closes.
         if self.orders.send(order).is_ok() {
             let _ = self.waker.wake();

@@ -1,4 +1,4 @@
-//! A broker's port, open while its process is running.
+//! A broker's or a service's port, open while its process is running.
 //!
 //! While a broker is down, connections to it are refused. When it comes back, it listens on the same port. In between,
 //! a socket stays bound without listening. This keeps other processes from taking the port, and keeps a retrying
@@ -38,10 +38,6 @@ impl Port {
         self.address
     }
 
-    pub(super) fn is_open(&self) -> bool {
-        matches!(self.state, State::Open(_))
-    }
-
     /// Starts listening.
     pub(super) fn open(&mut self, registry: &Registry, token: Token) -> io::Result<()> {
         let socket = match std::mem::replace(&mut self.state, State::Lost) {
@@ -67,13 +63,11 @@ impl Port {
         Ok(())
     }
 
-    /// Accepts a pending connection, if there is one.
-    pub(super) fn accept(&self) -> io::Result<Option<(TcpStream, SocketAddr)>> {
-        let State::Open(listener) = &self.state else { return Ok(None) };
-        match listener.accept() {
-            Ok(accepted) => Ok(Some(accepted)),
-            Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(None),
-            Err(error) => Err(error),
+    /// Accepts a pending connection, or fails with `WouldBlock`.
+    pub(super) fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
+        match &self.state {
+            State::Open(listener) => listener.accept(),
+            State::Held(_) | State::Lost => Err(io::ErrorKind::WouldBlock.into()),
         }
     }
 }

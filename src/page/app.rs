@@ -248,6 +248,7 @@ impl Component for App {
             View::Experiments(_) => experiments(self, ctx),
             View::Class => class::class(self, ctx),
             View::Lab(example) => lab::lab(self, ctx, example),
+            View::Live(token) => crate::live::page(self, ctx, token),
             View::Handout(number) => {
                 let back = ctx.link().callback(|_| Msg::Go(View::Course));
                 html! { <handout::Handout key={*number} number={*number} {back} /> }

@@ -74,6 +74,7 @@ pub(crate) fn title(view: &View) -> String {
         View::Summary(module) => Some(format!("Summary: {}", module_title(*module))),
         View::Handout(module) => Some(format!("Handout: {}", module_title(*module))),
         View::Experiments(_) => Some("Experiments".into()),
+        View::Live(_) => Some("Live".into()),
         View::Exam(kind) => Some(ExamKind::of(kind).title().to_owned()),
         _ => None,
     };

@@ -12,6 +12,7 @@ mod desk;
 mod dialog;
 mod experiments;
 mod lab;
+mod live;
 mod panels;
 mod present;
 mod stage;

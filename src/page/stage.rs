@@ -32,21 +32,7 @@ use yew::prelude::*;
 
 pub(super) fn stage(app: &App, ctx: &Context<App>) -> Html {
     let keys = ctx.link().batch_callback(|event: KeyboardEvent| {
-        let wish = match event.key().as_str() {
-            _ if event.shift_key() && event.key().starts_with("Arrow") => return None,
-            "ArrowRight" => SelectAction::Toward(NavDirection::Right),
-            "ArrowLeft" => SelectAction::Toward(NavDirection::Left),
-            "ArrowDown" => SelectAction::Toward(NavDirection::Down),
-            "ArrowUp" => SelectAction::Toward(NavDirection::Up),
-            "Home" => SelectAction::Toward(NavDirection::First),
-            "End" => SelectAction::Toward(NavDirection::Last),
-            "Enter" | "ContextMenu" => SelectAction::Menu(None),
-            "F10" if event.shift_key() => SelectAction::Menu(None),
-            _ => return None,
-        };
-        event.prevent_default();
-        event.stop_propagation();
-        Some(Msg::from(wish))
+        stage_key(&event).map(|direction| Msg::from(direction.map_or(SelectAction::Menu(None), SelectAction::Toward)))
     });
     let at = |event: &MouseEvent| (f64::from(event.offset_x()), f64::from(event.offset_y()));
     // Select on pointer down, before a moving message gets away. The menu waits for the click, which would otherwise
@@ -83,6 +69,26 @@ pub(super) fn stage(app: &App, ctx: &Context<App>) -> Html {
             if app.has_panels() || app.canvas.zoom > 0 { { zoom::buttons(app, ctx) } }
         </section>
     }
+}
+
+/// Handles a key on the stage, if it has a meaning there. The result is the direction to move in, or `None` to open the
+/// selection's menu.
+pub(crate) fn stage_key(event: &KeyboardEvent) -> Option<Option<NavDirection>> {
+    let direction = match event.key().as_str() {
+        _ if event.shift_key() && event.key().starts_with("Arrow") => return None,
+        "ArrowRight" => Some(NavDirection::Right),
+        "ArrowLeft" => Some(NavDirection::Left),
+        "ArrowDown" => Some(NavDirection::Down),
+        "ArrowUp" => Some(NavDirection::Up),
+        "Home" => Some(NavDirection::First),
+        "End" => Some(NavDirection::Last),
+        "Enter" | "ContextMenu" => None,
+        "F10" if event.shift_key() => None,
+        _ => return None,
+    };
+    event.prevent_default();
+    event.stop_propagation();
+    Some(direction)
 }
 
 impl App {
@@ -168,7 +174,13 @@ fn label(app: &App) -> String {
 }
 
 /// Renders the list's options. A selection that the arrow keys can't reach, such as a link, is listed first.
-fn options(scene: &Scene, all: &[Vec<Selection>], selected: Option<&Selection>, now: f64, names_only: bool) -> Html {
+pub(crate) fn options(
+    scene: &Scene,
+    all: &[Vec<Selection>],
+    selected: Option<&Selection>,
+    now: f64,
+    names_only: bool,
+) -> Html {
     let flat: Vec<&Selection> = all.iter().flatten().collect();
     let at = selected.and_then(|s| flat.iter().position(|other| *other == s));
     let extra = selected.filter(|_| at.is_none());

@@ -131,3 +131,29 @@ fn every_released_save_loads_completely() {
         }
     }
 }
+
+#[test]
+fn a_recording_shows_its_real_clients_whether_played_or_sought() {
+    use kafka_terrarium::session::{Loading, SessionLoader};
+    use terrarium_watch::observe::{Observer, TraceDigest};
+    let save = fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/clients-outside.save")).unwrap();
+    let mut loader = SessionLoader::new(&save).unwrap();
+    let (mut playing, mut digest, mut roles) = (Observer::default(), TraceDigest::default(), Vec::new());
+    while let Loading::Fraction(_) = loader.poll(50).unwrap() {
+        let events = loader.take_trace();
+        events.iter().for_each(|event| digest.hear(event));
+        playing.frame(loader.session().world(), &events);
+        let mut seeking = Observer::default();
+        seeking.survey(loader.session().world(), digest.clone());
+        let (played, sought) = (playing.scene(), seeking.scene());
+        assert_eq!(
+            (&played.real, &played.consumers, &played.clients),
+            (&sought.real, &sought.consumers, &sought.clients)
+        );
+        roles.extend(played.real.iter().map(|(host, it)| format!("{}: {}", it.client_id, played.real_role(*host))));
+    }
+    for (client, role) in [("kafka-python-producer", "Producer, `acks="), ("kafka-python", "Consumer in `billing`: P0")]
+    {
+        assert!(roles.iter().any(|it| it.starts_with(client) && it.contains(role)), "{role}: {:?}", roles.last());
+    }
+}

@@ -35,7 +35,8 @@
     document.addEventListener("visibilitychange", again);
     setInterval(again, 3_600_000);
   };
-  if ("serviceWorker" in navigator) {
+  // A live view has a new port every time, so an offline copy would never be used again.
+  if ("serviceWorker" in navigator && !new URLSearchParams(location.search).get("live")) {
     // Another tab switched to a new version.
     navigator.serviceWorker.addEventListener("controllerchange", () => offer(() => location.reload()));
     addEventListener("load", () => start().catch(() => {}));

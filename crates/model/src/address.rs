@@ -7,6 +7,7 @@
 //! | `sandbox` | the sandbox, which is also the default if any parameter below appears without a view |
 //! | `lab` | the code lab; `lab=avro` opens an example in it |
 //! | `experiments` | the experiments; `experiments=zone-outage` opens a built-in question |
+//! | `live=TOKEN` | the live view of the gateway that serves the page; without a token, how to start one |
 //! | `lesson=6.1` | a lesson |
 //! | `handout=6` | a printable course module |
 //! | `summary=6` | a module's summary |
@@ -44,6 +45,8 @@ pub enum View {
     Handout(u32),
     /// The editor for a custom lesson, identified by its name in this browser.
     Make(String),
+    /// The live view, with the gateway's token (may be empty).
+    Live(String),
     /// The code lab, with the name of the example to open (may be empty).
     Lab(String),
     /// The summary of the module with this number.
@@ -66,6 +69,7 @@ impl View {
             "class" => Some(Self::Class),
             "sandbox" => Some(Self::Sandbox),
             "lesson" if !value.is_empty() => Some(Self::Lesson(value.to_owned())),
+            "live" => Some(Self::Live(value.to_owned())),
             "lab" => Some(Self::Lab(value.to_owned())),
             "experiments" => Some(Self::Experiments(value.to_owned())),
             "handout" => value.parse().ok().map(Self::Handout),
@@ -322,6 +326,8 @@ impl Address {
             View::Course => {}
             View::Class => parts.push("class".to_owned()),
             View::Sandbox => parts.push("sandbox".to_owned()),
+            View::Live(token) if token.is_empty() => parts.push("live".to_owned()),
+            View::Live(token) => parts.push(format!("live={}", encoded(token))),
             View::Lab(example) if example.is_empty() => parts.push("lab".to_owned()),
             View::Lab(example) => parts.push(format!("lab={}", encoded(example))),
             View::Experiments(name) if name.is_empty() => parts.push("experiments".to_owned()),

@@ -13,6 +13,7 @@ pub mod forms;
 pub mod inspector;
 pub mod lesson;
 pub mod link;
+pub mod live;
 pub mod metrics;
 pub mod picture;
 pub mod playback;

@@ -31,7 +31,7 @@ pub(crate) enum Scope {
     Text,
     /// A modal dialog.
     Dialog,
-    /// A view that handles all keys itself: the lesson maker or a comparison.
+    /// A view that handles all keys itself: the lesson maker, a comparison, or the live view.
     Form,
 }
 
@@ -194,7 +194,7 @@ impl App {
         keys.pages_step.set(pages);
         keys.arrows_step.set(has_steps && shows_stage && arrows);
         keys.scope.set(match (&self.address.view, &self.address.dialog) {
-            (View::Make(_), _) | (_, Some(Dialog::Compare(_))) => Scope::Form,
+            (View::Make(_), _) | (View::Live(_), None) | (_, Some(Dialog::Compare(_))) => Scope::Form,
             (_, Some(_)) => Scope::Dialog,
             (view, _) if is_lesson(view) && self.learner.step == Step::Task => Scope::Task,
             (view, _) if is_lesson(view) => Scope::Lesson,

@@ -95,6 +95,7 @@ fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
             let Some(HostView { role, name, program, .. }) = found.flatten() else { return Html::default() };
             let (producer, consumer) = (Owner::Producer(name.clone()), Owner::Consumer(name.clone()));
             match role {
+                _ if terrarium_model::scene::is_real(*host) => Html::default(),
                 _ if program.is_some() => {
                     let open = ctx.link().callback(|_| Msg::Go(View::Lab(String::new())));
                     html! { <button class="btn line wide" onclick={open}>{ icon("code", 16) }<span>{ "Show code and console" }</span></button> }

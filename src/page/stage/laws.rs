@@ -73,7 +73,7 @@ pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
     dialog::frame("Guarantees", close, body, buttons)
 }
 
-fn law(law: &LawView) -> Html {
+pub(crate) fn law(law: &LawView) -> Html {
     let detail = law.detail.clone().map(|detail| format!(": {detail}")).unwrap_or_default();
     let said = if law.holds { "holds" } else { "broken" };
     html! {

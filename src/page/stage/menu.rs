@@ -6,8 +6,9 @@ use crate::app::panels::Panel;
 use crate::app::{App, Msg};
 use crate::base::Sort;
 use crate::browser::icons::icon;
+use crate::course::lesson::panel::plain_prose;
 use crate::stage;
-use terrarium_model::scene::Scene;
+use terrarium_model::scene::{Scene, is_real};
 use terrarium_model::stage::{Rect, Selection, StageAction, Tool, offers};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
@@ -30,7 +31,8 @@ pub(crate) fn menu(app: &App, ctx: &Context<App>) -> Html {
     let Some(menu) = &app.choice.menu else { return Html::default() };
     let look = |scene: &Scene| (menu.of.name(scene), ranked(&menu.of, scene), what_if(app, ctx, &menu.of, scene));
     let (name, offers, what_if) = app.desk.with(|player| look(player.scene())).unwrap_or_default();
-    let mut entries: Vec<Html> = offers.iter().map(|offer| entry(ctx, offer)).collect();
+    let run = ctx.link().callback(Msg::Do);
+    let mut entries: Vec<Html> = offers.iter().map(|offer| entry(&run, offer)).collect();
     let inspect = app
         .has_panels()
         .then(|| plain_entry(ctx.link().callback(|_| Msg::Panel(Panel::Inspector, true)), "search", "Inspect"));
@@ -38,22 +40,39 @@ pub(crate) fn menu(app: &App, ctx: &Context<App>) -> Html {
     let second = entries.len().min(1);
     entries.splice(second..second, what_if.into_iter().chain(inspect));
     let scale = if app.address.present { 1.4 } else { 1.0 };
-    let (width, height) = (WIDTH * scale, (entries.len() as f64 * 34.0 + 48.0) * scale);
     let at = app.canvas.in_window(Rect::new(menu.x, menu.y, 0.0, 0.0));
-    let (x, y) =
-        (at.x.min(app.canvas.width - width - 8.0).max(8.0), at.y.min(app.canvas.height - height - 8.0).max(8.0));
+    let place = Place { at, window: (app.canvas.width, app.canvas.height), scale, canvas: app.canvas.node.clone() };
+    popup(name, &[], entries, place, ctx.link().callback(|()| SelectAction::CloseMenu))
+}
+
+/// Where a menu opens.
+pub(crate) struct Place {
+    /// The position in the window.
+    pub(crate) at: Rect,
+    /// The window's size.
+    pub(crate) window: (f64, f64),
+    pub(crate) scale: f64,
+    /// The canvas that gets the focus back.
+    pub(crate) canvas: NodeRef,
+}
+
+/// Renders a menu, with some notes below its name.
+pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, place: Place, close: Callback<()>) -> Html {
+    let Place { at, window, scale, canvas } = place;
+    let (width, height) = (WIDTH * scale, ((entries.len() + notes.len()) as f64 * 34.0 + 48.0) * scale);
+    let (x, y) = (at.x.min(window.0 - width - 8.0).max(8.0), at.y.min(window.1 - height - 8.0).max(8.0));
     let style =
         format!("left: {x:.0}px; top: {y:.0}px; width: {width:.0}px; max-height: calc(100dvh - {:.0}px)", y + 8.0);
-    let close = ctx.link().callback(|_| SelectAction::CloseMenu);
-    let canvas = app.canvas.node.clone();
-    let keys = ctx.link().batch_callback(move |event: KeyboardEvent| keys(&event, &canvas).map(Msg::from));
+    let (close, escape) = (close.reform(drop::<MouseEvent>), close);
+    let keys = move |event: KeyboardEvent| keys(&event, &canvas).into_iter().for_each(|()| escape.emit(()));
     html! {
         <>
             <div class="shade" onclick={close} oncontextmenu={Callback::from(|e: MouseEvent| e.prevent_default())}></div>
             // For screen readers, all content must be inside a landmark.
-            <section aria-label="Menu"><div class="menu" role="menu" aria-label={format!("Actions for {name}")} {style} onkeydown={keys}>
+            <section aria-label="Menu"><div class="menu" role="menu" aria-label={format!("Actions for {name}")} {style} tabindex="-1" onkeydown={keys}>
                 <h2 aria-hidden="true">{ name }</h2>
-                if entries.is_empty() {
+                { for notes.iter().map(|note| html! { <p class="menu-note">{ plain_prose(note) }</p> }) }
+                if entries.is_empty() && notes.is_empty() {
                     <p class="empty">{ "No actions available." }</p>
                 } else {
                     { for entries }
@@ -64,7 +83,7 @@ pub(crate) fn menu(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// The actions for a selection, with the most useful one first.
-fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
+pub(crate) fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
     let mut all = offers(of, scene);
     let is_running = all.iter().any(|offer| offer.tool == Some(Tool::Crash));
     let group = match of {
@@ -93,7 +112,7 @@ fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
 
 /// For a producer, the entry that compares its `acks` setting with another one.
 fn what_if(app: &App, ctx: &Context<App>, of: &Selection, scene: &Scene) -> Option<Html> {
-    let is_it = |host| *of == Selection::Client(host) && !app.desk.is_for_lessons();
+    let is_it = |host| *of == Selection::Client(host) && !is_real(host) && !app.desk.is_for_lessons();
     let (name, _) = scene.producers.iter().find(|(_, producer)| is_it(producer.host))?;
     let (question, label) = acks_question(scene, name)?;
     Some(plain_entry(ctx.link().callback(move |_| Msg::Suggest(question.clone())), "branch", &label))
@@ -103,9 +122,10 @@ fn plain_entry(onclick: Callback<MouseEvent>, name: &str, label: &str) -> Html {
     html! { <button class="entry" role="menuitem" {onclick}>{ icon(name, 18) }<span>{ label }</span></button> }
 }
 
-fn entry(ctx: &Context<App>, offer: &StageAction) -> Html {
+/// Renders an entry that passes its script line to `run`.
+pub(crate) fn entry(run: &Callback<String>, offer: &StageAction) -> Html {
     let line = offer.line.clone();
-    let act = ctx.link().callback(move |_| Msg::Do(line.clone()));
+    let act = run.reform(move |_| line.clone());
     let key = offer.tool.map(|t| t.key().to_string());
     html! {
         <button class={classes!("entry", offer.breaks.then_some("fault"))} role="menuitem" onclick={act}
@@ -116,7 +136,8 @@ fn entry(ctx: &Context<App>, offer: &StageAction) -> Html {
     }
 }
 
-fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<SelectAction> {
+/// Handles a key in the menu. Returns `Some` if it closes the menu.
+fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
     let entries = gloo::utils::document().query_selector_all(".menu .entry").ok()?;
     let all: Vec<HtmlElement> = (0..entries.length()).filter_map(|n| entries.get(n)?.dyn_into().ok()).collect();
     let focused = gloo::utils::document().active_element();
@@ -129,7 +150,7 @@ fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<SelectAction> {
         "Escape" | "Tab" => {
             event.prevent_default();
             stage::focus(canvas);
-            return Some(SelectAction::CloseMenu);
+            return Some(());
         }
         key => {
             // The menu's own shortcuts apply here, not the page's.
@@ -153,9 +174,9 @@ fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<SelectAction> {
     None
 }
 
-/// Focuses the open menu's first entry.
+/// Focuses the open menu's first entry, or the menu itself if it has none.
 pub(crate) fn focus_first() {
-    let first = gloo::utils::document().query_selector(".menu .entry").ok().flatten();
+    let first = gloo::utils::document().query_selector(".menu .entry, .menu:not(:has(.entry))").ok().flatten();
     if let Some(first) = first.and_then(|e| e.dyn_into::<HtmlElement>().ok()) {
         // A removed element doesn't need focus.
         let _ = first.focus();

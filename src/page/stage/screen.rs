@@ -134,6 +134,11 @@ impl Screen {
 
     /// Brings the canvas up to date. Call this on every frame.
     pub(crate) fn show(&mut self, player: &Player, look: &Look, moving: bool) {
+        self.show_picture(look, moving, &|width, height| look.draw(player, width, height));
+    }
+
+    /// Like [`Self::show`], without a player. `draw` takes a size in the picture's units.
+    pub(crate) fn show_picture(&mut self, look: &Look, moving: bool, draw: &dyn Fn(f64, f64) -> Picture) {
         let (room, ratio) = ((self.host.client_width(), self.host.client_height()), window().device_pixel_ratio());
         let is_current = self.drawn.as_ref().is_some_and(|drawn| (&drawn.0, drawn.1, drawn.2) == (look, room, ratio));
         if room.0 == 0 || room.1 == 0 || look.text == 0.0 || is_current && !moving && !self.was_moving {
@@ -141,11 +146,11 @@ impl Screen {
         }
         (self.drawn, self.was_moving, self.unit) = (Some((look.clone(), room, ratio)), moving, look.text / TEXT);
         let (width, height) = (f64::from(room.0) * look.zoom, f64::from(room.1) * look.zoom);
-        let mut picture = look.draw(player, width / self.unit, height / self.unit);
+        let mut picture = draw(width / self.unit, height / self.unit);
         // An audience can't scroll, so a picture that is too tall gets smaller text first.
         if picture.height * self.unit > height + 0.5 && look.text > SMALLEST {
             self.unit = (height / picture.height).max(SMALLEST / TEXT);
-            picture = look.draw(player, width / self.unit, height / self.unit);
+            picture = draw(width / self.unit, height / self.unit);
         }
         let size = (width.round(), (picture.height * self.unit).max(height).round());
         if !is_current || size != self.size {

@@ -13,7 +13,9 @@ mod cluster;
 mod control;
 #[path = "../../../examples/gateway.rs"]
 mod example;
+mod live;
 mod program;
+mod services;
 
 use client::{Client, all_topics, api_versions, fetch, produce, values};
 use kafka_terrarium::base::SimTime;

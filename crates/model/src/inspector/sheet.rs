@@ -427,6 +427,7 @@ fn client(scene: &Scene, host: u32) -> Sheet {
     }
     out.lead = match view.role {
         _ if view.program.is_some() => "A code lab program. These numbers come from its requests and responses.",
+        _ if crate::scene::is_real(host) => "A real client. These numbers come from its requests and responses.",
         Role::Producer => "A producer.",
         Role::Consumer => "A consumer.",
         Role::Copier => "A consumer and a producer in one process. It commits its output and its offsets together.",
@@ -449,8 +450,10 @@ fn client(scene: &Scene, host: u32) -> Sheet {
             out.toned("Transaction", stage.name(), if stage.is_bad() { Tone::Bad } else { Tone::Plain });
         }
         out.row("Acknowledged", p.acked);
-        out.row("Pending", p.pending);
-        out.toned("Failed", p.failed, if p.failed > 0 { Tone::Bad } else { Tone::Plain });
+        if !crate::scene::is_real(host) {
+            out.row("Pending", p.pending);
+            out.toned("Failed", p.failed, if p.failed > 0 { Tone::Bad } else { Tone::Plain });
+        }
     }
     if let Some((_, c)) = scene.consumers.iter().find(|(_, c)| c.host == host) {
         out.row("Delivered", c.delivered);

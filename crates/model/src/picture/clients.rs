@@ -7,7 +7,7 @@ use super::sketch::{Rank, Sketch, Text, glyph, rounded};
 use super::view::{Client, View};
 use crate::base::reports::{ProcessReport, TaskHealth, TaskReport};
 use crate::base::{Sort, TopicPartition};
-use crate::scene::{ConsumerView, Handled, Process, ProducerView, Role, Signal, Token, TransactionStage};
+use crate::scene::{ConsumerView, Handled, Process, ProducerView, Role, Signal, Token, TransactionStage, is_real};
 use crate::stage::{Rect, Selection};
 use crate::text::{capital, count};
 
@@ -162,6 +162,7 @@ fn subtitle(v: &View, client: &Client) -> Text {
     let program = client.host.and_then(|host| v.scene.hosts.get(&host)?.program.as_ref()?.line);
     let text = match (v.producer(client), v.consumer(client)) {
         _ if let Some(line) = program => format!("Code, line {line}"),
+        (None, None) if client.host.is_some_and(is_real) => "Client".to_owned(),
         (Some(producer), _) if v.has_numbers() => format!("acks={} · {} acked", producer.acks_label(), producer.acked),
         (Some(producer), _) if producer.acks != -1 || v.cast.followers => format!("acks={}", producer.acks_label()),
         (_, Some(consumer)) if consumer.read_committed && !v.cast.from_outside => "read_committed".to_owned(),
@@ -185,6 +186,17 @@ fn status(v: &View, client: &Client) -> (String, Color) {
         };
         let error = v.knowledge(client).and_then(|it| it.error.as_deref()).filter(|_| process == Process::Crashed);
         return (error.unwrap_or(words).into(), color);
+    }
+    if let Some(real) = v.scene.real.get(&host) {
+        let member = v.consumer(client).filter(|it| it.group.is_some());
+        let (words, color) = match member {
+            _ if real.brokers.is_empty() => ("Disconnected", "warn"),
+            Some(it) if it.rebalances => ("Joining", "warn"),
+            Some(it) if it.assigned.is_empty() => ("Idle", "ink-2"),
+            _ if client.role == Role::Tool => ("Connected", "ink-2"),
+            _ => return (real.rate(), "ink-2"),
+        };
+        return (words.into(), color);
     }
     let has_failed = v.producer(client).is_some_and(|it| it.failed > 0 && it.pending == 0);
     if v.knowledge(client).is_some_and(|it| it.unreachable.is_some()) && !has_failed && !v.cast.from_outside {

@@ -4,7 +4,8 @@ use super::sketch::smoothstep;
 use super::{Detail, Moment, Setup};
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{
-    ClientKnowledge, ConsumerView, Health, PacketView, Process, ProducerView, Role, Scene, Token, is_system_topic,
+    ClientKnowledge, ConsumerView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene, Token, is_real,
+    is_system_topic,
 };
 use crate::stage::Selection;
 use crate::tour::Cast;
@@ -252,8 +253,8 @@ fn clients(scene: &Scene, cast: &Cast) -> (Vec<Client>, Vec<Team>) {
         all.push((Client { name: actor.name.clone(), host: None, role }, actor.group.clone()));
     }
     for (host, view) in &scene.hosts {
-        if view.role.is_server() || view.role == Role::Tool && !view.process.is_up() || cast.hidden.contains(&view.name)
-        {
+        let is_gone = view.role == Role::Tool && (!view.process.is_up() || &*view.name == OUTSIDE && !is_real(*host));
+        if view.role.is_server() || is_gone || cast.hidden.contains(&view.name) {
             continue;
         }
         let application = scene.processes.get(host).map(|report| report.application.clone());

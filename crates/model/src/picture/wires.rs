@@ -10,12 +10,16 @@ use super::shelving::Item;
 use super::sketch::{Rank, Sketch, Text, mix, square};
 use super::view::{Client, View};
 use crate::base::{SimTime, TopicPartition};
-use crate::scene::{Held, Process, Role};
+use crate::scene::{Held, Process, Role, is_real};
 use crate::stage::{Rect, Route, Selection};
 use crate::text::long;
 
 /// The most wires of one client that are drawn to folded partitions.
 const MOST_FOLDED: usize = 8;
+
+/// The distance between the dots of a stream, and how far they move per second.
+const DOT_GAP: f64 = 8.0;
+const DOT_SPEED: f64 = 24.0;
 
 /// A curve that leaves `from` and reaches `to` horizontally.
 fn sweep(from: Point, to: Point) -> Vec<Point> {
@@ -335,16 +339,30 @@ impl Wires<'_> {
             s.faded(0.75, |s| s.dash(Shape::Line(points), "bad", 1.8, [5.0, 6.0]));
             return at;
         }
+        let flowing = self.flowing(&points, ends.0);
         let line = Shape::Line(if grown < 1.0 { portion(&points, 0.0, grown) } else { points });
         if super::messages::has_streams(v) {
             s.faded(0.18, |s| s.stroke(line.clone(), color, 6.0));
-            s.dash(line, color, 3.2, [0.1, 8.0]);
+            s.dash(flowing.unwrap_or(line), color, 3.2, [0.1, DOT_GAP]);
         } else {
             s.faded(if v.single { 1.0 } else { 0.7 }, |s| {
                 s.stroke(line, color, if v.single && !v.phone { 2.4 } else { 1.8 })
             });
         }
         None
+    }
+
+    /// Shortens a busy real client's wire over time, so that the dots on it move in the direction of its records. Its
+    /// messages take no simulated time, so they are never in flight.
+    fn flowing(&self, points: &[Point], host: u32) -> Option<Shape> {
+        self.v.scene.real.get(&host).filter(|client| client.recent > 0 && !self.v.setup.still)?;
+        let mut points = points.to_vec();
+        if self.v.scene.role(host)?.reads() {
+            points.reverse();
+        }
+        let length: f64 = points.windows(2).map(|pair| distance(pair[0], pair[1])).sum();
+        let shift = (self.v.now / 1e6 * DOT_SPEED) % (DOT_GAP + 0.1);
+        Some(Shape::Line(portion(&points, shift / length.max(DOT_GAP), 1.0)))
     }
 
     pub(super) fn control(&self, s: &mut Sketch, points: Vec<Point>, is_alive: bool) {
@@ -398,7 +416,7 @@ impl Wires<'_> {
         }
         self.changelogs(s, card, host);
         let topic = v.producer(client).map(|producer| &producer.topic);
-        let written = v.partitions.iter().filter(|it| Some(&it.tp.topic) == topic);
+        let written = v.partitions.iter().filter(|it| topic.is_some_and(|own| *own == it.tp.topic || is_real(host)));
         let written = written.filter_map(|it| Some((it.tp, v.believed_leader(client, it.tp)?, true)));
         let read = ports(v, card).0.into_iter().filter_map(|(tp, _)| Some((tp, source(v, client, tp)?, false)));
         let mut breaks = Vec::new();

@@ -117,6 +117,8 @@ pub struct Delta {
     pub keys: Option<Vec<Arc<str>>>,
     /// All of the database's tables, if one changed.
     pub tables: Option<Vec<(Arc<str>, u64)>>,
+    /// Real clients.
+    pub real: MapDelta<u32, super::RealClient>,
 }
 
 impl Delta {
@@ -147,6 +149,7 @@ impl Delta {
             held: MapDelta::between(&old.held, &new.held),
             transactions: MapDelta::between(&old.transactions, &new.transactions),
             listeners: MapDelta::between(&old.listeners, &new.listeners),
+            real: MapDelta::between(&old.real, &new.real),
             keys: (old.keys != new.keys).then(|| new.keys.clone()),
             tables: (old.tables != new.tables).then(|| new.tables.clone()),
         }
@@ -171,6 +174,7 @@ impl Delta {
         self.held.apply(&mut scene.held);
         self.transactions.apply(&mut scene.transactions);
         self.listeners.apply(&mut scene.listeners);
+        self.real.apply(&mut scene.real);
         if let Some(keys) = self.keys {
             scene.keys = keys;
         }
@@ -222,6 +226,7 @@ impl Delta {
             && self.held.is_empty()
             && self.transactions.is_empty()
             && self.listeners.is_empty()
+            && self.real.is_empty()
             && self.keys.is_none()
             && self.tables.is_none()
     }

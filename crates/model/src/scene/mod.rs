@@ -14,6 +14,7 @@ mod groups;
 mod hosts;
 mod knowledge;
 mod packet;
+mod real;
 mod registry;
 mod signal;
 mod token;
@@ -36,6 +37,7 @@ pub use hosts::{
 };
 pub use knowledge::{Change, ClientKnowledge, Handled, Held, HeldKey, Outgoing, ReplicaKnowledge, TransactionView};
 pub use packet::{MessagePayload, PacketView, RIDERS, records_text};
+pub use real::{FIRST_REAL_HOST, OUTSIDE, RATE_SECONDS, RealClient, is_real};
 pub use registry::{RegistryView, SubjectView, VersionView};
 pub use signal::{Channel, Part, Signal, TRAIN};
 pub use token::{Shape, Token, key_label, own_text};
@@ -103,6 +105,8 @@ pub struct Scene {
     pub keys: Vec<Arc<str>>,
     /// The name and row count of each table in the database.
     pub tables: Vec<(Arc<str>, u64)>,
+    /// Real clients by host.
+    pub real: SortedMap<u32, RealClient>,
 }
 
 /// A guarantee and its status.
@@ -166,7 +170,10 @@ impl Scene {
 
     /// Returns the tools that are running, oldest first.
     pub fn tools(&self) -> impl Iterator<Item = (u32, &HostView)> {
-        self.hosts.iter().filter(|(_, h)| h.role == Role::Tool && h.process.is_up()).map(|(id, h)| (*id, h))
+        self.hosts
+            .iter()
+            .filter(|(id, h)| h.role == Role::Tool && h.process.is_up() && !is_real(**id))
+            .map(|(id, h)| (*id, h))
     }
 
     /// Returns the state of a broker's process. An unknown broker counts as stopped.

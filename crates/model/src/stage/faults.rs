@@ -4,7 +4,7 @@
 
 use super::selection::Selection;
 use crate::forms::member_line;
-use crate::scene::{HostView, Process, Role, Scene};
+use crate::scene::{HostView, OUTSIDE, Process, Role, Scene, is_real};
 use crate::text::quoted;
 
 /// An action that's available for the selection.
@@ -87,7 +87,7 @@ pub fn offers(selection: &Selection, scene: &Scene) -> Vec<StageAction> {
             add(&mut out, None, "x", "Drop", format!("drop {}", id.0), true);
         }
         _ => {
-            if let Some(host) = selection.host(scene) {
+            if let Some(host) = selection.host(scene).filter(|host| !is_real(*host)) {
                 host_offers(&mut out, scene, host);
             }
             match selection {
@@ -117,6 +117,7 @@ fn add(out: &mut Vec<StageAction>, tool: Option<Tool>, icon: &'static str, label
 pub fn node_words(scene: &Scene, host: u32) -> Option<String> {
     let view = scene.hosts.get(&host)?;
     Some(match view.role {
+        _ if is_real(host) => OUTSIDE.into(),
         _ if view.program.is_some() => format!("program {}", view.name),
         Role::Broker(id) => format!("broker {id}"),
         Role::Controller(id) => format!("controller {id}"),

@@ -5,6 +5,7 @@ use super::Touched;
 use super::clients::ClientHistories;
 use super::held::OpenRequests;
 use super::produced::{ProducedBatches, RetainedBatch};
+use super::traffic::Traffic;
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimTime, TopicPartition};
 use crate::machine::Fact;
 use crate::queries::GroupNotes;
@@ -20,6 +21,10 @@ use terrarium_model::scene::{Change, Election, PartitionView};
 #[derive(Clone, Debug, Default)]
 pub struct TraceDigest {
     command: Option<String>,
+    /// Whether a `Sampler` owns it. Then it only gets messages through `hear_traffic`, and keeps no history.
+    pub(super) is_sampled: bool,
+    /// What real clients have sent and received.
+    pub(super) traffic: Traffic,
     /// Each host's display name, in the order the hosts started. A tool is named after the command that started it.
     pub(super) started: OrdMap<HostId, String>,
     /// When each node last became the active controller, and when that ended.
@@ -113,9 +118,18 @@ impl TraceDigest {
         self.hear_rest(event);
     }
 
+    pub(super) fn hear_traffic(&mut self, event: &TraceEvent) {
+        if let Some(request) = self.traffic.hear(event).filter(|_| !self.is_sampled || self.produced.collects_keys()) {
+            self.produced.sent(&request);
+        }
+    }
+
     fn hear_rest(&mut self, event: &TraceEvent) {
-        self.causes.hear(event);
-        self.rebalances.hear(event);
+        if !self.is_sampled {
+            self.causes.hear(event);
+            self.rebalances.hear(event);
+            self.hear_traffic(event);
+        }
         if let (TraceKind::Exited, Some(host)) = (&event.kind, event.host) {
             self.zookeeper.ended(host, event.at);
         }

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use terrarium_model::playback::NotableEvent;
 use terrarium_model::scene::{
     BrokerPhase, BrokerView, ConsumerView, ControllerView, Delta, HostView, LinkView, Process, ProducerView,
-    ProgramView, QuorumRecord, QuorumView, RaftRole, Role, TransactionStage, TwoClusters,
+    ProgramView, QuorumRecord, QuorumView, RaftRole, Role, TransactionStage, TwoClusters, is_real,
 };
 
 /// An acknowledgment that takes longer than this is a notable event.
@@ -227,9 +227,16 @@ impl Observer {
 
     /// Updates the links that have faults.
     pub(super) fn links(&mut self, world: &World, delta: &mut Delta) {
-        let of =
-            |link: crate::sim::LinkInfo| ((link.from.0, link.to.0), LinkView { cut: link.cut, latency: link.latency });
-        let now: SortedMap<(u32, u32), LinkView> = world.unusual_links().map(of).collect();
+        // A fault on `outside` applies to every real client.
+        let ends = |host: HostId| {
+            let real = self.scene.real.keys().filter(move |_| Some(host) == world.external_host());
+            real.copied().chain([host.0])
+        };
+        let mut now: SortedMap<(u32, u32), LinkView> = SortedMap::new();
+        for link in world.unusual_links() {
+            let view = LinkView { cut: link.cut, latency: link.latency };
+            now.extend(ends(link.from).flat_map(|from| ends(link.to).map(move |to| ((from, to), view))));
+        }
         let gone: Vec<(u32, u32)> = self.scene.links.keys().filter(|key| !now.contains_key(key)).copied().collect();
         for key in gone {
             delta.links.remove(&mut self.scene.links, &key);
@@ -290,7 +297,7 @@ impl Observer {
             there.insert(host.0);
         }
         came |= self.programs(world, &mut there, delta);
-        let gone = |host: u32| !there.contains(&host);
+        let gone = |host: u32| !there.contains(&host) && !is_real(host);
         let producers: Vec<Arc<str>> = self.scene.producers.iter().filter(|(_, p)| gone(p.host)).map(first).collect();
         for name in &producers {
             delta.producers.remove(&mut self.scene.producers, name);

@@ -14,13 +14,16 @@ mod knowledge_tests;
 mod parts;
 mod produced;
 mod programs;
+mod real;
 mod records;
 mod registry;
+mod sampler;
 #[cfg(test)]
 mod seek_tests;
 mod signal;
 #[cfg(test)]
 mod tests;
+mod traffic;
 mod zookeeper;
 
 use crate::narrate::{mark_breach_in, mark_event};
@@ -28,6 +31,7 @@ use crate::script::{Fault, Line, Statement};
 use crate::storage::DiskFault;
 pub use annals::TraceDigest;
 pub(crate) use cargo::{api_word, is_metadata};
+pub use sampler::Sampler;
 pub(crate) use signal::classify;
 
 use crate::base::{Countdown, HostId, SortedMap, SortedSet, TopicPartition};
@@ -38,7 +42,7 @@ use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
 use cargo::{TopicNames, cargo};
 use terrarium_model::playback::{Frame, NotableEvent, Position};
-use terrarium_model::scene::{Delta, HeldKey, LawView, PacketView, ReplicaKey, Scene};
+use terrarium_model::scene::{Delta, HeldKey, LawView, PacketView, ReplicaKey, Scene, is_real};
 use terrarium_model::timeline::Chapter;
 
 /// Maintains a simulation's scene and produces a frame for each step.
@@ -87,9 +91,13 @@ impl Observer {
 
     /// Builds a frame from the events since the last one.
     pub fn frame(&mut self, world: &World, events: &[TraceEvent]) -> Frame {
+        self.frame_touching(world, events, Touched::default())
+    }
+
+    /// Like [`Observer::frame`], but it also checks what is in `touched` already.
+    fn frame_touching(&mut self, world: &World, events: &[TraceEvent], mut touched: Touched) -> Frame {
         let mut delta = Delta::default();
         let mut frame = Frame { position: position(world), ..Frame::default() };
-        let mut touched = Touched::default();
         let stood = self.candidates();
         for event in events {
             self.event(world, event, &mut touched, &mut delta);
@@ -143,7 +151,7 @@ impl Observer {
         let stands = (self.candidates() > stood).then_some(NotableEvent::Candidate);
         let ended = events.iter().any(|event| matches!(event.kind, TraceKind::Exited)).then_some(NotableEvent::Ended);
         let answered = self.answered(world);
-        let clients_changed = self.clients(world, &mut delta);
+        let clients_changed = self.clients(world, &mut delta) | self.real_clients(world, &mut delta);
         if touched.groups || clients_changed {
             self.groups(world, &mut delta);
         }
@@ -197,6 +205,7 @@ impl Observer {
             self.partition(world, tp, &mut delta);
         }
         self.clients(world, &mut delta);
+        self.real_clients(world, &mut delta);
         self.groups(world, &mut delta);
         self.client_knowledge(world, started.into_iter().collect(), &mut delta);
         for key in self.annals.requests.keys() {
@@ -231,7 +240,7 @@ impl Observer {
             }
             // A fault can change any host or link.
             (TraceKind::Commanded { line }, _) => {
-                let hosts: Vec<u32> = self.scene.hosts.keys().copied().collect();
+                let hosts: Vec<u32> = self.scene.hosts.keys().copied().filter(|host| !is_real(*host)).collect();
                 if matches!(
                     Line::parse(line),
                     Ok(Line { kind: Statement::Fault(Fault::Disk(.., DiskFault::Replace)), .. })
@@ -261,6 +270,8 @@ impl Observer {
 
     /// Adds an event's messages and log lines to a frame.
     fn tell(&self, event: &TraceEvent, before: &PreviousPartitions, frame: &mut Frame) {
+        let attributed = self.attributed(event);
+        let event = attributed.as_ref().unwrap_or(event);
         match &event.kind {
             TraceKind::Sent { packet, message } => frame.sent.push(self.packet(event, packet, message)),
             TraceKind::Lost { sent } => frame.lost.push(*sent),

@@ -11,7 +11,7 @@
 //! final response has the remaining output.
 
 use crate::base::SimTime;
-use crate::script::{self, CommandResult, Value};
+use crate::script::{self, CommandResult, Summary, Value};
 use serde::Serialize;
 
 /// The result of a successful command.
@@ -38,6 +38,13 @@ pub struct Refusal {
     pub column: u32,
 }
 
+impl Refusal {
+    /// Rejects a command as a whole.
+    pub(crate) fn new(message: impl Into<String>) -> Self {
+        Self { message: message.into(), column: 1 }
+    }
+}
+
 impl From<script::Error> for Refusal {
     fn from(error: script::Error) -> Self {
         Self { message: error.message, column: error.column }
@@ -53,7 +60,7 @@ impl std::fmt::Display for Refusal {
 impl std::error::Error for Refusal {}
 
 /// Builds the response for a command that finished at `time`.
-pub(super) fn answer(time: SimTime, said: Option<&CommandResult>) -> Result<Answer, Refusal> {
+pub(crate) fn answer(time: SimTime, said: Option<&CommandResult>) -> Result<Answer, Refusal> {
     let mut answer = Answer { time, ..Answer::default() };
     match said {
         None | Some(CommandResult::Met) => {}
@@ -65,7 +72,7 @@ pub(super) fn answer(time: SimTime, said: Option<&CommandResult>) -> Result<Answ
             answer.exit = Some(tool.exit);
         }
         Some(CommandResult::Failed(message) | CommandResult::Refused(message)) => {
-            return Err(Refusal { message: message.clone(), column: 1 });
+            return Err(Refusal::new(message));
         }
     }
     Ok(answer)
@@ -83,16 +90,18 @@ pub fn answer_line(answer: &Result<Answer, Refusal>) -> String {
         },
         Err(Refusal { message, column }) => Line::Error { message, column: *column },
     };
-    let mut text = serde_json::to_string(&line).expect("responses serialize to JSON");
-    text.push('\n');
-    text
+    line.text()
+}
+
+/// Formats the response to a JSON request.
+pub(crate) fn value_line(time: SimTime, value: serde_json::Value) -> String {
+    Line::Ok { t: time.as_secs_f64(), value: Some(value), out: None, err: None, exit: None }.text()
 }
 
 /// Formats a running command's output as a line of JSON.
-pub(super) fn printed_line(out: &str, err: &str) -> String {
+pub(crate) fn printed_line(out: &str, err: &str) -> String {
     let text = |text| Some(text).filter(|text: &&str| !text.is_empty());
-    let line = Line::Printed { out: text(out), err: text(err) };
-    serde_json::to_string(&line).expect("strings serialize to JSON") + "\n"
+    Line::Printed { out: text(out), err: text(err) }.text()
 }
 
 #[derive(Serialize)]
@@ -119,6 +128,24 @@ enum Line<'a> {
         message: &'a str,
         column: u32,
     },
+}
+
+impl Line<'_> {
+    fn text(&self) -> String {
+        serde_json::to_string(self).expect("responses serialize to JSON") + "\n"
+    }
+}
+
+/// Converts a run's summary to JSON.
+pub fn summary_json(summary: &Summary) -> serde_json::Value {
+    serde_json::json!({
+        "seed": summary.seed,
+        "time_us": summary.time.0,
+        "messages": summary.messages,
+        "expectations": { "met": summary.met, "failed": summary.failed },
+        "laws_broken": summary.laws_broken,
+        "trace_hash": format!("{:016x}", summary.trace_hash),
+    })
 }
 
 /// Converts a value to JSON. Durations are in seconds, like `t`.

@@ -1,23 +1,22 @@
-//! Logs a running gateway's events to stderr, and its protocol messages to the `--wire` file.
+//! Logs a running gateway's notable events as sentences.
 
-use super::lines::JsonLines;
-use super::wire::WireLog;
+use crate::Watcher;
 use crate::base::SimTime;
-use crate::gateway::Watcher;
 use crate::script::{CommandResult, Output};
 use crate::session::Session;
 use crate::sim::{TraceEvent, TraceKind};
-use crate::view::{Observer, PreviousPartitions, Weight, narrate};
-use std::io::Write as _;
+use terrarium_model::timeline::Weight;
+use terrarium_watch::narrate::{PreviousPartitions, narrate};
+use terrarium_watch::observe::Observer;
 
 /// The maximum number of lines per simulated second. The rest are only counted.
 const SENTENCES: u32 = 50;
 
-/// The `Watcher` that the command line uses.
-pub(super) struct Narrator {
+/// The [`Watcher`] that the command lines use.
+pub struct Narrator {
     script: String,
     tells: bool,
-    wire: Option<(JsonLines, WireLog)>,
+    print: fn(&str),
     /// Resolves host names.
     observer: Observer,
     second: u64,
@@ -26,22 +25,21 @@ pub(super) struct Narrator {
 }
 
 impl Narrator {
-    /// `script` is the script's name in error messages.
-    pub(super) fn new(script: String, tells: bool, wire: Option<JsonLines>) -> Self {
-        let wire = wire.map(|file| (file, WireLog::default()));
-        Self { script, tells, wire, observer: Observer::default(), second: 0, told: 0, untold: 0 }
+    /// `script` is the script's name in error messages. Without `tells`, it only prints failed commands.
+    pub fn new(script: String, tells: bool, print: fn(&str)) -> Self {
+        Self { script, tells, print, observer: Observer::default(), second: 0, told: 0, untold: 0 }
     }
 
     fn tell(&mut self, at: SimTime, text: &str) {
         let second = at.since(SimTime::ZERO).as_micros() / 1_000_000;
         if second != self.second {
             if self.untold > 0 {
-                print(&format!("{at}  and {} more like these.", self.untold));
+                (self.print)(&format!("{at}  and {} more like these.", self.untold));
             }
             (self.second, self.told, self.untold) = (second, 0, 0);
         }
         match self.told < SENTENCES {
-            true => print(&format!("{at}  {text}")),
+            true => (self.print)(&format!("{at}  {text}")),
             false => self.untold += 1,
         }
         self.told += 1;
@@ -50,9 +48,6 @@ impl Narrator {
 
 impl Watcher for Narrator {
     fn events(&mut self, session: &Session, events: &[TraceEvent]) -> Result<(), String> {
-        if let Some((file, log)) = &mut self.wire {
-            file.write(events.iter().filter_map(|event| log.line(session.world(), event)))?;
-        }
         if !self.tells {
             return Ok(());
         }
@@ -78,21 +73,16 @@ impl Watcher for Narrator {
         match &output.said {
             CommandResult::Failed(message) => {
                 let (script, line, column) = (&self.script, output.at.line, output.at.column);
-                print(&format!("{script}:{line}:{column}: {message}"));
+                (self.print)(&format!("{script}:{line}:{column}: {message}"));
             }
-            CommandResult::Refused(message) => print(&format!("{}: {message}", output.text)),
+            CommandResult::Refused(message) => (self.print)(&format!("{}: {message}", output.text)),
             _ => {}
         }
     }
 
     fn notice(&mut self, sentence: &str) {
         if self.tells {
-            print(sentence);
+            (self.print)(sentence);
         }
     }
-}
-
-/// Prints a line to stderr. Errors are ignored, so the gateway keeps running if stderr is closed.
-fn print(line: &str) {
-    let _ = writeln!(std::io::stderr(), "{line}");
 }

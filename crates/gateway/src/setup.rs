@@ -3,68 +3,61 @@
 //! The settings are inserted as ordinary setup lines. That way, a gateway run is just a script, a seed, and its inputs,
 //! like any other run, and a recording shows exactly what the cluster was.
 
-use super::port::Port;
-use super::{GatewayError, GatewaySpec, ReadyBroker};
 use crate::base::Endpoint;
 use crate::script::{self, Line, Position, Script, Statement, format_utc};
 use crate::sim::{BrokerSpec, Command};
-use std::net::SocketAddr;
-use std::time::{SystemTime, UNIX_EPOCH};
+use crate::{GatewayError, ReadyBroker};
 
 /// The default network between brokers: a single data center, which is what real clients expect.
 const NETWORK: &str = "datacenter";
 
-/// The completed script and the brokers' bound ports.
-pub(super) struct SetUp {
-    pub(super) script: CompletedScript,
-    pub(super) ports: Vec<Port>,
-    pub(super) brokers: Vec<ReadyBroker>,
-}
-
 /// A script with lines inserted.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct CompletedScript {
-    pub(super) text: String,
+pub(crate) struct CompletedScript {
+    pub(crate) text: String,
     /// The numbers of the inserted lines in the new text.
     added: Vec<u32>,
 }
 
 impl CompletedScript {
     /// Maps a position back to the user's script.
-    pub(super) fn given(&self, at: Position) -> Position {
+    pub(crate) fn given(&self, at: Position) -> Position {
         let before = self.added.iter().filter(|line| **line <= at.line).count() as u32;
         Position { line: (at.line - before).max(1), column: at.column }
     }
+
+    /// Maps an error back to the user's script.
+    pub(crate) fn error(&self, error: &script::Error) -> GatewayError {
+        let at = self.given(Position { line: error.line, column: error.column });
+        GatewayError::Script(script::Error::new(at, error.message.clone()))
+    }
 }
 
-/// Parses the script, binds a port for each broker, and completes the script.
-pub(super) fn set_up(spec: &GatewaySpec) -> Result<SetUp, GatewayError> {
-    let script = Script::parse(&spec.script).map_err(GatewayError::Script)?;
+/// Returns the address that each of a script's brokers should have. Ports count up from `first_port`, and hosts are
+/// `host`, unless the script says otherwise. Port 0 means any free port.
+///
+/// # Errors
+/// Fails if the script is invalid, or if an address can't be advertised.
+pub fn plan(script: &str, host: &str, first_port: u16) -> Result<Vec<ReadyBroker>, GatewayError> {
+    let script = Script::parse(script).map_err(GatewayError::Script)?;
     if let Some(line) = script.lines.iter().find(|line| joins(&line.kind)) {
         return Err(GatewayError::Script(script::Error::new(line.at, NO_PORT)));
     }
-    let mut ports = Vec::new();
     let mut brokers = Vec::new();
-    let mut next = spec.listen.port();
+    let mut next = first_port;
     for broker in &script.spec.brokers {
-        let id = broker.id;
-        let port = match script.stated.ports.contains(&id) {
-            true => own_address(broker).port,
-            false => counted(&mut next, &script)?,
-        };
-        let host = match &spec.advertised_host {
-            _ if script.stated.hosts.contains(&id) => own_address(broker).host.to_string(),
-            Some(host) => host.clone(),
-            None => spec.listen.ip().to_string(),
-        };
+        let (id, own) = (broker.id, own_address(broker));
+        let port = if script.stated.ports.contains(&id) { own.port } else { counted(&mut next, &script)? };
+        let host = if script.stated.hosts.contains(&id) { own.host.to_string() } else { host.to_owned() };
         check_host(&host)?;
-        let address = SocketAddr::new(spec.listen.ip(), port);
-        let bound = Port::hold(address).map_err(|error| cannot_listen(address, &error))?;
-        brokers.push(ReadyBroker { id, host, port: bound.address().port() });
-        ports.push(bound);
+        brokers.push(ReadyBroker { id, host, port });
     }
-    let script = compose(&spec.script, &script, &brokers, now_ms());
-    Ok(SetUp { script, ports, brokers })
+    Ok(brokers)
+}
+
+/// Formats `host:port`, with brackets around an IPv6 address.
+pub fn authority(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }
 
 /// Returns the address that `--host` and `--port` set for a broker. If it has named listeners, this is an extra one at
@@ -74,20 +67,16 @@ fn own_address(broker: &BrokerSpec) -> &Endpoint {
 }
 
 /// The error for adding a broker to a running gateway.
-pub(super) const NO_PORT: &str =
+pub(crate) const NO_PORT: &str =
     "cannot add a broker to a running gateway: it only has ports for the brokers in its setup lines";
 
 /// Returns whether a statement adds a broker, now or later.
-pub(super) fn joins(statement: &Statement) -> bool {
+pub(crate) fn joins(statement: &Statement) -> bool {
     match statement {
         Statement::Change(Command::Broker(_)) => true,
         Statement::At { then, .. } => joins(&then.kind),
         _ => false,
     }
-}
-
-pub(super) fn cannot_listen(address: SocketAddr, error: &std::io::Error) -> GatewayError {
-    GatewayError::Address(format!("cannot listen on {address}: {error}"))
 }
 
 /// Returns the next port that the script hasn't assigned to a broker.
@@ -127,13 +116,8 @@ fn check_host(host: &str) -> Result<(), GatewayError> {
     }
 }
 
-fn now_ms() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    since.map_or(0, |since| since.as_millis() as i64)
-}
-
 /// Inserts the settings that the script doesn't specify.
-fn compose(text: &str, script: &Script, brokers: &[ReadyBroker], now_ms: i64) -> CompletedScript {
+pub(crate) fn compose(text: &str, script: &Script, brokers: &[ReadyBroker], now_ms: i64) -> CompletedScript {
     let mut flags = String::new();
     if !script.stated.network {
         flags.push_str(&format!(" --network {NETWORK}"));
@@ -245,7 +229,7 @@ mod tests {
 
     #[test]
     fn rejects_adding_a_broker() {
-        let refused = |script: &str| match set_up(&GatewaySpec::new(script)).map(drop) {
+        let refused = |script: &str| match plan(script, "localhost", 0) {
             Err(GatewayError::Script(error)) => error.to_string(),
             other => panic!("{other:?}"),
         };

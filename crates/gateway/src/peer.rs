@@ -1,8 +1,9 @@
-//! A client connection. Reads and writes frames the way Kafka's `Selector` and `NetworkReceive` do.
+//! A client connection. Reads and writes frames the way Kafka's `Selector` and `NetworkReceive` do. On a connection to
+//! an HTTP server, a frame is one request or one response.
 
 use crate::base::{ConnId, SimDuration, SimTime};
+use crate::wire::http::HttpRequest;
 use bytes::{Bytes, BytesMut};
-use mio::net::TcpStream;
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
 
@@ -16,38 +17,41 @@ const SMALL: usize = 16 << 10;
 /// The size of a frame's length prefix, in bytes.
 const PREFIX: usize = 4;
 
-pub(super) struct Peer {
-    pub(super) stream: TcpStream,
+pub(crate) struct Peer<T> {
+    stream: T,
     /// The matching connection in the simulation.
-    pub(super) conn: ConnId,
-    /// The index of the broker's port.
-    pub(super) port: usize,
+    pub(crate) conn: ConnId,
+    /// The index of the port that it came in on.
+    pub(crate) port: usize,
     /// Bytes of incomplete or unprocessed frames.
     read: BytesMut,
     unsent: VecDeque<Bytes>,
     /// The socket may have more data to read.
-    pub(super) readable: bool,
+    pub(crate) readable: bool,
     /// The simulation closed the connection. Pending responses are still written.
-    pub(super) closing: bool,
+    pub(crate) closing: bool,
+    /// The last request has no response yet.
+    pub(crate) is_waiting: bool,
     /// The connection is in the driver's queue.
-    pub(super) queued: bool,
+    pub(crate) queued: bool,
     /// The simulated time of the last read or write activity.
-    pub(super) active_at: SimTime,
+    pub(crate) active_at: SimTime,
     limits: Limits,
 }
 
-/// The broker's per-connection limits.
+/// The server's per-connection limits.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Limits {
+pub(crate) struct Limits {
+    pub(crate) is_http: bool,
     /// `socket.request.max.bytes`.
-    pub(super) request_max_bytes: usize,
+    pub(crate) request_max_bytes: usize,
     /// `connections.max.idle.ms`.
-    pub(super) max_idle: SimDuration,
+    pub(crate) max_idle: SimDuration,
 }
 
 /// The result of reading from a client connection.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Incoming {
+pub(crate) enum Incoming {
     /// A frame, without its length prefix.
     Frame(Bytes),
     /// No complete frame yet.
@@ -56,10 +60,12 @@ pub(super) enum Incoming {
     End,
     /// An invalid frame length. The connection must be closed.
     BadLength(i32),
+    /// An invalid HTTP request, and why. The connection must be closed.
+    BadRequest(String),
 }
 
-impl Peer {
-    pub(super) fn new(stream: TcpStream, conn: ConnId, port: usize, limits: Limits, now: SimTime) -> Self {
+impl<T: Read + Write> Peer<T> {
+    pub(crate) fn new(stream: T, conn: ConnId, port: usize, limits: Limits, now: SimTime) -> Self {
         Self {
             stream,
             conn,
@@ -68,6 +74,7 @@ impl Peer {
             unsent: VecDeque::new(),
             readable: true,
             closing: false,
+            is_waiting: false,
             queued: false,
             active_at: now,
             limits,
@@ -75,22 +82,23 @@ impl Peer {
     }
 
     /// Returns the time at which the idle timeout expires.
-    pub(super) fn expires_at(&self) -> SimTime {
+    pub(crate) fn expires_at(&self) -> SimTime {
         self.active_at + self.limits.max_idle
     }
 
     /// Queues frames, including their length prefixes, for writing.
-    pub(super) fn send(&mut self, frames: Vec<Bytes>) {
+    pub(crate) fn send(&mut self, frames: Vec<Bytes>) {
+        self.is_waiting &= frames.is_empty();
         self.unsent.extend(frames);
     }
 
     /// Returns whether everything has been written. Kafka doesn't read the next request until then.
-    pub(super) fn is_flushed(&self) -> bool {
+    pub(crate) fn is_flushed(&self) -> bool {
         self.unsent.is_empty()
     }
 
     /// Returns whether there may be another frame in the buffer or the socket.
-    pub(super) fn may_have_more(&self) -> bool {
+    pub(crate) fn may_have_more(&self) -> bool {
         self.readable || self.read.len() >= PREFIX
     }
 
@@ -98,7 +106,7 @@ impl Peer {
     ///
     /// # Errors
     /// Fails if the connection is broken.
-    pub(super) fn flush(&mut self) -> io::Result<()> {
+    pub(crate) fn flush(&mut self) -> io::Result<()> {
         while let Some(frame) = self.unsent.front_mut() {
             match self.stream.write(frame) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
@@ -113,9 +121,10 @@ impl Peer {
     }
 
     /// Reads the next frame, using `scratch` as the read buffer.
-    pub(super) fn next_frame(&mut self, scratch: &mut [u8]) -> Incoming {
+    pub(crate) fn next_frame(&mut self, scratch: &mut [u8]) -> Incoming {
         loop {
-            match take_frame(&mut self.read, self.limits.request_max_bytes) {
+            let take = if self.limits.is_http { take_request } else { take_frame };
+            match take(&mut self.read, self.limits.request_max_bytes) {
                 Incoming::Nothing => {}
                 found => return found,
             }
@@ -123,7 +132,8 @@ impl Peer {
                 return Incoming::Nothing;
             }
             // Once the length is known, don't read past the frame. The rest stays in the socket.
-            let room = missing(&self.read).map_or(scratch.len(), |missing| missing.min(scratch.len()));
+            let missing = missing(&self.read).filter(|_| !self.limits.is_http);
+            let room = missing.map_or(scratch.len(), |missing| missing.min(scratch.len()));
             match self.stream.read(&mut scratch[..room]) {
                 Ok(0) => return Incoming::End,
                 Ok(n) => self.read.extend_from_slice(&scratch[..n]),
@@ -163,6 +173,21 @@ fn take_frame(read: &mut BytesMut, max_bytes: usize) -> Incoming {
         *read = BytesMut::new();
     }
     Incoming::Frame(if size > SMALL { frame } else { Bytes::copy_from_slice(&frame) })
+}
+
+fn take_request(read: &mut BytesMut, max_bytes: usize) -> Incoming {
+    match HttpRequest::parse(read) {
+        Ok(Some((_, size))) => Incoming::Frame(Bytes::copy_from_slice(&read.split_to(size))),
+        Ok(None) if read.len() > max_bytes => {
+            Incoming::BadRequest(format!("the request is larger than {max_bytes} bytes"))
+        }
+        // A TLS client would wait forever for its handshake.
+        Ok(None) if read.first().is_some_and(|byte| !byte.is_ascii_alphabetic()) => {
+            Incoming::BadRequest("expected a plain HTTP request, without TLS".into())
+        }
+        Ok(None) => Incoming::Nothing,
+        Err(message) => Incoming::BadRequest(message),
+    }
 }
 
 #[cfg(test)]
@@ -209,6 +234,17 @@ mod tests {
         assert_eq!(take_frame(&mut read, 104_857_600), Incoming::Nothing);
         assert!(read.capacity() < 2 * GROWTH, "{} bytes", read.capacity());
         assert_eq!(missing(&read), Some(100_000_000));
+    }
+
+    #[test]
+    fn takes_http_requests_one_at_a_time() {
+        let first = "POST /subjects/a HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}";
+        let mut read = BytesMut::from(format!("{first}GET /config HTTP/1.1\r\n").as_bytes());
+        assert_eq!(take_request(&mut read, 100), Incoming::Frame(first.into()));
+        assert_eq!(take_request(&mut read, 100), Incoming::Nothing);
+        assert_eq!(take_request(&mut read, 10), Incoming::BadRequest("the request is larger than 10 bytes".into()));
+        let mut tls = BytesMut::from(&b"\x16\x03\x01"[..]);
+        assert!(matches!(take_request(&mut tls, 100), Incoming::BadRequest(why) if why.contains("TLS")));
     }
 
     #[test]

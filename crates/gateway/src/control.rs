@@ -1,27 +1,26 @@
 //! A control port connection: reads commands, and writes one JSON line for each, in order.
 
-use super::answer::{Answer, Refusal, answer_line, printed_line};
+use crate::answer::{Answer, Refusal, answer_line, printed_line};
 use crate::script::{Continuation, MAX_SCRIPT_BYTES};
-use mio::net::TcpStream;
 use std::io::{self, Read, Write};
 
-pub(super) struct Control {
-    pub(super) stream: TcpStream,
+pub(crate) struct Control<T> {
+    stream: T,
     read: Commands,
     unsent: Vec<u8>,
     /// The socket may have more data to read.
-    pub(super) readable: bool,
+    pub(crate) readable: bool,
     /// A command is awaiting its response, so the next command has to wait.
-    pub(super) waits: bool,
+    pub(crate) waits: bool,
     /// The client has used `stream`. From then on, `input` and `interrupt` get no response.
-    pub(super) streams: bool,
+    pub(crate) streams: bool,
     /// The connection is in the driver's queue.
-    pub(super) queued: bool,
+    pub(crate) queued: bool,
 }
 
 /// The result of reading from a control connection.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum ControlInput {
+pub(crate) enum ControlInput {
     Command(String),
     /// Input that can't be a command.
     Refused(Refusal),
@@ -35,8 +34,8 @@ pub(super) enum ControlInput {
     Http,
 }
 
-impl Control {
-    pub(super) fn new(stream: TcpStream) -> Self {
+impl<T: Read + Write> Control<T> {
+    pub(crate) fn new(stream: T) -> Self {
         Self {
             stream,
             read: Commands::default(),
@@ -48,18 +47,23 @@ impl Control {
         }
     }
 
-    pub(super) fn answer(&mut self, answer: &Result<Answer, Refusal>) {
+    pub(crate) fn answer(&mut self, answer: &Result<Answer, Refusal>) {
+        self.respond(&answer_line(answer));
+    }
+
+    /// Queues a response that is already formatted.
+    pub(crate) fn respond(&mut self, line: &str) {
         self.waits = false;
-        self.unsent.extend_from_slice(answer_line(answer).as_bytes());
+        self.unsent.extend_from_slice(line.as_bytes());
     }
 
     /// Queues a running command's output.
-    pub(super) fn printed(&mut self, out: &str, err: &str) {
+    pub(crate) fn printed(&mut self, out: &str, err: &str) {
         self.unsent.extend_from_slice(printed_line(out, err).as_bytes());
     }
 
     /// Returns whether all responses have been written. The next command isn't read until they have.
-    pub(super) fn is_flushed(&self) -> bool {
+    pub(crate) fn is_flushed(&self) -> bool {
         self.unsent.is_empty()
     }
 
@@ -67,7 +71,7 @@ impl Control {
     ///
     /// # Errors
     /// Fails if the connection is broken.
-    pub(super) fn flush(&mut self) -> io::Result<()> {
+    pub(crate) fn flush(&mut self) -> io::Result<()> {
         while !self.unsent.is_empty() {
             match self.stream.write(&self.unsent) {
                 Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
@@ -81,7 +85,7 @@ impl Control {
     }
 
     /// Reads the next command, using `scratch` as the read buffer.
-    pub(super) fn next_command(&mut self, scratch: &mut [u8]) -> ControlInput {
+    pub(crate) fn next_command(&mut self, scratch: &mut [u8]) -> ControlInput {
         loop {
             if self.read.is_at_first_line() && looks_like_http(self.read.pending()) {
                 return ControlInput::Http;
@@ -137,7 +141,7 @@ pub fn take_command(read: &mut Vec<u8>) -> Option<Result<String, Refusal>> {
 /// Splits incoming bytes into commands, like [`take_command`]. It remembers how far it has looked, so the time that a
 /// command takes is proportional to its length, however it arrives.
 #[derive(Default)]
-pub(crate) struct Commands {
+pub struct Commands {
     read: Vec<u8>,
     /// Where the current command starts.
     start: usize,
@@ -149,7 +153,8 @@ pub(crate) struct Commands {
 }
 
 impl Commands {
-    pub(crate) fn extend(&mut self, bytes: &[u8]) {
+    /// Adds the bytes that just arrived.
+    pub fn extend(&mut self, bytes: &[u8]) {
         let taken = std::mem::take(&mut self.start);
         self.read.drain(..taken);
         (self.line, self.searched) = (self.line - taken, self.searched - taken);
@@ -157,7 +162,7 @@ impl Commands {
     }
 
     /// Returns the bytes that haven't been taken as commands yet.
-    pub(crate) fn pending(&self) -> &[u8] {
+    pub fn pending(&self) -> &[u8] {
         &self.read[self.start..]
     }
 
@@ -166,7 +171,7 @@ impl Commands {
     }
 
     /// Removes the first complete command.
-    pub(crate) fn take(&mut self) -> Option<Result<String, Refusal>> {
+    pub fn take(&mut self) -> Option<Result<String, Refusal>> {
         while let Some(length) = self.read[self.searched..].iter().position(|byte| *byte == b'\n') {
             let (line, end) = (self.line, self.searched + length);
             (self.line, self.searched) = (end + 1, end + 1);

@@ -1,0 +1,29 @@
+//! Maps wall-clock time to simulated time.
+
+use crate::base::{SimDuration, SimTime};
+use std::time::Duration;
+
+/// A simulated clock that advances in real time. Wall-clock times come from [`crate::System::elapsed`].
+#[derive(Default)]
+pub(crate) struct Clock {
+    /// The wall-clock time at which the clock started.
+    then: Duration,
+    /// The simulated time at which the clock started.
+    at: SimTime,
+}
+
+impl Clock {
+    pub(crate) fn start(at: SimTime, wall: Duration) -> Self {
+        Self { then: wall, at }
+    }
+
+    pub(crate) fn now(&self, wall: Duration) -> SimTime {
+        self.at + SimDuration(wall.saturating_sub(self.then).as_micros() as u64)
+    }
+
+    /// Returns the real time remaining until a simulated time.
+    pub(crate) fn until(&self, moment: SimTime, wall: Duration) -> Duration {
+        let now = self.now(wall);
+        if moment > now { Duration::from_micros(moment.since(now).0) } else { Duration::ZERO }
+    }
+}

@@ -1,0 +1,225 @@
+//! Runs commands from the control port, the live view, and the caller, and routes each response back.
+
+use super::{Driver, FRAMES};
+use crate::System;
+use crate::answer::{Answer, Refusal, answer, answer_line, value_line};
+use crate::clock::Clock;
+use crate::control::{Control, ControlInput};
+use crate::requests;
+use crate::script::{Error, Line, Origin, Output, ReadOffsets, Reply};
+use crate::setup::{NO_PORT, joins};
+
+/// The prefix that streams a command's output while it runs.
+const STREAM: &str = "stream ";
+
+/// A running tool whose caller is waiting for the response.
+pub(super) struct PendingTool {
+    origin: Origin,
+    asker: ReplyTarget,
+    /// How much output has been sent so far, if it is being streamed.
+    told: Option<ReadOffsets>,
+}
+
+/// The recipient of a command's response.
+enum ReplyTarget {
+    Control(usize),
+    Live,
+    Caller(Box<dyn FnOnce(Result<Answer, Refusal>) + Send>),
+}
+
+impl<S: System> Driver<S> {
+    /// Adds a connection to the control port.
+    pub fn accept_control(&mut self, token: usize, stream: S::Stream) {
+        self.controls.insert(token, Control::new(stream));
+        self.enqueue(token);
+    }
+
+    /// Runs a command, and passes its response to `reply`. For a tool, that happens in a later iteration.
+    pub fn command(&mut self, text: &str, reply: impl FnOnce(Result<Answer, Refusal>) + Send + 'static) {
+        self.run(text, ReplyTarget::Caller(Box::new(reply)));
+    }
+
+    /// Runs a command from the live view. The response appears in a later update.
+    pub fn live_command(&mut self, text: &str) {
+        if let Some(live) = &mut self.live {
+            live.echo(self.session.world().now(), text);
+        }
+        self.run(&format!("{STREAM}{text}"), ReplyTarget::Live);
+    }
+
+    /// Forwards the results of commands that finished since the last call.
+    pub(super) fn hear(&mut self) {
+        while let Some(output) = self.session.outputs().get(self.heard).cloned() {
+            self.heard += 1;
+            let at = self.tools.iter().position(|tool| tool.origin == output.origin);
+            if let Some(PendingTool { asker, told, .. }) = at.map(|at| self.tools.remove(at)) {
+                let mut answer = answer(output.time, Some(&output.said));
+                if let (Ok(answer), Some((out, err))) = (&mut answer, told) {
+                    answer.out = answer.out.take().map(|text| text[out..].to_owned());
+                    answer.err = answer.err.take().map(|text| text[err..].to_owned()).filter(|text| !text.is_empty());
+                }
+                self.reply(asker, answer);
+            }
+            if let Some(watcher) = &mut self.watcher {
+                let at = match output.origin {
+                    Origin::Typed(_) => output.at,
+                    Origin::Script | Origin::At => self.script.given(output.at),
+                };
+                watcher.output(&Output { at, ..output });
+            }
+        }
+    }
+
+    /// Forwards new tool output to the clients that are streaming it.
+    pub(super) fn stream(&mut self) {
+        for tool in &mut self.tools {
+            let (Some(told), ReplyTarget::Control(_) | ReplyTarget::Live) = (&mut tool.told, &tool.asker) else {
+                continue;
+            };
+            let Some((out, err)) = self.session.printed_since(tool.origin, *told) else { continue };
+            if out.is_empty() && err.is_empty() {
+                continue;
+            }
+            *told = (told.0 + out.len(), told.1 + err.len());
+            match (&tool.asker, &mut self.live) {
+                (ReplyTarget::Control(token), _) if let Some(control) = self.controls.get_mut(token) => {
+                    control.printed(&out, &err);
+                    // Whatever the socket doesn't accept now is written later.
+                    let _ = control.flush();
+                }
+                (ReplyTarget::Live, Some(live)) => {
+                    let time = self.session.world().now();
+                    live.print(time, &Ok(Answer { time, out: Some(out), err: Some(err), ..Answer::default() }));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    pub(super) fn serve_control(&mut self, token: usize) {
+        for _ in 0..FRAMES {
+            let Some(control) = self.controls.get_mut(&token) else { return };
+            if control.flush().is_err() {
+                return self.part_control(token);
+            }
+            if (control.waits && !control.streams) || !control.is_flushed() || self.stopping {
+                return;
+            }
+            match control.next_command(&mut self.scratch) {
+                ControlInput::Command(text) if control.streams && is_input(&text) => self.type_into_tool(&text, token),
+                // A streaming client must wait for the response before it sends another command.
+                ControlInput::Command(_) if control.waits => {
+                    let message =
+                        "a command is still running: only `input` and `interrupt` are allowed until it finishes";
+                    control.answer(&Err(Refusal::new(message)));
+                    control.waits = true;
+                }
+                ControlInput::Command(text) if text.starts_with('{') => self.request(&text, token),
+                ControlInput::Command(text) => {
+                    control.waits = true;
+                    control.streams |= text.starts_with(STREAM);
+                    self.run(&text, ReplyTarget::Control(token));
+                }
+                ControlInput::Refused(refusal) => control.answer(&Err(refusal)),
+                ControlInput::Nothing => return,
+                ControlInput::End | ControlInput::Http => return self.part_control(token),
+                ControlInput::TooLong => {
+                    control.answer(&Err(Refusal::new("the command is too long: it exceeds the maximum script size")));
+                    let _ = control.flush();
+                    return self.part_control(token);
+                }
+            }
+        }
+        self.enqueue(token);
+    }
+
+    /// Handles a JSON request.
+    fn request(&mut self, text: &str, token: usize) {
+        let line = match requests::handle(&mut self.session, text) {
+            Ok(value) => value_line(self.session.world().now(), value),
+            Err(message) => answer_line(&Err(Refusal::new(message))),
+        };
+        self.after_command();
+        if let Some(control) = self.controls.get_mut(&token) {
+            control.respond(&line);
+        }
+    }
+
+    /// Forwards `input` or `interrupt` to the connection's running tool.
+    fn type_into_tool(&mut self, text: &str, token: usize) {
+        let is_its = |tool: &&PendingTool| {
+            tool.told.is_some() && matches!(tool.asker, ReplyTarget::Control(asker) if asker == token)
+        };
+        let Some(origin) = self.tools.iter().find(is_its).map(|tool| tool.origin) else { return };
+        // Another client may have started a tool in the meantime.
+        if let Some(front) = self.session.behind_others(origin).map(|name| format!("fg {name}")) {
+            let _ = self.session.command(&front);
+        }
+        // Ignore the error if the tool has just exited.
+        let _ = self.session.command(text);
+        self.settle();
+    }
+
+    fn part_control(&mut self, token: usize) {
+        // Stop the connection's tool, because nothing will read its output.
+        self.type_into_tool("interrupt", token);
+        self.controls.remove(&token);
+    }
+
+    /// Runs a command, and replies unless it has to wait for a tool.
+    fn run(&mut self, text: &str, asker: ReplyTarget) {
+        let (text, told) = text.strip_prefix(STREAM).map_or((text, None), |text| (text, Some(ReadOffsets::default())));
+        self.stopping |= text.trim() == "quit";
+        if matches!(text.trim_start().chars().next(), None | Some('#')) || text.trim() == "quit" {
+            return self.reply(asker, answer(self.session.world().now(), None));
+        }
+        if let Some(line) = Line::parse(text).ok().filter(|line| joins(&line.kind)) {
+            return self.reply(asker, Err(Error::new(line.at, NO_PORT).into()));
+        }
+        let services = self.session.world().http_servers().count();
+        let reply = self.session.command(text);
+        let now = self.session.world().now();
+        if let Some(service) = self.services().get(services) {
+            let name = &service.name;
+            self.notice(&format!("The {name} has no real port. To give it one, start it in the gateway's script."));
+        }
+        match reply {
+            Ok(Reply::Waits(origin)) => self.tools.push(PendingTool { origin, asker, told }),
+            Ok(Reply::Done) => self.reply(asker, answer(now, None)),
+            Ok(Reply::Said(said)) => self.reply(asker, answer(now, Some(&said))),
+            Err(error) => self.reply(asker, Err(error.into())),
+        }
+        self.after_command();
+    }
+
+    fn after_command(&mut self) {
+        let (now, wall) = (self.session.world().now(), self.system.elapsed());
+        if now > self.clock.now(wall) {
+            // The command skipped ahead in time.
+            self.clock = Clock::start(now, wall);
+        }
+        self.settle();
+        // Any command may have made a broker ready to read.
+        std::mem::take(&mut self.waiting).into_iter().for_each(|token| self.enqueue(token));
+    }
+
+    fn reply(&mut self, asker: ReplyTarget, answer: Result<Answer, Refusal>) {
+        match asker {
+            ReplyTarget::Control(token) => {
+                if let Some(control) = self.controls.get_mut(&token) {
+                    control.answer(&answer);
+                    // Flush now, because the gateway may be about to stop.
+                    let _ = control.flush();
+                    self.enqueue(token);
+                }
+            }
+            ReplyTarget::Live => self.live.iter_mut().for_each(|live| live.print(self.session.world().now(), &answer)),
+            ReplyTarget::Caller(reply) => reply(answer),
+        }
+    }
+}
+
+/// Returns whether a line is input for a running tool.
+fn is_input(text: &str) -> bool {
+    matches!(text.split_whitespace().next(), Some("input" | "interrupt"))
+}

@@ -1,0 +1,118 @@
+//! Samples the running cluster for the live view.
+//!
+//! A sample's cost depends on the cluster's size, not on its traffic. When samples get expensive, they become less
+//! frequent, so they never take more than a small share of the gateway's time.
+
+use crate::System;
+use crate::answer::{Answer, Refusal};
+use crate::base::SimTime;
+use crate::sim::{TraceEvent, World};
+use std::time::Duration;
+use terrarium_model::link::encode;
+use terrarium_model::live::{Addresses, Health, Update, keep_recent};
+use terrarium_model::scene::{Delta, Scene};
+use terrarium_model::timeline::{Line, Weight};
+use terrarium_watch::observe::Sampler;
+
+/// The cluster for a live view without a script. Records are kept in memory, so each partition has a size limit.
+pub const DEFAULT_LIVE_SCRIPT: &str = "\
+cluster --set log.retention.bytes=16777216 --set log.segment.bytes=4194304 --set log.retention.check.interval.ms=5000 \\
+  --set offsets.topic.segment.bytes=4194304 --set transaction.state.log.segment.bytes=4194304
+kafka-topics.sh --create --topic orders --partitions 3 --replication-factor 3
+";
+
+/// The shortest time between samples.
+const INTERVAL: Duration = Duration::from_millis(100);
+
+/// The longest time between samples in a quiet cluster. Rates and timers change without any event.
+const QUIET_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The time between samples is at least this many times the cost of one.
+const REST: u32 = 40;
+
+/// The number of updates from one keyframe to the next.
+const KEYFRAME_INTERVAL: u64 = 100;
+
+/// The most bytes of a command's output that one line of the terminal gets.
+const MAX_OUTPUT: usize = 16 << 10;
+
+#[derive(Default)]
+pub(crate) struct Live {
+    pub(crate) addresses: Addresses,
+    sampler: Sampler,
+    /// The recent lines of the event log, which each keyframe repeats.
+    log: Vec<Line>,
+    /// The terminal's lines since the last update.
+    printed: Vec<Line>,
+    updates: u64,
+    /// The earliest time for the next sample.
+    rested: Duration,
+    has_news: bool,
+}
+
+impl Live {
+    pub(crate) fn hear(&mut self, events: &[TraceEvent]) {
+        self.sampler.hear(events);
+        self.has_news = true;
+    }
+
+    /// Adds a command to the terminal.
+    pub(crate) fn echo(&mut self, at: SimTime, command: &str) {
+        self.add(at, Weight::Notable, command);
+    }
+
+    /// Adds a command's result to the terminal.
+    pub(crate) fn print(&mut self, at: SimTime, answer: &Result<Answer, Refusal>) {
+        match answer {
+            Ok(Answer { value, out, err, .. }) => {
+                self.add(at, Weight::Routine, &value.as_ref().map(|value| value.rounded()).unwrap_or_default());
+                self.add(at, Weight::Routine, out.as_deref().unwrap_or_default());
+                self.add(at, Weight::Alarm, err.as_deref().unwrap_or_default());
+            }
+            Err(refusal) => self.add(at, Weight::Alarm, &refusal.message),
+        }
+    }
+
+    fn add(&mut self, at: SimTime, weight: Weight, text: &str) {
+        let text = text.trim_end();
+        if !text.is_empty() {
+            let (head, rest) = text.split_at(text.floor_char_boundary(MAX_OUTPUT));
+            let text = if rest.is_empty() { head.into() } else { format!("{head}… ({} more bytes)", rest.len()) };
+            keep_recent(&mut self.printed, [Line { at, weight, text }]);
+            self.has_news = true;
+        }
+    }
+
+    /// Returns the wall-clock time of the next sample.
+    pub(crate) fn due(&self) -> Duration {
+        if self.has_news { self.rested } else { self.rested + (QUIET_INTERVAL - INTERVAL) }
+    }
+
+    /// Publishes an update if one is due.
+    pub(crate) fn sample(&mut self, world: &World, system: &mut impl System) {
+        let start = system.elapsed();
+        if start < self.due() {
+            return;
+        }
+        let (mut delta, mut log) = self.sampler.sample(world);
+        keep_recent(&mut self.log, log.iter().cloned());
+        let is_keyframe = self.updates.is_multiple_of(KEYFRAME_INTERVAL);
+        if is_keyframe {
+            (delta, log) = (Delta::between(&Scene::default(), self.sampler.scene()), self.log.clone());
+        }
+        system.publish(encode(&Update {
+            at: world.now(),
+            health: Health::of(self.sampler.scene()),
+            keyframe: is_keyframe.then(|| self.addresses.clone()),
+            delta,
+            log,
+            printed: std::mem::take(&mut self.printed),
+        }));
+        let end = system.elapsed();
+        // The first sample covers the whole script, so it says little about the next one. A pause of the whole process
+        // doesn't either, so the wait has a limit.
+        let rest = if self.updates == 0 { INTERVAL } else { (end - start) * REST };
+        (self.rested, self.has_news) = (end + rest.clamp(INTERVAL, 5 * QUIET_INTERVAL), false);
+        self.updates += 1;
+    }
+}

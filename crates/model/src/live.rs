@@ -1,0 +1,338 @@
+//! The live view of a running gateway: the updates that the gateway sends, and the page's recording of them.
+//!
+//! The gateway samples its cluster a few times per second. Each [`Update`] changes the previous one's scene, except for a
+//! keyframe, which starts over from an empty scene. A recording can therefore drop everything before any keyframe.
+
+use crate::base::{SimDuration, SimTime};
+use crate::link::decode;
+use crate::scene::{self, Delta, Process, Scene};
+use crate::timeline::Line;
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// The limits of a recording. At ten updates per second, it covers half an hour, unless the cluster is large or busy.
+const MAX_UPDATES: usize = 18_000;
+const MAX_BYTES: usize = 32 << 20;
+
+/// The number of lines that the event log and the terminal keep.
+const MAX_LINES: usize = 200;
+
+/// How far the clock may run ahead of the last update, in microseconds.
+const MAX_LEAD: f64 = 1.2e6;
+
+/// The speed of a replay.
+const SLOW_MOTION: f64 = 0.25;
+
+/// How long before the trouble a replay starts, and how much it covers if there was no trouble.
+const RUN_UP: SimDuration = SimDuration::from_secs(1);
+const REPLAY: SimDuration = SimDuration::from_secs(10);
+
+/// One sample of the cluster. [`Head`] must match its first fields.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Update {
+    pub at: SimTime,
+    pub health: Health,
+    /// Set in keyframes.
+    pub keyframe: Option<Addresses>,
+    pub delta: Delta,
+    /// New lines for the event log. A keyframe has all the recent ones.
+    pub log: Vec<Line>,
+    /// New lines for the terminal: commands are notable, output is routine, and errors are alarms.
+    pub printed: Vec<Line>,
+}
+
+/// The start of an encoded [`Update`]: its time, its health, and whether it's a keyframe.
+type Head = (SimTime, Health, bool);
+
+/// Where clients connect.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Addresses {
+    /// The value for `bootstrap.servers`.
+    pub bootstrap: String,
+    /// The name and URL of the schema registry and of each Connect worker.
+    pub services: Vec<(String, String)>,
+}
+
+/// The most serious thing that is going on in a cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Health {
+    #[default]
+    Fine,
+    Rebalancing,
+    /// A broker is down or a partition is under-replicated, but every partition has a running leader.
+    Degraded,
+    /// A partition has no running leader.
+    Offline,
+}
+
+impl Health {
+    pub fn of(scene: &Scene) -> Self {
+        let is_up = |broker: i32| scene.broker_process(broker) == Process::Running;
+        if scene.partitions.values().any(|partition| !partition.leader.is_some_and(is_up)) {
+            Self::Offline
+        } else if !scene.brokers.keys().all(|id| is_up(*id))
+            || scene.partitions.keys().any(|tp| scene.health(tp) != scene::Health::Whole)
+        {
+            Self::Degraded
+        } else if scene.groups.values().any(|group| group.state.rebalances()) {
+            Self::Rebalancing
+        } else {
+            Self::Fine
+        }
+    }
+}
+
+/// Appends lines to a log, and drops its oldest ones.
+pub fn keep_recent(log: &mut Vec<Line>, lines: impl IntoIterator<Item = Line>) {
+    log.extend(lines);
+    log.drain(..log.len().saturating_sub(MAX_LINES));
+}
+
+/// An encoded [`Update`].
+#[derive(Clone, Debug)]
+pub struct Entry {
+    pub at: SimTime,
+    pub health: Health,
+    is_keyframe: bool,
+    pub bytes: Arc<[u8]>,
+}
+
+/// The most recent updates, numbered from 0. The oldest one is always a keyframe.
+#[derive(Clone, Debug, Default)]
+pub struct Reel {
+    entries: VecDeque<Entry>,
+    first: u64,
+    bytes: usize,
+}
+
+impl Reel {
+    /// Adds an encoded update, and drops old ones to stay within the limits. Ignores anything else.
+    pub fn push(&mut self, bytes: Arc<[u8]>) {
+        let Some((at, health, is_keyframe)) = decode::<Head>(&bytes) else { return };
+        self.bytes += bytes.len();
+        self.entries.push_back(Entry { at, health, is_keyframe, bytes });
+        while self.bytes > MAX_BYTES || self.entries.len() > MAX_UPDATES {
+            let Some(next) = self.entries.iter().skip(1).position(|entry| entry.is_keyframe) else { return };
+            self.bytes -= self.entries.drain(..=next).map(|entry| entry.bytes.len()).sum::<usize>();
+            self.first += next as u64 + 1;
+        }
+    }
+
+    /// Returns the number of the oldest update.
+    pub fn first(&self) -> u64 {
+        self.first
+    }
+
+    pub fn get(&self, number: u64) -> Option<&Entry> {
+        self.entries.get(usize::try_from(number.checked_sub(self.first)?).ok()?)
+    }
+}
+
+/// The cluster at one moment.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Shown {
+    pub scene: Scene,
+    /// The event log's recent lines, oldest first.
+    pub log: Vec<Line>,
+    /// The time in microseconds.
+    pub now: f64,
+}
+
+impl Shown {
+    fn apply(&mut self, update: Update) {
+        if update.keyframe.is_some() {
+            (self.scene, self.log) = Default::default();
+        }
+        update.delta.apply(&mut self.scene);
+        keep_recent(&mut self.log, update.log);
+        self.now = self.now.max(update.at.0 as f64);
+    }
+}
+
+/// A moment in the recording.
+#[derive(Clone, Debug)]
+struct Past {
+    shown: Shown,
+    /// The number of the next update to apply.
+    next: u64,
+    is_playing: bool,
+}
+
+/// Follows a gateway, and can look at its past while it keeps running.
+#[derive(Clone, Debug, Default)]
+pub struct LivePlayer {
+    pub addresses: Addresses,
+    /// The terminal's lines, oldest first.
+    pub printed: Vec<Line>,
+    reel: Reel,
+    present: Shown,
+    past: Option<Past>,
+}
+
+impl LivePlayer {
+    /// Takes in an encoded update. Returns `false` if it can't be read.
+    pub fn hear(&mut self, bytes: Arc<[u8]>) -> bool {
+        let Some(mut update) = decode::<Update>(&bytes) else { return false };
+        update.keyframe.iter().for_each(|addresses| self.addresses = addresses.clone());
+        keep_recent(&mut self.printed, std::mem::take(&mut update.printed));
+        self.present.apply(update);
+        self.reel.push(bytes);
+        true
+    }
+
+    /// Returns the moment on screen.
+    pub fn shown(&self) -> &Shown {
+        self.past.as_ref().map_or(&self.present, |past| &past.shown)
+    }
+
+    /// Returns the most recent moment.
+    pub fn present(&self) -> &Shown {
+        &self.present
+    }
+
+    /// Returns whether the present is on screen.
+    pub fn is_live(&self) -> bool {
+        self.past.is_none()
+    }
+
+    pub fn is_replaying(&self) -> bool {
+        self.past.as_ref().is_some_and(|past| past.is_playing)
+    }
+
+    /// Returns the times of the oldest and the newest update.
+    pub fn span(&self) -> (SimTime, SimTime) {
+        let at = |entry: Option<&Entry>| entry.map_or(SimTime::ZERO, |entry| entry.at);
+        (at(self.reel.entries.front()), at(self.reel.entries.back()))
+    }
+
+    /// Returns the cluster's health at the start of the recording, and each change since.
+    pub fn changes(&self) -> Vec<(SimTime, Health)> {
+        let mut changes: Vec<(SimTime, Health)> = Vec::new();
+        for entry in &self.reel.entries {
+            if changes.last().is_none_or(|(_, health)| *health != entry.health) {
+                changes.push((entry.at, entry.health));
+            }
+        }
+        changes
+    }
+
+    /// Advances the clocks by `ms` of real time.
+    pub fn tick(&mut self, ms: f64) {
+        let end = self.span().1.0 as f64;
+        self.present.now = (self.present.now + ms * 1e3).min(end + MAX_LEAD);
+        let Some(past) = self.past.as_mut().filter(|past| past.is_playing) else { return };
+        match self.reel.get(past.next) {
+            // Don't crawl through time that a command skipped.
+            Some(next) => {
+                let now = (past.shown.now + ms * 1e3 * SLOW_MOTION).max(next.at.0 as f64 - MAX_LEAD);
+                past.play(&self.reel, now);
+            }
+            None => self.past = None,
+        }
+    }
+
+    /// Shows the cluster as it was at a time. At or after the newest update, it shows the present.
+    pub fn seek(&mut self, at: SimTime) {
+        let (start, end) = self.span();
+        let keyframe = self.reel.entries.iter().rposition(|entry| entry.is_keyframe && entry.at <= at.max(start));
+        self.past = keyframe.filter(|_| at < end).map(|index| {
+            let mut past = Past { shown: Shown::default(), next: self.reel.first + index as u64, is_playing: false };
+            past.play(&self.reel, at.max(start).0 as f64);
+            past
+        });
+    }
+
+    /// Shows the present.
+    pub fn go_live(&mut self) {
+        self.past = None;
+    }
+
+    /// Starts or pauses a replay in slow motion. From the present, it starts just before the most recent trouble.
+    pub fn toggle_replay(&mut self) {
+        if self.past.is_none() {
+            let changes = self.changes();
+            let trouble = changes.windows(2).rfind(|pair| pair[0].1 == Health::Fine).map(|pair| pair[1].0);
+            let (from, before) = trouble.map_or((self.span().1, REPLAY), |at| (at, RUN_UP));
+            self.seek(SimTime(from.0.saturating_sub(before.0)));
+        }
+        self.past.iter_mut().for_each(|past| past.is_playing = !past.is_playing);
+    }
+}
+
+impl Past {
+    fn play(&mut self, reel: &Reel, now: f64) {
+        while let Some(entry) = reel.get(self.next).filter(|entry| entry.at.0 as f64 <= now) {
+            decode(&entry.bytes).into_iter().for_each(|update| self.shown.apply(update));
+            self.next += 1;
+        }
+        self.shown.now = now;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::Rng;
+    use crate::link::encode;
+    use crate::scene::fixture::random_scene;
+
+    fn at(tenths: usize) -> SimTime {
+        SimTime(tenths as u64 * 100_000)
+    }
+
+    /// Plays one random scene per tenth of a second, with trouble from 2 s to 3 s.
+    fn recorded(count: usize) -> (LivePlayer, Vec<Scene>) {
+        let mut rng = Rng::stream(3, "live");
+        let scenes: Vec<Scene> = (0..count).map(|_| random_scene(&mut rng)).collect();
+        let mut player = LivePlayer::default();
+        for (n, scene) in scenes.iter().enumerate() {
+            let keyframe = (n % 7 == 0).then(Addresses::default);
+            let before = if keyframe.is_some() { &Scene::default() } else { &scenes[n - 1] };
+            let health = if (20..30).contains(&n) { Health::Offline } else { Health::Fine };
+            let update =
+                Update { at: at(n), health, keyframe, delta: Delta::between(before, scene), ..Update::default() };
+            assert!(player.hear(encode(&update).into()));
+        }
+        (player, scenes)
+    }
+
+    #[test]
+    fn seeking_shows_the_scene_of_that_time() {
+        let (mut player, scenes) = recorded(50);
+        for n in [48, 0, 7, 13, 14, 6] {
+            player.seek(at(n) + SimDuration(5));
+            assert_eq!((&player.shown().scene, player.is_live()), (&scenes[n], false), "{n}");
+            assert_eq!(player.present().scene, scenes[49]);
+        }
+        player.seek(at(49));
+        assert!(player.is_live());
+    }
+
+    #[test]
+    fn a_replay_starts_before_the_trouble_and_ends_in_the_present() {
+        let (mut player, scenes) = recorded(50);
+        assert_eq!(player.changes(), [(at(0), Health::Fine), (at(20), Health::Offline), (at(30), Health::Fine)]);
+        player.toggle_replay();
+        assert_eq!(player.shown().scene, scenes[10]);
+        player.tick(2_000.0);
+        assert_eq!(player.shown().scene, scenes[15]);
+        (0..20).for_each(|_| player.tick(1_000.0));
+        assert!(player.is_live());
+    }
+
+    #[test]
+    fn a_reel_stays_within_its_limits_and_starts_with_a_keyframe() {
+        for (size, count) in [(0, 3 * MAX_UPDATES), (1 << 20, 100)] {
+            let mut reel = Reel::default();
+            for n in 0..count {
+                let mut bytes = encode(&(at(n), Health::Fine, n % 10 == 0));
+                bytes.resize(bytes.len() + size, 0);
+                reel.push(bytes.into());
+                assert!(reel.entries.len() <= MAX_UPDATES && reel.bytes <= MAX_BYTES && reel.entries[0].is_keyframe);
+            }
+            assert!(reel.first() > 0 && reel.get(reel.first() - 1).is_none());
+            assert_eq!(reel.get(count as u64 - 1).map(|entry| entry.at), Some(at(count - 1)));
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! Puts real clients on the stage, each as a host of its own.
+
+use super::Observer;
+use super::traffic::{Client, PRODUCER, Part, STANDALONE};
+use crate::base::{HostId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
+use crate::sim::{TraceEvent, TraceKind, World};
+use crate::wire::api_key_name;
+use std::sync::Arc;
+use terrarium_model::scene::{
+    ClientKnowledge, ConsumerView, Delta, Handled, HostView, Outgoing, Process, ProducerView, RealClient, Role, is_real,
+};
+
+/// How long a producer or a standalone consumer stays on the stage without a connection. It may be waiting to retry.
+const LINGER: SimDuration = SimDuration::from_secs(20);
+
+/// The expected heartbeat interval of a member without connections. It's the default in Java, librdkafka, and KafkaJS.
+const HEARTBEAT: SimDuration = SimDuration::from_secs(3);
+
+/// The longest name, in characters.
+const LONGEST: usize = 19;
+
+/// One real client on the stage.
+struct Card<'a> {
+    host: u32,
+    name: Arc<str>,
+    client: &'a Client,
+    /// `None` if it neither produces nor consumes.
+    part: Option<(u32, &'a Part)>,
+    brokers: Vec<i32>,
+}
+
+impl Observer {
+    /// Updates the real clients. Returns whether any came or went.
+    pub(super) fn real_clients(&mut self, world: &World, delta: &mut Delta) -> bool {
+        if self.annals.traffic.clients.is_empty() && self.scene.real.is_empty() {
+            return false;
+        }
+        let clients = self.annals.traffic.clients.clone();
+        let (mut cards, mut names) = (Vec::new(), SortedSet::new());
+        names.extend(self.scene.hosts.iter().filter(|(host, _)| !is_real(**host)).map(|(_, view)| view.name.clone()));
+        clients.iter().for_each(|(key, client)| self.cards(world, *key, client, &mut names, &mut cards));
+        let is_current = |host: u32, name: &Arc<str>| cards.iter().any(|card| card.host == host && card.name == *name);
+        let old = self.scene.real.keys().map(|host| (*host, self.scene.host_name(*host)));
+        let gone: Vec<(u32, Arc<str>)> = old.filter(|(host, name)| !is_current(*host, name)).collect();
+        let has_changed = !gone.is_empty() || cards.len() != self.scene.real.len();
+        for (host, name) in &gone {
+            delta.hosts.remove(&mut self.scene.hosts, host);
+            delta.real.remove(&mut self.scene.real, host);
+            delta.clients.remove(&mut self.scene.clients, host);
+            delta.producers.remove(&mut self.scene.producers, name);
+            delta.consumers.remove(&mut self.scene.consumers, name);
+        }
+        cards.into_iter().for_each(|card| self.put_card(world.now(), card, delta));
+        if has_changed {
+            self.links(world, delta);
+        }
+        has_changed
+    }
+
+    /// Adds the cards of one client. `names` has the names that are taken.
+    fn cards<'a>(
+        &self,
+        world: &World,
+        key: u32,
+        client: &'a Client,
+        names: &mut SortedSet<Arc<str>>,
+        cards: &mut Vec<Card<'a>>,
+    ) {
+        let connections = || self.annals.traffic.connections.values().filter(|it| it.client == key);
+        let is_around = connections().next().is_some() || world.now() < client.seen + LINGER;
+        // A member that has lost its connections stays for as long as its coordinator keeps it.
+        let is_shown = |(slot, part): &(u32, &Part)| match &part.member {
+            Some(_) if connections().any(|it| it.slot == Some(*slot)) => true,
+            Some((group, id)) => world.group(group).map_or(is_around, |it| it.members.iter().any(|it| it.id == *id)),
+            None => is_around,
+        };
+        let mut parts: Vec<_> =
+            client.parts.iter().map(|(slot, part)| (*slot, part)).filter(is_shown).map(Some).collect();
+        if parts.is_empty() && connections().next().is_some() {
+            parts.push(None);
+        }
+        for part in parts {
+            let slot = part.map(|(slot, _)| slot);
+            let own = connections().filter(|it| it.slot.is_none() || it.slot == slot);
+            let brokers: SortedSet<i32> = own.filter_map(|it| self.broker_id(it.broker)).collect();
+            let (name, brokers) = (free_name(&client.id, names), brokers.into_iter().collect());
+            cards.push(Card { host: key + slot.unwrap_or(PRODUCER), name, client, part, brokers });
+        }
+    }
+
+    fn put_card(&mut self, now: SimTime, Card { host, name, client, part, brokers }: Card<'_>, delta: &mut Delta) {
+        let nothing = Part::default();
+        let (slot, part) = part.map_or((None, &nothing), |(slot, part)| (Some(slot), part));
+        let mut knowledge = ClientKnowledge { leaders: self.wires(part), ..ClientKnowledge::default() };
+        let role = match slot {
+            None => Role::Tool,
+            Some(PRODUCER) => {
+                knowledge.outbox = part.recent.iter().filter_map(|record| self.outgoing(record)).collect();
+                let topic = part.recent.back().map(|it| &it.partition).or(part.flows.keys().next());
+                let (topic, acks, acked) =
+                    (topic.map(|tp| tp.topic.clone()).unwrap_or_default(), part.acks, part.total);
+                let view =
+                    ProducerView { host, topic, acks, pending: 0, acked, failed: 0, oldest: None, transaction: None };
+                delta.producers.put(&mut self.scene.producers, name.clone(), view);
+                Role::Producer
+            }
+            Some(slot) => {
+                knowledge.polled = part.recent.iter().cloned().collect();
+                delta.consumers.put(
+                    &mut self.scene.consumers,
+                    name.clone(),
+                    consumer(host, slot, part, !brokers.is_empty()),
+                );
+                Role::Consumer
+            }
+        };
+        let (process, since, dirs) = (Process::Running, SimTime::ZERO, Vec::new());
+        let view = HostView { name, role, process, since, skew_ms: 0, slow_disk: 1, slow_cpu: 1, dirs, program: None };
+        let request = |(api, (version, count)): (&i16, &(i16, u64))| {
+            (format!("{} v{version}", api_key_name(*api).unwrap_or_default()).into(), *count)
+        };
+        let real = RealClient {
+            client_id: client.id.clone(),
+            library: client.library.clone(),
+            brokers,
+            recent: part.recent_records(now),
+            is_idempotent: part.is_idempotent,
+            error: part.error.max(client.error).map(|(at, error)| (error.name().into(), at)),
+            requests: client.requests.iter().map(request).collect(),
+        };
+        delta.hosts.put(&mut self.scene.hosts, host, view);
+        delta.clients.put(&mut self.scene.clients, host, knowledge);
+        delta.real.put(&mut self.scene.real, host, real);
+    }
+
+    /// Returns the broker that last served each of a part's partitions. Brokers can't see a client's metadata cache.
+    fn wires(&self, part: &Part) -> Vec<(Arc<str>, Arc<[i32]>)> {
+        let mut topics: SortedMap<Arc<str>, Vec<i32>> = SortedMap::new();
+        for (tp, flow) in part.flows.iter().filter(|(tp, _)| self.scene.partitions.contains_key(*tp)) {
+            let leaders = topics.entry(tp.topic.clone()).or_default();
+            leaders.resize(tp.partition as usize, -1);
+            leaders.push(self.broker_id(flow.broker).unwrap_or(-1));
+        }
+        topics.into_iter().map(|(topic, leaders)| (topic, leaders.into())).collect()
+    }
+
+    /// Returns an acknowledged record, as long as it's still in its log's tail.
+    fn outgoing(&self, record: &Handled) -> Option<Outgoing> {
+        let tail = &self.scene.foremost_replica(&record.partition)?.tail;
+        let cell = tail.iter().rfind(|cell| cell.offset == record.offset)?;
+        Some(Outgoing { key: cell.key.clone(), acked: Some(record.at) })
+    }
+
+    /// Returns a message event with the real client that it belongs to, in place of the host that they all share.
+    pub(super) fn attributed(&self, event: &TraceEvent) -> Option<TraceEvent> {
+        let (TraceKind::Sent { packet, message }, traffic) = (&event.kind, &self.annals.traffic) else { return None };
+        let connection = traffic.connections.get(&packet.conn)?;
+        let own = connection.slot.map(|slot| connection.client + slot).filter(|it| self.scene.real.contains_key(it));
+        let id = &traffic.clients.get(&connection.client)?.id;
+        let host = own.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
+        let mut packet = packet.clone();
+        *(if packet.response { &mut packet.to } else { &mut packet.from }) = HostId(host);
+        let (host, kind) = (Some(packet.from), TraceKind::Sent { packet, message: message.clone() });
+        Some(TraceEvent { id: event.id, at: event.at, cause: event.cause, host, kind })
+    }
+}
+
+fn consumer(host: u32, slot: u32, part: &Part, is_connected: bool) -> ConsumerView {
+    let fetched = || -> Vec<TopicPartition> { part.flows.keys().cloned().collect() };
+    ConsumerView {
+        host,
+        delivered: part.total,
+        read_committed: part.read_committed,
+        positions: part.flows.iter().map(|(tp, flow)| (tp.clone(), flow.offsets.1)).collect(),
+        begun: part.flows.values().map(|flow| flow.offsets.0).collect(),
+        group: part.member.as_ref().map(|(group, _)| group.clone()),
+        member: part.member.as_ref().map(|(_, id)| id.clone()),
+        generation: part.generation,
+        rebalances: part.is_joining,
+        is_closing: false,
+        assigned: if slot == STANDALONE { fetched() } else { part.assigned.clone() },
+        heartbeat: if is_connected { part.heartbeat.max(HEARTBEAT) } else { HEARTBEAT },
+        overworked: None,
+    }
+}
+
+/// Returns a name for a `client.id`: shortened in the middle if it's long, and numbered if it's taken.
+fn free_name(id: &str, taken: &mut SortedSet<Arc<str>>) -> Arc<str> {
+    let letters: Vec<char> = id.chars().collect();
+    let short = match letters.len() {
+        0 => "(no client.id)".into(),
+        ..=LONGEST => id.to_owned(),
+        n => letters[..LONGEST / 2].iter().chain(&['…']).chain(&letters[n - LONGEST / 2..]).collect(),
+    };
+    let mut name: Arc<str> = short.as_str().into();
+    for n in 2.. {
+        if taken.insert(name.clone()) {
+            break;
+        }
+        name = format!("{short} #{n}").into();
+    }
+    name
+}

@@ -1,0 +1,75 @@
+//! Observes a simulation at intervals rather than after every step, for the gateway's live view.
+
+use super::{Observer, Touched, touch};
+use crate::machine::Fact;
+use crate::sim::{TraceEvent, TraceKind, World};
+use terrarium_model::scene::{Delta, Scene};
+use terrarium_model::timeline::{Line, Weight};
+
+/// Beyond this many events per sample, facts about individual batches only mark their partitions as changed. The scene's
+/// numbers stay right, but records no longer slide into place.
+const DETAIL: usize = 300;
+
+/// An observer that does little work per event, and whose memory doesn't grow with the length of the run.
+pub struct Sampler {
+    observer: Observer,
+    events: Vec<TraceEvent>,
+    touched: Touched,
+}
+
+impl Default for Sampler {
+    fn default() -> Self {
+        let mut observer = Observer::default();
+        observer.annals.is_sampled = true;
+        Self { observer, events: Vec::new(), touched: Touched::default() }
+    }
+}
+
+impl Sampler {
+    /// Takes in events. It must receive all of them, from the start of the trace.
+    pub fn hear(&mut self, events: &[TraceEvent]) {
+        for event in events {
+            self.observer.annals.hear_traffic(event);
+            match &event.kind {
+                TraceKind::Fact(fact) if self.events.len() >= DETAIL && is_per_batch(fact) => {
+                    touch(fact, &mut self.touched)
+                }
+                TraceKind::Fact(_) | TraceKind::Started { .. } | TraceKind::Exited | TraceKind::Commanded { .. } => {
+                    self.events.push(event.clone());
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// Brings the scene up to date. Returns the changes, and the notable lines for the event log.
+    pub fn sample(&mut self, world: &World) -> (Delta, Vec<Line>) {
+        // Without the messages, there's no telling which servers did something.
+        let mut touched =
+            Touched { groups: true, zookeeper: world.spec().has_zookeeper(), ..std::mem::take(&mut self.touched) };
+        touched.hosts.extend(world.servers().map(|(host, _)| host).chain(world.application_hosts()));
+        let mut frame = self.observer.frame_touching(world, &std::mem::take(&mut self.events), touched);
+        frame.lines.retain(|line| line.weight > Weight::Routine);
+        (frame.delta, frame.lines)
+    }
+
+    /// Returns the scene as of the last sample.
+    pub fn scene(&self) -> &Scene {
+        self.observer.scene()
+    }
+}
+
+fn is_per_batch(fact: &Fact) -> bool {
+    matches!(
+        fact,
+        Fact::Appended { .. }
+            | Fact::Replicated { .. }
+            | Fact::HighWatermark { .. }
+            | Fact::Rewritten { .. }
+            | Fact::Acknowledged { .. }
+            | Fact::Polled { .. }
+            | Fact::Processed { .. }
+            | Fact::OffsetsCommitted { .. }
+            | Fact::CommitAcknowledged { .. }
+    )
+}

@@ -1,0 +1,402 @@
+//! Works out who the real clients are from their requests and responses. In the simulation, they are all one host.
+//!
+//! Connections with the same `client.id` belong to one [`Client`]. Libraries have default IDs, so one client can play
+//! several [`Part`]s: a producer, a consumer without a group, and any number of group members.
+
+use crate::base::{ConnId, HostId, OrdMap, SimDuration, SimTime, SortedMap, TopicPartition};
+use crate::machine::Fact;
+use crate::sim::{Packet, TraceEvent, TraceKind};
+use crate::wire::consumer_protocol::{Assignment, Subscription};
+use crate::wire::messages::{FetchResponse, ProduceRequest};
+use crate::wire::{ErrorCode, Message, Request, RequestKind, ResponseKind, records};
+use std::collections::VecDeque;
+use std::sync::Arc;
+use terrarium_model::scene::{FIRST_REAL_HOST, Handled, OUTSIDE, RATE_SECONDS};
+use uuid::Uuid;
+
+/// The slots of a client's parts. Members take the first free slot from `FIRST_MEMBER` on.
+pub(super) const PRODUCER: u32 = 0;
+pub(super) const STANDALONE: u32 = 1;
+const FIRST_MEMBER: u32 = 2;
+const SLOTS: u32 = 1_024;
+
+/// Beyond this many clients, a new one replaces the one that has been disconnected the longest.
+const MAX_CLIENTS: usize = 256;
+
+/// How many of its last records a part keeps.
+const RECENT: usize = 3;
+
+/// Cheap to clone, and bounded by the open connections and [`MAX_CLIENTS`].
+#[derive(Clone, Debug, Default)]
+pub(super) struct Traffic {
+    pub(super) outside: Option<HostId>,
+    pub(super) connections: OrdMap<ConnId, Connection>,
+    /// By the host ID of their first slot.
+    pub(super) clients: OrdMap<u32, Arc<Client>>,
+    topics: OrdMap<Uuid, Arc<str>>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Connection {
+    pub(super) client: u32,
+    pub(super) broker: HostId,
+    /// The part that last used it.
+    pub(super) slot: Option<u32>,
+    /// The group of its last JoinGroup or ConsumerGroupHeartbeat request.
+    group: Option<Arc<str>>,
+    /// The record counts in the Produce request that is waiting for its response.
+    produced: Vec<(TopicPartition, i64)>,
+    read_committed: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Client {
+    pub(super) id: Arc<str>,
+    pub(super) library: String,
+    /// When it last sent a request or lost a connection.
+    pub(super) seen: SimTime,
+    /// The last version and the number of requests, by API.
+    pub(super) requests: SortedMap<i16, (i16, u64)>,
+    /// The last error on a connection that no part has used.
+    pub(super) error: Option<(SimTime, ErrorCode)>,
+    pub(super) parts: SortedMap<u32, Part>,
+    has_joined: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Part {
+    /// Its group and member ID.
+    pub(super) member: Option<(Arc<str>, Arc<str>)>,
+    /// The partitions that a member was last given, or last said that it owns.
+    pub(super) assigned: Vec<TopicPartition>,
+    pub(super) generation: i32,
+    pub(super) is_joining: bool,
+    /// The longest normal gap between a member's heartbeats.
+    pub(super) heartbeat: SimDuration,
+    pub(super) flows: SortedMap<TopicPartition, Flow>,
+    /// The last records that it wrote or fetched, oldest first.
+    pub(super) recent: VecDeque<Handled>,
+    pub(super) total: u64,
+    /// The records in each of the last few seconds that had any.
+    seconds: VecDeque<(u64, u64)>,
+    pub(super) acks: i16,
+    pub(super) is_idempotent: bool,
+    pub(super) read_committed: bool,
+    pub(super) error: Option<(SimTime, ErrorCode)>,
+}
+
+/// A part's traffic to or from one partition.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Flow {
+    /// The broker that last served it.
+    pub(super) broker: HostId,
+    /// The first offset, and the offset after the last.
+    pub(super) offsets: (i64, i64),
+}
+
+impl Part {
+    /// Returns the number of records in the last [`RATE_SECONDS`] whole seconds.
+    pub(super) fn recent_records(&self, now: SimTime) -> u64 {
+        let second = now.0 / 1_000_000;
+        let window = second.saturating_sub(RATE_SECONDS)..second;
+        self.seconds.iter().filter(|(at, _)| window.contains(at)).map(|(_, count)| count).sum()
+    }
+
+    /// Notes that a broker served a partition, with `count` records that end before the offset `end`.
+    fn served(&mut self, tp: TopicPartition, broker: HostId, (count, end): (i64, i64), at: SimTime) {
+        let flow = self.flows.entry(tp.clone()).or_insert(Flow { broker, offsets: (end - count, end) });
+        flow.broker = broker;
+        if count <= 0 {
+            return;
+        }
+        flow.offsets.1 = end;
+        self.total += count as u64;
+        let second = at.0 / 1_000_000;
+        match self.seconds.back_mut() {
+            Some((last, sum)) if *last == second => *sum += count as u64,
+            _ => self.seconds.push_back((second, count as u64)),
+        }
+        self.seconds.pop_front_if(|(oldest, _)| *oldest + RATE_SECONDS < second);
+        let offsets = (end - count.min(RECENT as i64)).max(0)..end;
+        self.recent.extend(offsets.map(|offset| Handled { partition: tp.clone(), offset, at, restarts: 0 }));
+        self.recent.drain(..self.recent.len().saturating_sub(RECENT));
+    }
+
+    fn assign(&mut self, mut partitions: Vec<TopicPartition>) {
+        crate::base::Sort::order(&mut partitions[..]);
+        self.flows.retain(|tp, _| partitions.binary_search(tp).is_ok());
+        self.assigned = partitions;
+    }
+}
+
+impl Client {
+    fn slot_of(&self, group: &str, member: &str) -> Option<u32> {
+        let is_it = |part: &Part| part.member.as_ref().is_some_and(|it| (&*it.0, &*it.1) == (group, member));
+        self.parts.iter().find(|(_, part)| is_it(part)).map(|(slot, _)| *slot)
+    }
+
+    /// Returns a member's slot, and gives it one if it's new.
+    fn join(&mut self, group: &str, member: &str) -> Option<u32> {
+        self.has_joined = true;
+        if member.is_empty() {
+            return None;
+        }
+        self.slot_of(group, member).or_else(|| {
+            let slot = (FIRST_MEMBER..SLOTS).find(|slot| !self.parts.contains_key(slot))?;
+            let part = Part { member: Some((group.into(), member.into())), is_joining: true, ..Part::default() };
+            self.parts.insert(slot, part);
+            Some(slot)
+        })
+    }
+}
+
+impl Traffic {
+    /// Takes in an event. If it's a real client's Produce request, returns it.
+    pub(super) fn hear(&mut self, event: &TraceEvent) -> Option<ProduceRequest> {
+        match &event.kind {
+            TraceKind::Started { name } if name == OUTSIDE => self.outside = event.host,
+            TraceKind::Fact(Fact::TopicCreated { topic, id }) => drop(self.topics.insert(*id, topic.clone())),
+            TraceKind::Fact(Fact::TopicDeleted { topic }) => {
+                self.topics.retain(|_, name| name != topic);
+                for (_, client) in self.clients.iter_mut() {
+                    let parts = Arc::make_mut(client).parts.values_mut();
+                    parts.for_each(|part| part.flows.retain(|tp, _| tp.topic != *topic));
+                }
+            }
+            _ if self.outside.is_none() => {}
+            TraceKind::Sent { packet, message: Message::Frame(frame) } if event.host == self.outside => {
+                return self.request(packet, Request::decode(frame).ok()?, event.at);
+            }
+            TraceKind::Sent { packet, message: Message::Response(response) } if Some(packet.to) == self.outside => {
+                self.response(packet.conn, &response.body, event.at);
+            }
+            TraceKind::Disconnected { conn } if event.host == self.outside => {
+                let connection = self.connections.remove(conn)?;
+                Arc::make_mut(self.clients.get_mut(&connection.client)?).seen = event.at;
+            }
+            TraceKind::Fact(
+                Fact::MemberRemoved { group, member, .. }
+                | Fact::MemberFenced { group, member, .. }
+                | Fact::MemberReplaced { group, old: member, .. },
+            ) => {
+                let found = self.clients.iter().find_map(|(id, client)| Some((*id, client.slot_of(group, member)?)));
+                found.into_iter().for_each(|(client, slot)| self.remove_member(client, slot));
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn remove_member(&mut self, client: u32, slot: u32) {
+        self.clients.get_mut(&client).map(|client| Arc::make_mut(client).parts.remove(&slot));
+        for (_, connection) in self.connections.iter_mut().filter(|(_, it)| it.client == client) {
+            connection.slot.take_if(|own| *own == slot);
+        }
+    }
+
+    /// Returns the key of the client with this `client.id`, and adds the client if it's new.
+    fn client_named(&mut self, id: &str) -> u32 {
+        if let Some((key, _)) = self.clients.iter().find(|(_, client)| &*client.id == id) {
+            return *key;
+        }
+        let is_idle = |key: &u32| self.connections.values().all(|connection| connection.client != *key);
+        let replaced = (self.clients.len() >= MAX_CLIENTS).then(|| self.clients.iter().filter(|(key, _)| is_idle(key)));
+        let replaced = replaced.and_then(|idle| idle.min_by_key(|(_, client)| client.seen)).map(|(key, _)| *key);
+        let key = replaced.unwrap_or(FIRST_REAL_HOST + self.clients.len() as u32 * SLOTS);
+        self.clients.insert(key, Arc::new(Client { id: id.into(), ..Client::default() }));
+        key
+    }
+
+    fn request(&mut self, packet: &Packet, request: Request, at: SimTime) -> Option<ProduceRequest> {
+        if !self.connections.contains_key(&packet.conn) {
+            let (client, broker) = (self.client_named(&request.client_id), packet.to);
+            let new =
+                Connection { client, broker, slot: None, group: None, produced: Vec::new(), read_committed: false };
+            self.connections.insert(packet.conn, new);
+        }
+        let connection = self.connections.get_mut(&packet.conn)?;
+        let client = Arc::make_mut(self.clients.get_mut(&connection.client)?);
+        client.seen = at;
+        let counted = client.requests.entry(packet.api).or_default();
+        *counted = (packet.version, counted.1 + 1);
+        match request.body {
+            RequestKind::ApiVersions(body) if !body.client_software_name.is_empty() => {
+                client.library = format!("{} {}", &*body.client_software_name, &*body.client_software_version);
+            }
+            RequestKind::Produce(body) => {
+                let part = client.parts.entry(PRODUCER).or_default();
+                (connection.slot, part.acks) = (Some(PRODUCER), body.acks);
+                connection.produced.clear();
+                for topic in &body.topic_data {
+                    let Some(name) = topic_name(&self.topics, &topic.name, topic.topic_id) else { continue };
+                    for it in &topic.partition_data {
+                        let Some(Ok(header)) = it.records.as_deref().map(records::header) else { continue };
+                        part.is_idempotent = header.producer_id >= 0;
+                        connection
+                            .produced
+                            .push((TopicPartition::new(name.clone(), it.index), header.record_count.into()));
+                    }
+                }
+                if body.acks == 0 {
+                    // No response will say where the records went.
+                    connection.produced.drain(..).for_each(|(tp, count)| part.served(tp, packet.to, (count, 0), at));
+                }
+                return Some(body);
+            }
+            RequestKind::Fetch(body) => connection.read_committed = body.isolation_level == 1,
+            RequestKind::JoinGroup(body) => {
+                connection.group = Some(body.group_id.as_str().into());
+                connection.slot = client.join(&body.group_id, &body.member_id);
+                // An eager member has revoked everything by now, and a cooperative one lists what it kept.
+                let subscription = body.protocols.first().and_then(|it| Subscription::decode(&it.metadata).ok());
+                let part = client.parts.get_mut(&connection.slot?)?;
+                part.is_joining = true;
+                // Brokers aren't told `heartbeat.interval.ms`. Kafka recommends at most a third of the session timeout.
+                part.heartbeat = SimDuration::from_millis(body.session_timeout_ms.max(0) as u64 / 3);
+                part.assign(subscription.map(|it| it.owned_partitions).unwrap_or_default());
+            }
+            RequestKind::Heartbeat(body) => connection.slot = client.slot_of(&body.group_id, &body.member_id),
+            RequestKind::ConsumerGroupHeartbeat(body) if body.member_epoch >= 0 => {
+                connection.group = Some(body.group_id.as_str().into());
+                connection.slot = client.join(&body.group_id, &body.member_id);
+                let part = client.parts.get_mut(&connection.slot?)?;
+                let owned = body.topic_partitions.as_ref()?.iter().filter_map(|topic| {
+                    let name = self.topics.get(&topic.topic_id)?;
+                    Some(topic.partitions.iter().map(|partition| TopicPartition::new(name.clone(), *partition)))
+                });
+                part.assign(owned.flatten().collect());
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn response(&mut self, conn: ConnId, body: &ResponseKind, at: SimTime) -> Option<()> {
+        if let ResponseKind::Fetch(body) = body {
+            self.fetched(conn, body, at);
+        }
+        let connection = self.connections.get_mut(&conn)?;
+        let client = Arc::make_mut(self.clients.get_mut(&connection.client)?);
+        let error = first_error(body);
+        match (body, error) {
+            (ResponseKind::Produce(body), _) => {
+                let part = client.parts.get_mut(&PRODUCER)?;
+                for topic in &body.responses {
+                    let name = topic_name(&self.topics, &topic.name, topic.topic_id);
+                    for it in topic.partition_responses.iter().filter(|it| it.error_code == 0) {
+                        let is_it = |tp: &TopicPartition| tp.partition == it.index && Some(&tp.topic) == name.as_ref();
+                        if let Some((tp, count)) = connection.produced.iter().find(|(tp, _)| is_it(tp)) {
+                            part.served(tp.clone(), connection.broker, (*count, it.base_offset + count), at);
+                        }
+                    }
+                }
+            }
+            (ResponseKind::JoinGroup(body), None) if body.error_code == 0 => {
+                connection.slot = client.join(connection.group.as_ref()?, &body.member_id);
+                client.parts.get_mut(&connection.slot?)?.generation = body.generation_id;
+            }
+            (ResponseKind::SyncGroup(body), None) => {
+                let part = client.parts.get_mut(&connection.slot?)?;
+                part.is_joining = false;
+                part.assign(Assignment::decode(&body.assignment).map(|it| it.partitions).unwrap_or_default());
+            }
+            (ResponseKind::ConsumerGroupHeartbeat(body), None) if body.member_epoch > 0 => {
+                connection.slot = client.join(connection.group.as_ref()?, body.member_id.as_ref()?);
+                let part = client.parts.get_mut(&connection.slot?)?;
+                (part.generation, part.is_joining) = (body.member_epoch, false);
+                part.heartbeat = SimDuration::from_millis(body.heartbeat_interval_ms.max(0) as u64);
+            }
+            _ => {}
+        }
+        let (error, slot) = (error?, connection.slot);
+        match slot.and_then(|slot| client.parts.get_mut(&slot)) {
+            Some(part) if part.member.is_some() && error == ErrorCode::UNKNOWN_MEMBER_ID => {
+                client.error = Some((at, error));
+                let client = connection.client;
+                self.remove_member(client, slot?);
+            }
+            Some(part) => part.error = Some((at, error)),
+            None => client.error = Some((at, error)),
+        }
+        Some(())
+    }
+
+    fn fetched(&mut self, conn: ConnId, body: &FetchResponse, at: SimTime) -> Option<()> {
+        let mut served = Vec::new();
+        for topic in &body.responses {
+            let Some(name) = topic_name(&self.topics, &topic.topic, topic.topic_id) else { continue };
+            for it in topic.partitions.iter().filter(|it| it.error_code == 0) {
+                let (mut rest, mut count, mut end) = (it.records.as_deref().unwrap_or_default(), 0, it.high_watermark);
+                // The last batch may be cut off.
+                while let Some(header) = records::header(rest).ok().filter(|header| header.size <= rest.len()) {
+                    if !header.is_control() {
+                        (count, end) = (count + i64::from(header.record_count), header.next_offset());
+                    }
+                    rest = &rest[header.size..];
+                }
+                served.push((TopicPartition::new(name.clone(), it.partition_index), (count, end)));
+            }
+        }
+        let slot = self.reader_of(conn, &served.first()?.0)?;
+        let connection = self.connections.get_mut(&conn)?;
+        let part = Arc::make_mut(self.clients.get_mut(&connection.client)?).parts.entry(slot).or_default();
+        (connection.slot, part.read_committed) = (Some(slot), connection.read_committed);
+        served.into_iter().for_each(|(tp, records)| part.served(tp, connection.broker, records, at));
+        Some(())
+    }
+
+    /// Returns the part that is fetching a partition on a connection. A Fetch request doesn't name its member, so this
+    /// goes by the assignments. Members of different groups can own the same partition, but they don't share connections.
+    fn reader_of(&self, conn: ConnId, tp: &TopicPartition) -> Option<u32> {
+        let own = self.connections.get(&conn)?;
+        let client = self.clients.get(&own.client)?;
+        let owners = || client.parts.iter().filter(|(_, part)| part.assigned.binary_search(tp).is_ok()).map(|it| *it.0);
+        let uses = |slot: &u32| {
+            let others = self.connections.values().filter(|it| (it.client, it.broker) == (own.client, own.broker));
+            others.filter(|it| it.slot == Some(*slot) && it.group.is_none()).count()
+        };
+        let owner = owners().find(|slot| own.slot == Some(*slot)).or_else(|| owners().min_by_key(uses));
+        owner.or((!client.has_joined).then_some(STANDALONE))
+    }
+}
+
+/// Returns a topic's name, if it exists. A message identifies it by name or by ID.
+fn topic_name(topics: &OrdMap<Uuid, Arc<str>>, name: &str, id: Uuid) -> Option<Arc<str>> {
+    if name.is_empty() { topics.get(&id) } else { topics.values().find(|known| &***known == name) }.cloned()
+}
+
+/// Returns the first error in a response that producers and consumers get. MEMBER_ID_REQUIRED is a normal part of joining.
+fn first_error(body: &ResponseKind) -> Option<ErrorCode> {
+    fn first(mut codes: impl Iterator<Item = i16>) -> i16 {
+        codes.find(|code| *code != 0).unwrap_or(0)
+    }
+    let code = match body {
+        ResponseKind::Produce(it) => {
+            first(it.responses.iter().flat_map(|it| &it.partition_responses).map(|it| it.error_code))
+        }
+        ResponseKind::Fetch(it) if it.error_code != 0 => it.error_code,
+        ResponseKind::Fetch(it) => first(it.responses.iter().flat_map(|it| &it.partitions).map(|it| it.error_code)),
+        ResponseKind::ListOffsets(it) => first(it.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code)),
+        ResponseKind::OffsetCommit(it) => first(it.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code)),
+        ResponseKind::TxnOffsetCommit(it) => {
+            first(it.topics.iter().flat_map(|it| &it.partitions).map(|it| it.error_code))
+        }
+        ResponseKind::OffsetFetch(it) => first(it.groups.iter().map(|it| it.error_code).chain([it.error_code])),
+        ResponseKind::FindCoordinator(it) => {
+            first(it.coordinators.iter().map(|it| it.error_code).chain([it.error_code]))
+        }
+        ResponseKind::Metadata(it) => first(it.topics.iter().map(|it| it.error_code)),
+        ResponseKind::CreateTopics(it) => first(it.topics.iter().map(|it| it.error_code)),
+        ResponseKind::JoinGroup(it) => it.error_code,
+        ResponseKind::SyncGroup(it) => it.error_code,
+        ResponseKind::Heartbeat(it) => it.error_code,
+        ResponseKind::ConsumerGroupHeartbeat(it) => it.error_code,
+        ResponseKind::InitProducerId(it) => it.error_code,
+        ResponseKind::AddOffsetsToTxn(it) => it.error_code,
+        ResponseKind::EndTxn(it) => it.error_code,
+        ResponseKind::SaslHandshake(it) => it.error_code,
+        ResponseKind::SaslAuthenticate(it) => it.error_code,
+        _ => 0,
+    };
+    Some(ErrorCode(code)).filter(|error| ![ErrorCode::NONE, ErrorCode::MEMBER_ID_REQUIRED].contains(error))
+}

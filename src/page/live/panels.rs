@@ -1,0 +1,179 @@
+//! The live view's panels, and the bar with its clock and scrubber.
+
+use super::connect::note;
+use super::{Connection, Live, LiveMsg, button, on, toggle};
+use crate::base::SimTime;
+use crate::course::lesson::panel::plain_prose;
+use crate::stage::laws::law;
+use terrarium_model::live::Health;
+use terrarium_model::scene::RealClient;
+use terrarium_model::timeline::{Line, Weight};
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Tab {
+    Clients,
+    Guarantees,
+    Terminal,
+    Log,
+}
+
+const TABS: [(Tab, &str); 4] =
+    [(Tab::Clients, "Clients"), (Tab::Guarantees, "Guarantees"), (Tab::Terminal, "Terminal"), (Tab::Log, "Event log")];
+
+const COLUMNS: [&str; 8] =
+    ["client.id", "Role", "Library", "Connected to", "Rate", "Committed lag", "Last error response", "Details"];
+
+/// The scrubber's resolution, in microseconds.
+const STEP: u64 = 100_000;
+
+impl Live {
+    pub(super) fn bottom(&self, ctx: &Context<Self>) -> Html {
+        let (shown, (start, end)) = (self.player.shown(), self.player.span());
+        let panel = TABS.iter().find(|(tab, _)| Some(*tab) == self.tab).map(|(tab, name)| {
+            let content = match tab {
+                Tab::Clients => self.clients(ctx),
+                Tab::Guarantees => html! { <ul class="laws-list">{ for shown.scene.laws.iter().map(law) }</ul> },
+                Tab::Terminal => self.terminal(ctx),
+                Tab::Log => lines(&shown.log, true),
+            };
+            html! { <section class="live-panel" aria-label={*name} tabindex="0">{ content }</section> }
+        });
+        let percent = |at: u64| (at.clamp(start.0, end.0) - start.0) * 1_000 / (end.0 - start.0).max(1);
+        let place = |at: u64| format!("{}.{}%", percent(at) / 10, percent(at) % 10);
+        let mut stops = String::new();
+        for (at, health) in self.player.changes() {
+            let color = match health {
+                Health::Fine => "accent",
+                Health::Rebalancing => "gold",
+                Health::Degraded => "amber",
+                Health::Offline => "bad",
+            };
+            stops += &format!(" {}, var(--{color}) 0", place(at.0));
+        }
+        let (is_live, now) = (self.player.is_live(), shown.now as u64);
+        let now = if is_live { end.0 } else { now };
+        let oninput = ctx.link().callback(|event: InputEvent| {
+            let input: HtmlInputElement = event.target_unchecked_into();
+            // The end keeps moving, so its last position means the present.
+            if input.value() == input.max() {
+                LiveMsg::GoLive
+            } else {
+                LiveMsg::Seek(SimTime(input.value_as_number() as u64 * STEP))
+            }
+        });
+        let (mode, replay) = match (is_live, self.player.is_replaying()) {
+            (_, true) => ("Slow motion", "Pause"),
+            (false, _) => ("Recording", "Play in slow motion"),
+            _ if self.connection == Connection::Open => ("Real time", "Replay in slow motion"),
+            _ => ("Stopped", "Replay in slow motion"),
+        };
+        let steps = |us: u64| (us / STEP).to_string();
+        html! {
+            <>
+                { for panel }
+                <section class="playbar" aria-label="Playback">
+                    <span class="time"><b>{ clock(now) }</b><small>{ mode }</small></span>
+                    <div class="scrubber">
+                        <i style={format!("background: linear-gradient(90deg, var(--accent){stops})")}></i>
+                        <input type="range" aria-label="Time" aria-valuetext={clock(now)} min={steps(start.0)} max={steps(end.0)} value={steps(now)} {oninput} />
+                        <u style={format!("left: {}", place(now))}></u>
+                    </div>
+                    { button("btn line", replay, on(ctx, LiveMsg::Replay)) }
+                    <div class="live-tabs">{ for TABS.iter().map(|(tab, name)| toggle(name, Some(*tab) == self.tab, on(ctx, LiveMsg::Tab(*tab)))) }</div>
+                </section>
+            </>
+        }
+    }
+
+    fn clients(&self, ctx: &Context<Self>) -> Html {
+        let (scene, now) = (&self.player.shown().scene, self.player.shown().now as u64);
+        if scene.real.is_empty() {
+            return note("No clients are connected.");
+        }
+        let row = |(host, client): (&u32, &RealClient)| {
+            let name = scene.host_name(*host);
+            let brokers: Vec<String> = client.brokers.iter().map(i32::to_string).collect();
+            let has_rate = scene.producers.contains_key(&name) || scene.consumers.contains_key(&name);
+            let cells = [
+                Some(scene.real_role(*host)),
+                Some(client.library.clone()).filter(|it| !it.is_empty()),
+                brokers
+                    .first()
+                    .map(|_| format!("Broker{} {}", if brokers.len() > 1 { "s" } else { "" }, brokers.join(", "))),
+                has_rate.then(|| client.rate()),
+                scene.real_lag(*host).map(|lag| lag.to_string()),
+                Some(client.error.as_ref().map_or("None".into(), |(error, at)| format!("`{error}` {}", ago(now, *at)))),
+            ];
+            let cell = |text: Option<String>| html! { <td title={text.clone().map(|it| it.replace('`', ""))}>{ plain_prose(text.as_deref().unwrap_or("–")) }</td> };
+            let is_expanded = self.expanded == Some(*host);
+            let requests = client.requests.iter().map(|(api, count)| format!("{api} ×{count}"));
+            html! {
+                <>
+                    <tr>
+                        <th scope="row" title={client.client_id.to_string()}>{ &*name }</th>
+                        { for cells.map(cell) }
+                        <td>{ toggle("Requests", is_expanded, on(ctx, LiveMsg::Requests(*host))) }</td>
+                    </tr>
+                    if is_expanded { <tr><td colspan="8" class="requests">{ format!("From {}: ", client.client_id) }{ requests.collect::<Vec<_>>().join(", ") }</td></tr> }
+                </>
+            }
+        };
+        html! {
+            <table class="grid">
+                <thead><tr>{ for COLUMNS.map(|name| html! { <th>{ name }</th> }) }</tr></thead>
+                <tbody>{ for scene.real.iter().map(row) }</tbody>
+            </table>
+        }
+    }
+
+    fn terminal(&self, ctx: &Context<Self>) -> Html {
+        let onkeydown = ctx.link().batch_callback(|event: KeyboardEvent| {
+            let input: HtmlInputElement = event.target_unchecked_into();
+            let line = input.value();
+            if event.ctrl_key() && event.key() == "c" && line.is_empty() {
+                return Some(LiveMsg::Run("interrupt".into()));
+            }
+            (event.key() == "Enter" && !line.trim().is_empty()).then(|| {
+                input.set_value("");
+                LiveMsg::Run(line)
+            })
+        });
+        html! {
+            <div class="live-terminal">
+                <input {onkeydown} disabled={self.connection != Connection::Open} aria-label="Command" spellcheck="false" autocapitalize="off"
+                    placeholder="Type a command, such as kafka-topics.sh --describe or run 10s" />
+                { lines(&self.player.printed, false) }
+            </div>
+        }
+    }
+}
+
+pub(super) fn is_error(line: &Line) -> bool {
+    line.weight == Weight::Alarm
+}
+
+/// Renders a log, newest line first.
+fn lines(all: &[Line], has_times: bool) -> Html {
+    let line = |line: &Line| {
+        let class = ["routine", "notable", "alarm"][line.weight as usize];
+        html! { <li {class}>if has_times { <time>{ clock(line.at.0) }</time> }{ &line.text }</li> }
+    };
+    html! { <ol class="log">{ for all.iter().rev().map(line) }</ol> }
+}
+
+/// Formats microseconds as `04:12` or `1:04:12`.
+fn clock(us: u64) -> String {
+    let seconds = us / 1_000_000;
+    let hours = if seconds < 3_600 { String::new() } else { format!("{}:", seconds / 3_600) };
+    format!("{hours}{:02}:{:02}", seconds / 60 % 60, seconds % 60)
+}
+
+fn ago(now: u64, at: SimTime) -> String {
+    match now.saturating_sub(at.0) / 1_000_000 {
+        seconds @ ..60 => format!("{seconds} s ago"),
+        seconds @ ..3_600 => format!("{} min ago", seconds / 60),
+        seconds => format!("{} h ago", seconds / 3_600),
+    }
+}

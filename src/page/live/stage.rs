@@ -1,0 +1,126 @@
+//! The live view's caption, stage, and action menu.
+
+use super::{Connection, Live, LiveMsg, Settings};
+use crate::base::{SimDuration, SimTime};
+use crate::stage::caption::sentence;
+use crate::stage::screen::{Look, text_size};
+use crate::stage::{self, menu};
+use terrarium_model::caption::{CaptionContext, CaptionWeight, caption};
+use terrarium_model::picture::{Moment, Setup, draw};
+use terrarium_model::scene::{Scene, waits};
+use terrarium_model::stage::{Rect, Selection};
+use terrarium_model::text::capital;
+use terrarium_model::timeline::Chronicle;
+use terrarium_model::tour::Cast;
+use yew::prelude::*;
+
+/// Animations take a fraction of a network hop, but a real hop is too short to see.
+const HOP: SimDuration = SimDuration::from_millis(400);
+
+impl Live {
+    pub(super) fn draw(&self, settings: &Settings) {
+        let (shown, Settings { detail, still, size, .. }) = (self.player.shown(), settings);
+        let look = Look { text: text_size(*size, false, false), zoom: 1.0, detail: *detail, ..Look::default() };
+        let is_moving = self.player.is_replaying() || self.player.is_live() && self.connection == Connection::Open;
+        let picture = |width, height| {
+            let (cast, selected) = (Cast::everyone(), self.selected.clone());
+            let setup = Setup { width, height, detail: *detail, cast, selected, still: *still, blurred: true };
+            draw(Moment { scene: &shown.scene, flights: &[], now: shown.now, hop: HOP }, &setup)
+        };
+        self.canvas.screen.with(|screen| screen.show_picture(&look, is_moving, &picture));
+    }
+
+    /// Returns the caption's headline and detail, and whether it reports trouble.
+    fn caption(&self) -> (String, String, bool) {
+        let (scene, at) = (&self.player.shown().scene, SimTime(self.player.shown().now as u64));
+        let now = caption(&CaptionContext {
+            scene,
+            at,
+            chronicle: &Chronicle::default(),
+            waits: &waits(scene, at),
+            news: &[],
+        });
+        let (headline, detail) = match self.connection {
+            Connection::None => ("No gateway is connected.", "Run the command, and it will open this view."),
+            Connection::Opening => ("Connecting to the gateway…", ""),
+            Connection::Failed => ("*Can’t connect* to the gateway.", "Start it, and open the link that it prints."),
+            Connection::Closed if self.player.is_live() => {
+                ("The gateway has *stopped or disconnected*.", "You can still look through the recording.")
+            }
+            _ if now.weight > CaptionWeight::Calm => return (now.headline, now.detail, true),
+            Connection::Closed => ("You’re looking at *a recording*.", ""),
+            Connection::Open if !self.player.is_live() => {
+                ("You’re looking at *the past*.", "Your clients are still running.")
+            }
+            Connection::Open if !self.has_had_clients => {
+                ("The cluster is running. *Waiting for your first client.*", "")
+            }
+            Connection::Open if scene.real.is_empty() => ("The cluster is running. *No clients are connected.*", ""),
+            Connection::Open => ("Your application is connected. *Click a broker* to crash it.", ""),
+        };
+        (headline.into(), detail.into(), false)
+    }
+
+    pub(super) fn stage(&self, ctx: &Context<Self>, has_cluster: bool) -> Html {
+        let (headline, detail, is_trouble) = self.caption();
+        let onkeydown = ctx.link().batch_callback(|event: KeyboardEvent| {
+            stage::stage_key(&event).map(|direction| direction.map_or(LiveMsg::Menu(true), LiveMsg::Move))
+        });
+        let onclick = ctx.link().callback(|event: MouseEvent| {
+            event.prevent_default();
+            LiveMsg::Click(event.offset_x().into(), event.offset_y().into())
+        });
+        let (shown, selected) = (self.player.shown(), self.selected.as_ref());
+        let options = stage::options(&shown.scene, &self.canvas.screen.rows(), selected, shown.now, false);
+        html! {
+            <div class="live-stage">
+                <section class={if is_trouble { "story tone-warn" } else { "story tone-plain" }} aria-label="Caption" aria-live="polite"><p><b>{ sentence(&headline) }</b>{ " " }<span>{ sentence(&detail) }</span></p></section>
+                if has_cluster {
+                    <section class="glass" aria-label="Stage"><div class="scroll">
+                        <canvas ref={self.canvas.node.clone()} class="has-actions" tabindex="0" role="listbox" aria-label="Cluster"
+                            aria-activedescendant={selected.map(Selection::id)} {onkeydown} oncontextmenu={onclick.clone()} {onclick}>{ options }</canvas>
+                    </div></section>
+                }
+            </div>
+        }
+    }
+
+    pub(super) fn menu(&self, ctx: &Context<Self>) -> Html {
+        let Some(open) = &self.menu else { return Html::default() };
+        let scene = &self.player.shown().scene;
+        let (mut notes, mut entries) = (facts(&open.of, scene, self.player.shown().now), Vec::new());
+        if self.connection == Connection::Open && self.player.is_live() {
+            let run = ctx.link().callback(LiveMsg::Run);
+            // The entries that add simulated consumers belong to the sandbox.
+            let is_offered = |line: &str| !line.starts_with("consumer ");
+            entries.extend(
+                menu::ranked(&open.of, scene).iter().filter(|it| is_offered(&it.line)).map(|it| menu::entry(&run, it)),
+            );
+        } else {
+            notes.push("The recording is read-only.".into());
+        }
+        let at = self.canvas.in_window(Rect::new(open.x, open.y, 0.0, 0.0));
+        let place = menu::Place { at, window: ctx.props().settings.size, scale: 1.0, canvas: self.canvas.node.clone() };
+        menu::popup(open.of.name(scene), &notes, entries, place, ctx.link().callback(|()| LiveMsg::Menu(false)))
+    }
+}
+
+/// Returns the lines that describe a selection in its menu.
+fn facts(of: &Selection, scene: &Scene, now: f64) -> Vec<String> {
+    match of {
+        Selection::Broker(id) => {
+            let users = scene.real.iter().filter(|(_, client)| client.brokers.contains(id));
+            let mut names: Vec<String> = users.map(|(host, _)| scene.host_name(*host).to_string()).collect();
+            if names.len() > 4 {
+                let rest = names.drain(3..).count();
+                names.push(format!("and {rest} more"));
+            }
+            let used = (!names.is_empty()).then(|| format!("Used by {}", names.join(", ")));
+            scene.brokers.get(id).map(|broker| broker.listener.clone()).into_iter().chain(used).collect()
+        }
+        Selection::Client(host) if scene.real.contains_key(host) => {
+            vec![scene.real_role(*host), "This is a real client, so start and stop it where it runs.".into()]
+        }
+        _ => vec![capital(&of.sentence(scene, now))],
+    }
+}

@@ -1,0 +1,136 @@
+//! Tests the live view's link: who may open it, and what it carries.
+
+use super::client::Client;
+use super::program::{Program, folder};
+use kafka_terrarium::base::SimTime;
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+use std::time::Duration;
+use terrarium_model::live::{Health, LivePlayer};
+use terrarium_model::scene::Scene;
+use tungstenite::client::IntoClientRequest as _;
+use tungstenite::{Error, HandshakeError, Message, WebSocket};
+
+struct Link {
+    _program: Program,
+    bootstrap: String,
+    /// The page's `host:port`.
+    address: String,
+    token: String,
+}
+
+impl Link {
+    fn start(name: &str) -> Self {
+        let page = folder(name);
+        std::fs::write(page.join("index.html"), "the page").unwrap();
+        std::fs::write(page.join("one.terra"), super::ORDERS).unwrap();
+        let script = page.join("one.terra");
+        let arguments = [script.to_str().unwrap(), "--live", "--listen", "127.0.0.1:0", "--until-eof", "--quiet"];
+        let mut program = Program::with_environment(&arguments, &[("TERRARIUM_PAGE", page.to_str().unwrap())]);
+        let ready = program.line()["ready"].take();
+        let (address, token) = ready["live"].as_str().unwrap()["http://".len()..].split_once("/?live=").unwrap();
+        let bootstrap = ready["bootstrap"].as_str().unwrap().to_owned();
+        Self { _program: program, bootstrap, address: address.into(), token: token.into() }
+    }
+
+    /// Returns the WebSocket, or the status that the handshake was rejected with.
+    fn open(&self, token: &str, host: &str, origin: Option<&str>) -> Result<WebSocket<TcpStream>, u16> {
+        let mut request = format!("ws://{host}/live?token={token}").into_client_request().unwrap();
+        if let Some(origin) = origin {
+            request.headers_mut().insert("Origin", origin.parse().unwrap());
+        }
+        let stream = TcpStream::connect(&self.address).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        match tungstenite::client(request, stream) {
+            Ok((socket, _)) => Ok(socket),
+            Err(HandshakeError::Failure(Error::Http(response))) => Err(response.status().as_u16()),
+            Err(other) => panic!("{other}"),
+        }
+    }
+
+    fn viewer(&self) -> Viewer {
+        let socket = self.open(&self.token, &self.address, Some(&format!("http://{}", self.address))).unwrap();
+        Viewer { socket, player: LivePlayer::default() }
+    }
+}
+
+struct Viewer {
+    socket: WebSocket<TcpStream>,
+    player: LivePlayer,
+}
+
+impl Viewer {
+    fn until(&mut self, holds: impl Fn(&LivePlayer) -> bool) -> &Scene {
+        for _ in 0..300 {
+            assert!(self.player.hear(self.socket.read().unwrap().into_data().to_vec().into()));
+            if holds(&self.player) {
+                return &self.player.present().scene;
+            }
+        }
+        panic!("still {:?}", self.player.present().scene.real);
+    }
+}
+
+#[test]
+fn the_link_needs_its_token_and_its_own_origin_and_host() {
+    let link = Link::start("live-guard");
+    let (token, own) = (&link.token, &link.address);
+    let port = own.strip_prefix("127.0.0.1:").expect("it listens on loopback");
+    assert_eq!(token.len(), 32);
+    assert_ne!(*token, Link::start("live-other").token);
+    let status = |token: &str, host: &str, origin: Option<&str>| link.open(token, host, origin).err();
+    let (origin, localhost, rebound) =
+        (format!("http://{own}"), format!("localhost:{port}"), format!("other.test:{port}"));
+    assert_eq!(status(token, own, Some(&origin)), None);
+    assert_eq!(status(token, &localhost, Some(&format!("http://{localhost}"))), None);
+    for wrong in ["", &token[1..], &format!("{token}0"), &"0".repeat(32)] {
+        assert_eq!(status(wrong, own, Some(&origin)), Some(403), "{wrong}");
+    }
+    for wrong in [None, Some("null"), Some("http://127.0.0.1:1"), Some("http://other.test")] {
+        assert_eq!(status(token, own, wrong), Some(403), "{wrong:?}");
+    }
+    assert_eq!(status(token, &rebound, Some(&format!("http://{rebound}"))), Some(403));
+    let get = |path: &str| {
+        let (mut stream, mut response) = (TcpStream::connect(own).unwrap(), String::new());
+        stream.write_all(format!("GET {path} HTTP/1.1\r\n\r\n").as_bytes()).unwrap();
+        stream.read_to_string(&mut response).unwrap();
+        response
+    };
+    assert!(get("/?live=x").ends_with("the page"));
+    assert!(get("/../live-other/index.html").starts_with("HTTP/1.1 404"));
+}
+
+#[test]
+fn updates_show_real_clients_and_commands_reach_them() {
+    let link = Link::start("live-updates");
+    let mut viewer = link.viewer();
+    let (mut writer, mut reader) = (Client::connect(&link.bootstrap), Client::connect(&link.bootstrap));
+    assert_eq!([writer.produce("a"), writer.produce("b")], [0, 1]);
+    assert_eq!(reader.fetch(1, 0), ["b"]);
+    let scene = viewer.until(|it| !it.present().scene.consumers.is_empty());
+    let (producer, consumer) = (&scene.producers["test"], &scene.consumers["test #2"]);
+    assert_eq!((producer.acked, &*producer.topic, consumer.delivered), (2, "orders", 1));
+    assert_eq!(scene.real[&producer.host].requests, [("Produce v9".into(), 2), ("Fetch v11".into(), 1)]);
+    assert_eq!(
+        [producer.host, consumer.host].map(|host| scene.real_role(host)),
+        ["Producer, `acks=all`", "Consumer: P0"]
+    );
+    assert_eq!(viewer.player.addresses.bootstrap, link.bootstrap);
+
+    viewer.socket.send(Message::text("kafka-topics.sh --list")).unwrap();
+    viewer.until(|it| it.printed.len() == 2);
+    assert_eq!(
+        viewer.player.printed.iter().map(|line| &*line.text).collect::<Vec<_>>(),
+        ["kafka-topics.sh --list", "orders"]
+    );
+    viewer.socket.send(Message::text("crash broker 1")).unwrap();
+    assert_eq!(writer.receive(), None);
+    let scene = viewer.until(|it| it.present().scene.real.values().all(|client| client.brokers.is_empty()));
+    assert_eq!((Health::of(scene), scene.real.len()), (Health::Offline, 2));
+
+    // A page that opens later gets the past too.
+    let (mut late, end) = (link.viewer(), viewer.player.span().1);
+    late.until(|it| it.span().1 >= end);
+    late.player.seek(SimTime::ZERO);
+    assert_eq!(Health::of(&late.player.shown().scene), Health::Fine);
+}
