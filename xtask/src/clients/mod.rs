@@ -127,6 +127,10 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
 fn bench(project: &Project) -> Result<()> {
     let librdkafka = install::confluent(project)?;
     run(&mut project.cargo(&["build", "--release", "--bin=terrarium"]))?;
+    let mut live = Command::new(&librdkafka.program);
+    live.arg(project.root.join("tests/clients/live_bench.py")).arg(project.terrarium("release"));
+    // The benchmark never loads the page, so any directory will do.
+    run(live.env("TERRARIUM_PAGE", project.root.join("www")))?;
     let mut command = Command::new(librdkafka.program);
     command.arg(project.root.join("tests/clients/bench.py")).arg(project.terrarium("release"));
     match install::kfake(project) {
