@@ -85,7 +85,7 @@ fn components() {
 #[test]
 fn other_syntax_falls_back_on_yew() {
     assert_same!();
-    assert_same!({ 1 + 1 });
+    assert_same!({ u8::MAX });
     assert_same!(<p><Broker id=1><b /></Broker></p>);
     assert_same!(<p><@{"h1"}>{ "a" }</@></p>);
     assert_same!(<p><key="k"><b /></></p>);

@@ -87,7 +87,7 @@ impl Node {
     pub(crate) fn render(&self, values: &mut IntoIter<Value>) -> Html {
         match self {
             Self::Element(element) => element.render(values).into(),
-            Self::Text(text) => VText::new(*text).into(),
+            Self::Text(text) => VText::new(AttrValue::Static(text)).into(),
             Self::List(nodes) => Self::render_list(nodes, values).into(),
             Self::Value | Self::Run | Self::If(_) => match (self, values.next()) {
                 (Self::Value, Some(Value::Node(node))) => node,
@@ -160,7 +160,14 @@ impl Element {
         match self.tag {
             "input" => VTag::__new_input(text, checked, node_ref, key, attributes, listeners),
             "textarea" => VTag::__new_textarea(text, None, node_ref, key, attributes, listeners),
-            tag => VTag::__new_other(tag.into(), node_ref, key, attributes, listeners, self.content.render(values)),
+            tag => VTag::__new_other(
+                AttrValue::Static(tag),
+                node_ref,
+                key,
+                attributes,
+                listeners,
+                self.content.render(values),
+            ),
         }
     }
 }
