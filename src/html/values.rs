@@ -83,7 +83,9 @@ impl Values {
     /// Adds an expression that can be any number of nodes, such as an `Option` or a `Vec`.
     #[inline(never)]
     pub fn nodes<T>(&mut self, nodes: impl Into<NodeSeq<T, Html>>) {
-        self.each(nodes.into().into_iter());
+        // The iterator has the same type for every `T`, so they all share one copy of `each`.
+        let nodes = nodes.into().into_iter();
+        self.each(nodes);
     }
 
     /// Adds the items of `{ for … }`.
