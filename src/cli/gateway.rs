@@ -14,7 +14,12 @@ use serde_json::json;
 use std::io::{BufRead as _, Write as _};
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::mpsc::channel;
+use std::time::Duration;
 use terrarium_gateway::{Commands, DEFAULT_LIVE_SCRIPT, Narrator, summary_json};
+
+/// How long a command may keep the gateway busy after stdin has closed, with `--until-eof`.
+const BUSY_LIMIT: Duration = Duration::from_secs(10);
 
 pub(super) fn gateway(arguments: &GatewayArguments, console: &mut Console<'_>) -> Status {
     match attempt(arguments, console) {
@@ -171,7 +176,21 @@ fn take_stdin(commander: Commander, until_eof: bool) {
             }
         }
         if until_eof {
-            commander.stop();
+            stop_soon(commander);
         }
     });
+}
+
+/// Stops the gateway. If it's busy with a long `run` from the control port, exits without waiting for that.
+#[expect(clippy::disallowed_methods, reason = "the parent process is gone, so nothing else would end this one")]
+fn stop_soon(commander: Commander) {
+    let (responded, response) = channel();
+    std::thread::spawn(move || {
+        let _ = commander.command("quit");
+        let _ = responded.send(());
+    });
+    if response.recv_timeout(BUSY_LIMIT).is_err() {
+        print("terrarium: exiting in the middle of a command, because stdin was closed");
+        std::process::exit(Status::Wrong as i32);
+    }
 }

@@ -92,6 +92,20 @@ pub(super) fn folder(name: &str) -> PathBuf {
 }
 
 #[test]
+fn closing_stdin_ends_a_gateway_that_is_skipping_ahead() {
+    let mut program = Program::start(&["--listen", "127.0.0.1:0", "--until-eof", "--quiet"]);
+    let mut control = std::net::TcpStream::connect(program.line()["ready"]["control"].as_str().unwrap()).unwrap();
+    // The gateway starts the second command as soon as it has responded to the first.
+    control.write_all(b"show time()\nrun 100000h\n").unwrap();
+    BufReader::new(&control).read_line(&mut String::new()).unwrap();
+    let (_, status, err) = program.end();
+    assert_eq!(
+        (status, err.trim()),
+        (Some(2), "terrarium: exiting in the middle of a command, because stdin was closed")
+    );
+}
+
+#[test]
 fn the_gateway_starts_takes_commands_and_stops() {
     let record = folder("record").join("run.save");
     let path = record.to_str().expect("a path");
