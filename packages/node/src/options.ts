@@ -17,6 +17,8 @@ export interface TopicOptions {
 export interface KafkaOptions {
   /** The number of brokers. Default: 3. */
   brokers?: number;
+  /** The number of KRaft controllers. Use 3 to test a controller failover. Default: 1, which starts faster. */
+  controllers?: number;
   /** The topics to create, by name. */
   topics?: Record<string, TopicOptions>;
   /** Configs for every broker. The defaults are Kafka's, except that `group.initial.rebalance.delay.ms` is 0. */
@@ -25,7 +27,7 @@ export interface KafkaOptions {
   schemaRegistry?: boolean;
   /** Whether to start a Kafka Connect worker, or how many. They're named `w1`, `w2`, and so on. Default: false. */
   connect?: boolean | number;
-  /** Script commands to run last, before any client connects. A `cluster` line replaces `brokers` and `config`. */
+  /** Script commands to run last, before any client connects. It can have its own `cluster` line. */
   script?: string;
   /** The simulation's random seed. Default: 1. */
   seed?: number;
@@ -44,7 +46,7 @@ export interface Setup {
 
 type Line = [origin: string, text: string];
 
-const OPTIONS = ["brokers", "topics", "config", "schemaRegistry", "connect", "script", "seed", "record"];
+const OPTIONS = ["brokers", "controllers", "topics", "config", "schemaRegistry", "connect", "script", "seed", "record"];
 
 /** Kafka waits three seconds for more members before a new group's first rebalance, which would slow every test. */
 const DEFAULT_CONFIG = { "group.initial.rebalance.delay.ms": 0 };
@@ -55,7 +57,7 @@ const SETUP_LINE = /^\s*($|#|>|(cluster|broker|controller)(\s|$))/;
 /** @internal Validates the options, and builds the script. */
 export function setUp(options: KafkaOptions): Setup {
   entries("options", options, OPTIONS);
-  const { brokers = 3, topics = {}, config = {}, schemaRegistry = false, connect = false } = options;
+  const { brokers = 3, controllers = 1, topics = {}, config = {}, schemaRegistry = false, connect = false } = options;
   const { script = "", seed = 1, record = true } = options;
   const own = text("script", script).split(/\r?\n/);
   const end = own.findIndex((line, at) => !SETUP_LINE.test(line) && !own[at - 1]?.endsWith("\\"));
@@ -68,9 +70,12 @@ export function setUp(options: KafkaOptions): Setup {
     : wholeNumber("brokers", brokers, 1);
   if (!cluster) {
     const all = { ...DEFAULT_CONFIG, ...Object.fromEntries(entries("config", config)) };
-    lines.unshift(["`brokers` or `config`", `cluster --brokers ${count}${settings("config", all, "--set")}`]);
-  } else if (options.brokers !== undefined || options.config !== undefined) {
-    throw new TerrariumError("cannot use `brokers` or `config` with a script that has its own `cluster` line");
+    const nodes = `--brokers ${count} --controllers ${wholeNumber("controllers", controllers, 1)}`;
+    lines.unshift(["cluster options", `cluster ${nodes}${settings("config", all, "--set")}`]);
+  } else if ([options.brokers, options.controllers, options.config].some((option) => option !== undefined)) {
+    throw new TerrariumError(
+      "cannot use `brokers`, `controllers`, or `config` if the script has its own `cluster` line",
+    );
   }
   for (const [name, topic] of entries("topics", topics)) lines.push(createTopic(name, topic as TopicOptions, count));
   if (flag("schemaRegistry", schemaRegistry)) lines.push(["`schemaRegistry`", "registry"]);

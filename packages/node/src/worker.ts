@@ -17,7 +17,7 @@ export interface Answer {
 
 export type Response = { ok: Answer } | { error: { message: string; column: number } };
 
-/** How often `pollUntilZero` asks, in milliseconds. */
+/** The shortest pause between `pollUntilZero`'s requests, in milliseconds. */
 const POLL = 20;
 
 const gateway = new Gateway();
@@ -62,10 +62,12 @@ const calls = {
   async pollUntilZero(text: string, timeout: number): Promise<string> {
     const deadline = performance.now() + timeout;
     for (;;) {
+      const start = performance.now();
       const line = await send(text);
       const response: Response | undefined = line ? JSON.parse(line) : undefined;
       if (!response || "error" in response || response.ok.value === 0 || performance.now() >= deadline) return line;
-      await sleep(POLL);
+      // Counting a large backlog takes the cluster a while, so leave it time to serve the consumer.
+      await sleep(Math.max(POLL, 4 * (performance.now() - start)));
     }
   },
 

@@ -20,6 +20,14 @@ class TerrariumError(Exception):
     __module__ = "kafka_terrarium"
 
 
+def is_explained(failure: Any) -> bool:
+    """Tells pytest to leave this package's frames out of a traceback if the error's message says what's wrong."""
+    return failure is not None and isinstance(failure.value, TerrariumError)
+
+
+__tracebackhide__ = is_explained
+
+
 def invalid(name: str, found: object, expected: str) -> TerrariumError:
     return TerrariumError(f"invalid `{name}`: expected {expected}, found {reprlib.repr(found)}")
 

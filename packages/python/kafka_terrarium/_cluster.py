@@ -10,14 +10,17 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from threading import Event
+from time import monotonic
 from typing import Any, Literal, overload
 
-from ._check import Duration, TerrariumError, flag, invalid, seconds, text, whole_number
+from ._check import Duration, TerrariumError, flag, invalid, is_explained, seconds, text, whole_number
 from ._gateway import Gateway
 from ._options import Config, TopicOptions, script_lines
 from ._records import NewRecord, RecordPosition, StoredRecord, decode, encode
 
-# How often `wait_for_group` checks the lag, in seconds.
+__tracebackhide__ = is_explained
+
+# The shortest pause between `wait_for_group`'s checks, in seconds.
 _POLL = 0.02
 
 # The control port's limit for one command, in bytes.
@@ -49,6 +52,7 @@ class Summary:
 def start_kafka(
     *,
     brokers: int | None = None,
+    controllers: int | None = None,
     topics: Mapping[str, TopicOptions] | None = None,
     config: Config | None = None,
     schema_registry: bool = False,
@@ -61,24 +65,20 @@ def start_kafka(
 
     Args:
         brokers: The number of brokers. Default: 3.
+        controllers: The number of KRaft controllers. Use 3 to test a controller failover. Default: 1, for speed.
         topics: The topics to create, such as `{"orders": {"partitions": 3}}`.
         config: Configs for every broker. The defaults are Kafka's, except that `group.initial.rebalance.delay.ms` is 0.
         schema_registry: Whether to start a schema registry.
         connect: Whether to start a Kafka Connect worker, or how many. They're named `w1`, `w2`, and so on.
-        script: Commands to run last, before any client connects. A `cluster` line replaces `brokers` and `config`.
+        script: Commands to run last, before any client connects. It can have its own `cluster` line.
         seed: The simulation's random seed.
         record: Whether to keep the clients' traffic in memory, so that the run can be saved as a recording.
 
     Raises:
         TerrariumError: If an option is invalid.
     """
-    __tracebackhide__ = True
-    try:
-        lines = script_lines(brokers, topics, config, schema_registry, connect, script)
-        gateway = Gateway(lines, whole_number("seed", seed, 0, 2**64 - 1), flag("record", record))
-    except TerrariumError as error:
-        # The message says what's wrong, so leave our own frames out of the traceback.
-        raise error.with_traceback(None) from None
+    lines = script_lines(brokers, controllers, topics, config, schema_registry, connect, script)
+    gateway = Gateway(lines, whole_number("seed", seed, 0, 2**64 - 1), flag("record", record))
     cluster = KafkaCluster(gateway, record)
     for observer in observers:
         observer(cluster)
@@ -131,7 +131,6 @@ class KafkaCluster:
 
         Raises if the command is invalid, an expectation fails, or a tool exits with an error.
         """
-        __tracebackhide__ = True
         line = text("command", command).strip()
         if len(line.encode()) > _MAX_COMMAND:
             raise invalid("command", line, "at most 1 MiB of text")
@@ -141,12 +140,10 @@ class KafkaCluster:
 
     def advance(self, duration: Duration) -> None:
         """Skips the cluster's clock ahead. Your client's own timers, such as its heartbeats, aren't skipped."""
-        __tracebackhide__ = True
         self.command(f"run {round(seconds('duration', duration) * 1e6)}us")
 
     def produce(self, topic: str, records: Iterable[NewRecord | str | bytes]) -> list[RecordPosition]:
         """Writes records with `acks=all`, and returns their positions. A string or bytes is just a record's value."""
-        __tracebackhide__ = True
         positions = []
         for chunk in encode(records):
             placed = self._request({"produce": {"topic": text("topic", topic), "records": chunk}})
@@ -164,7 +161,6 @@ class KafkaCluster:
 
         Keys, values, and header values are strings, or bytes if `raw` is true.
         """
-        __tracebackhide__ = True
         flag("raw", raw)
         return [decode(topic, it, raw) for it in self._request({"records": {"topic": text("topic", topic)}})]
 
@@ -173,7 +169,6 @@ class KafkaCluster:
 
         By default, this covers the topics that the group has been assigned or has committed offsets for.
         """
-        __tracebackhide__ = True
         if topics is not None and not (isinstance(topics, (list, tuple)) and topics):
             raise invalid("topics", topics, "a list of topic names")
         names = topics and [text("topics", topic) for topic in topics]
@@ -184,20 +179,25 @@ class KafkaCluster:
 
         This blocks, so the consumer has to run in another thread or process.
         """
-        __tracebackhide__ = True
         limit = seconds("timeout", timeout)
-        # Count the waits instead of using `time`, which a test may have frozen or mocked.
-        waits = round(limit / _POLL)
-        while (lag := self.lag(group, topics=topics)) != 0:
-            if waits == 0:
+        waited = 0.0
+        while True:
+            start = monotonic()
+            lag = self.lag(group, topics=topics)
+            if lag == 0:
+                return
+            if waited >= limit:
                 reason = "no consumer has joined it" if lag is None else f"its lag is still {lag}"
                 raise TerrariumError(f"group `{group}` didn't catch up within {limit:g} s: {reason}")
-            Event().wait(_POLL)
-            waits -= 1
+            # Counting a large backlog takes the cluster a while, so leave it time to serve the consumer.
+            spent = monotonic() - start
+            pause = max(_POLL, 4 * spent)
+            # This still works if the test has frozen the clock or mocked `time.sleep`.
+            Event().wait(pause)
+            waited += spent + pause
 
     def save(self, path: str | os.PathLike[str]) -> Path:
         """Saves the run so far as a recording that opens in the page, and returns its path. Works after `stop`."""
-        __tracebackhide__ = True
         if not self._is_recording:
             raise TerrariumError("cannot save: the cluster was started with `record=False`")
         recording, file = self._recording(), Path(path).absolute()
@@ -207,7 +207,6 @@ class KafkaCluster:
 
     def stop(self) -> Summary:
         """Stops the cluster and closes its ports. It's safe to call this more than once."""
-        __tracebackhide__ = True
         try:
             # If the gateway has already exited, stopping it reports why.
             with suppress(TerrariumError):
@@ -220,13 +219,11 @@ class KafkaCluster:
         return self._final_recording or b64decode(self._request({"save": {}}))
 
     def _request(self, request: object) -> Any:
-        __tracebackhide__ = True
         return _last_answer(self._gateway.send(json.dumps(request)))["value"]
 
 
 def _last_answer(responses: list[dict[str, Any]], prefix: str = "") -> dict[str, Any]:
     """Returns the last response, or raises the first error."""
-    __tracebackhide__ = True
     for response in responses:
         if "error" in response:
             raise TerrariumError(prefix + response["error"]["message"])

@@ -15,7 +15,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from ._check import TerrariumError
+from ._check import TerrariumError, is_explained
+
+__tracebackhide__ = is_explained
 
 # How long a gateway gets to exit before it's killed, in seconds.
 _EXIT_TIMEOUT = 10

@@ -7,7 +7,9 @@ import shlex
 from collections.abc import Mapping
 from typing import TypedDict, Union
 
-from ._check import TerrariumError, flag, invalid, mapping, text, whole_number
+from ._check import TerrariumError, flag, invalid, is_explained, mapping, text, whole_number
+
+__tracebackhide__ = is_explained
 
 Config = Mapping[str, Union[str, int, float, bool]]
 """Kafka configs by name, such as {"min.insync.replicas": 2}."""
@@ -29,6 +31,7 @@ class TopicOptions(TypedDict, total=False):
 
 def script_lines(
     brokers: int | None,
+    controllers: int | None,
     topics: Mapping[str, TopicOptions] | None,
     config: Config | None,
     schema_registry: bool,
@@ -47,12 +50,13 @@ def script_lines(
     if cluster is None:
         count = whole_number("brokers", 3 if brokers is None else brokers, 1)
         settings = _settings("config", {**_DEFAULT_CONFIG, **mapping("config", _or_empty(config))}, "--set")
-        lines.insert(0, ("`brokers` or `config`", f"cluster --brokers {count}{settings}"))
-    elif brokers is None and config is None:
+        voters = whole_number("controllers", 1 if controllers is None else controllers, 1)
+        lines.insert(0, ("cluster options", f"cluster --brokers {count} --controllers {voters}{settings}"))
+    elif brokers is None and controllers is None and config is None:
         stated = re.search(r"--brokers[\s=]+([0-9]+)", cluster[0])
         count = int(stated[1]) if stated else 3
     else:
-        raise TerrariumError("cannot use `brokers` or `config` with a script that has its own `cluster` line")
+        raise TerrariumError("cannot use `brokers`, `controllers`, or `config` if the script has its own `cluster` line")
 
     for name, topic in mapping("topics", _or_empty(topics)).items():
         lines.append(_create_topic(name, topic, count))

@@ -8,7 +8,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, NamedTuple, TypedDict, TypeVar, Union
 
-from ._check import TerrariumError, invalid, mapping, text, whole_number
+from ._check import TerrariumError, invalid, is_explained, mapping, text, whole_number
+
+__tracebackhide__ = is_explained
 
 Data = Union[str, bytes, None]
 T = TypeVar("T", str, bytes)

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { startKafka, TerrariumError } from "kafka-terrarium";
-import { accepts, client, cluster, eventually, producer, random, start } from "./common.mjs";
+import { accepts, client, cluster, eventually, portOf, producer, random, start } from "./common.mjs";
 
 const require = createRequire(import.meta.url);
 const fails = (promise, message) => assert.rejects(promise, { name: "TerrariumError", message });
@@ -25,6 +25,9 @@ test("a KafkaJS producer survives its leader's crash", async (t) => {
   await kafka.command("crash leader(orders-0)");
   assert.equal(await accepts(kafka.brokers[leader - 1]), false);
   await kafka.advance("15s");
+  // Node.js always sets SO_REUSEADDR, so it can't tell whether a port is reserved.
+  const bind = `import socket; socket.socket().bind(("127.0.0.1", ${portOf(kafka.brokers[leader - 1])}))`;
+  assert.match((await start(t, "python3", ["-c", bind]).exited()).stderr, /Address already in use/);
   await send("coffee");
 
   const after = await kafka.command("show leader(orders-0)");
@@ -102,6 +105,7 @@ test("options configure the cluster, and any text survives quoting", async (t) =
   const rack = `a${racks.join("")}z`;
   const kafka = await cluster(t, {
     brokers: 2,
+    controllers: 3,
     config: { "num.partitions": 4, "broker.rack": rack },
     topics: { orders: { config: { "cleanup.policy": "compact,delete", "unclean.leader.election.enable": true } } },
     script: "broker 2 --set log.retention.hours=24\necho tea | kafka-console-producer.sh --topic orders",
@@ -109,6 +113,7 @@ test("options configure the cluster, and any text survives quoting", async (t) =
   assert.equal(kafka.bootstrapServers, `${kafka.brokers[0]},${kafka.brokers[1]}`);
   const { stdout } = await kafka.command("kafka-topics.sh --describe --topic orders");
   assert.match(stdout, /PartitionCount: 4\tReplicationFactor: 2\t.*cleanup.policy=compact,delete/);
+  assert.match((await kafka.command("status")).stdout, /controller 103/);
   const broker = await kafka.command("kafka-configs.sh --describe --all --broker 2");
   for (const config of [`broker.rack=${rack} `, "log.retention.hours=24 ", "group.initial.rebalance.delay.ms=0 "]) {
     assert.ok(broker.stdout.includes(config), config);
@@ -120,13 +125,13 @@ test("options configure the cluster, and any text survives quoting", async (t) =
 
 test("an invalid option is named in the error", async () => {
   const cases = [
-    [{ broker: 3 }, /^unknown key `broker` in `options`: expected one of brokers, topics/],
+    [{ broker: 3 }, /^unknown key `broker` in `options`: expected one of brokers, controllers/],
     [{ brokers: "3" }, /^invalid `brokers`: expected a whole number of at least 1, found '3'$/],
     [{ topics: ["orders"] }, /^invalid `topics`: expected an object/],
     [{ topics: { "a b": {} } }, /^invalid `topics`: expected topic names/],
     [{ topics: { a: { replicationFactor: 4 } } }, /^invalid `topics.a.replicationFactor`: .* at most 3/],
     [{ topics: { a: { config: { "retention.mss": 1 } } } }, /^invalid `topics.a`: .*retention\.mss/s],
-    [{ config: { "num.partitions": "x" } }, /^invalid `brokers` or `config`: .*num\.partitions/],
+    [{ config: { "num.partitions": "x" } }, /^invalid cluster options: .*num\.partitions/],
     [{ config: { a: "1\ncrash broker 1" } }, /one line of text/],
     [{ brokers: 1, script: "cluster" }, /its own `cluster` line/],
     [{ topics: { a: {} }, script: "status\ncrahs broker 1" }, /^invalid `script`, line 2: .*crahs/],

@@ -108,12 +108,14 @@ def test_options_configure_the_cluster_and_any_text_survives_quoting():
     rack = f"a{''.join(random.Random(1).choices(pieces, k=40))}z"
     with start_kafka(
         brokers=2,
+        controllers=3,
         config={"num.partitions": 4, "broker.rack": rack},
         topics={"orders": {"config": {"unclean.leader.election.enable": True}}},
         script="broker 2 --set log.retention.hours=24\necho tea | kafka-console-producer.sh --topic orders",
     ) as kafka:
         topic = kafka.command("kafka-topics.sh --describe --topic orders").stdout
         assert "PartitionCount: 4\tReplicationFactor: 2" in topic and "unclean.leader.election.enable=true" in topic
+        assert "controller 103" in kafka.command("status").stdout
         broker = kafka.command("kafka-configs.sh --describe --all --broker 2").stdout
         for config in [f"broker.rack={rack} ", "log.retention.hours=24 ", "group.initial.rebalance.delay.ms=0 "]:
             assert config in broker
@@ -130,7 +132,7 @@ def test_options_configure_the_cluster_and_any_text_survives_quoting():
         ({"topics": {"a": {"partition": 3}}}, "^unknown key `partition` in `topics.a`: expected one of partitions"),
         ({"topics": {"a": {"replication_factor": 4}}}, "^invalid `topics.a.replication_factor`: .* at most 3"),
         ({"topics": {"a": {"config": {"retention.mss": 1}}}}, "(?s)^invalid `topics.a`: .*retention.mss"),
-        ({"config": {"num.partitions": "x"}}, "^invalid `brokers` or `config`: .*num.partitions"),
+        ({"config": {"num.partitions": "x"}}, "^invalid cluster options: .*num.partitions"),
         ({"config": {"a": "1\ncrash broker 1"}}, "one line of text"),
         ({"brokers": 1, "script": "cluster"}, "its own `cluster` line"),
         ({"topics": {"a": {}}, "script": "status\ncrahs broker 1"}, "^invalid `script`, line 2: .*crahs"),

@@ -52,7 +52,7 @@ def test_a_failed_test_prints_the_path_of_a_recording(pytester, monkeypatch, ter
     result = pytester.runpytest_subprocess("--strict-markers", "-Werror", *flags)
     result.assert_outcomes(passed=2, failed=4, errors=1)
     output = str(result.stdout)
-    assert "unknown key `broker` in `pytest.mark.kafka`: expected one of brokers, topics" in output
+    assert "unknown key `broker` in `pytest.mark.kafka`: expected one of brokers, controllers" in output
     assert "run `terrarium serve --open`" in output
     paths = sorted(re.findall(r"Kafka recording: (\S+)", output), key=lambda path: Path(path).name)
     assert [Path(path).name for path in paths] == ["test_fixture.save", "test_shared.save", "test_stopped.save"]

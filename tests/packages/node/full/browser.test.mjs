@@ -31,7 +31,11 @@ test("a recording opens when it's dropped on the page", async (t) => {
     dataTransfer.items.add(new File([new Uint8Array(bytes)], "dropped.save"));
     document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
   }, bytes);
-  await page.getByRole("listitem").filter({ hasText: "dropped" }).getByRole("button", { name: "Open" }).click();
+  await page
+    .getByRole("dialog", { name: "Sessions" })
+    .getByRole("button", { name: /^Open / })
+    .first()
+    .click();
   await page.waitForFunction(() => window.terrarium.state()?.scene.partitions.some((it) => it.name === "dropped-0"));
   await page.evaluate(() => window.terrarium.seek(window.terrarium.state().end));
   const { partitions, brokers } = await page.evaluate(() => window.terrarium.state().scene);
@@ -49,12 +53,12 @@ test("the live view shows a real consumer, and crashes a broker for it", async (
   try {
     await billing.subscribe({ topic: "watched" });
     await billing.run({ eachMessage: async () => {} });
-    const isAssigned = () =>
-      window.terrarium.state()?.scene.consumers.some((it) => it.name === "billing-1" && it.assigned.length > 0);
-    await page.waitForFunction(isAssigned);
+    await page.getByRole("row", { name: /billing-1 Consumer in billing ?: P0/ }).waitFor();
   } finally {
     await billing.disconnect();
   }
-  await page.evaluate(() => void window.terrarium.command("crash broker 3").catch(() => {}));
+  await page.getByRole("button", { name: "Terminal" }).click();
+  await page.getByRole("textbox", { name: "Command" }).fill("crash broker 3");
+  await page.keyboard.press("Enter");
   await eventually(async () => !(await accepts(brokers[2])));
 });
