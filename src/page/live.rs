@@ -204,7 +204,7 @@ impl Component for Live {
             <div class={classes!("live-view", (!has_cluster).then_some("no-cluster"))}>
                 { self.top(ctx) }
                 <main>
-                    if !self.has_had_clients { { self.steps(ctx) } }
+                    if self.has_had_clients { <h1 class="vh">{ "Live view" }</h1> } else { { self.steps(ctx) } }
                     { self.stage(ctx, has_cluster) }
                 </main>
                 if has_cluster { { self.bottom(ctx) } }

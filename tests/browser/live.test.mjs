@@ -86,7 +86,7 @@ test("a real consumer group rebalances live, and a crash from the menu reaches t
       const isShared = (it) => [it.billing, it["billing #2"]].map((role) => partitions(role).length).toSorted().join() === "1,2";
       const shared = await eventually(() => roles(page), isShared);
       assert.deepEqual([...partitions(shared.billing), ...partitions(shared["billing #2"])].toSorted(), ["P0", "P1", "P2"]);
-      await page.getByRole("option", { name: /^consumer billing #2, in group billing, owns orders-\d/ }).waitFor({ state: "attached" });
+      await page.locator("[role=option]", { hasText: /^consumer billing #2, in group billing, owns orders-\d/ }).waitFor({ state: "attached" });
       await assertAccessible(page);
       const sharedAt = await page.getByRole("slider", { name: "Time" }).inputValue();
       await second.disconnect();
