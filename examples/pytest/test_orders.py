@@ -21,7 +21,7 @@ def test_checkout_keeps_writing_orders_after_their_leader_crashes(kafka):
 
 
 def run_billing(bootstrap_servers, charged, stop):
-    """Stands in for your service."""
+    """Replace this with your own service."""
     config = {"group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False}
     consumer = Consumer({"bootstrap.servers": bootstrap_servers, **config})
     consumer.subscribe(["orders"])

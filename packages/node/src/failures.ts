@@ -34,7 +34,7 @@ export class Tracker {
   async finishTest(test: object, name: string, hasFailed: boolean): Promise<string | undefined> {
     const own = this.#tests.get(test) ?? [];
     this.#tests.delete(test);
-    // A test without a cluster of its own may be using one that an earlier test started.
+    // A test that started no cluster may be using one that an earlier test started.
     const clusters = (own.length > 0 ? own : [...this.#clusters.keys()]).filter((cluster) => cluster.isRecording);
     if (!hasFailed || clusters.length === 0) return undefined;
     try {

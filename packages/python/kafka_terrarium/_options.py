@@ -56,7 +56,9 @@ def script_lines(
         stated = re.search(r"--brokers[\s=]+([0-9]+)", cluster[0])
         count = int(stated[1]) if stated else 3
     else:
-        raise TerrariumError("cannot use `brokers`, `controllers`, or `config` if the script has its own `cluster` line")
+        raise TerrariumError(
+            "cannot use `brokers`, `controllers`, or `config` if the script has its own `cluster` line"
+        )
 
     for name, topic in mapping("topics", _or_empty(topics)).items():
         lines.append(_create_topic(name, topic, count))

@@ -21,7 +21,7 @@ def test_first_record(request):
     command, errors = json.loads(os.environ["CLUSTER"]), []
     start = time.perf_counter()
     bootstrap = start_other(request, command) if command else request.getfixturevalue("kafka").bootstrap_servers
-    producer = Producer({"bootstrap.servers": bootstrap, "acks": "all"})
+    producer = Producer({"bootstrap.servers": bootstrap, "acks": "all", "log_level": 4})
     producer.produce("orders", "tea", on_delivery=lambda error, _: errors.append(error))
     producer.flush(120)
     print(f"seconds: {time.perf_counter() - start}")
