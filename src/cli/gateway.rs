@@ -182,7 +182,7 @@ fn take_stdin(commander: Commander, until_eof: bool) {
 }
 
 /// Stops the gateway. If it's busy with a long `run` from the control port, exits without waiting for that.
-#[expect(clippy::disallowed_methods, reason = "the parent process is gone, so nothing else would end this one")]
+#[expect(clippy::disallowed_methods, reason = "the parent process is gone, so nothing else would stop this one")]
 fn stop_soon(commander: Commander) {
     let (responded, response) = channel();
     std::thread::spawn(move || {

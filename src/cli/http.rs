@@ -130,7 +130,7 @@ pub(crate) fn open(address: &str) -> Result<(), String> {
         () if cfg!(windows) => "rundll32",
         () => "xdg-open",
     };
-    // Explorer takes a URL with a query for a file name.
+    // Explorer mistakes a URL with a query string for a file name.
     let arguments: &[&str] = if cfg!(windows) { &["url.dll,FileProtocolHandler", address] } else { &[address] };
     let started = Command::new(program).args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).spawn();
     started.map(drop).map_err(|error| format!("cannot open a browser with {program}: {error}"))

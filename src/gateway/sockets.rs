@@ -202,7 +202,7 @@ impl EventLoop {
         }
     }
 
-    /// Carries out the other threads' orders. Returns `false` if one of them was to stop.
+    /// Handles the other threads' instructions. Returns `false` if one of them was to stop.
     fn take_orders(&mut self) -> bool {
         let mut is_running = true;
         while let Ok(order) = self.orders.try_recv() {

@@ -9,7 +9,7 @@ mod values;
 
 pub use terrarium_html_macro::html;
 pub use values::Values;
-/// Yew's macro, which ours falls back on.
+/// Yew's macro, which ours falls back to.
 pub use yew::macros::html as original_html;
 pub use yew::*;
 

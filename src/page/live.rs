@@ -24,8 +24,8 @@ use terrarium_model::picture::Detail;
 use terrarium_model::stage::{NavDirection, Selection};
 use yew::prelude::*;
 
-/// The time between two drawings of the stage, and between two renders of everything else, in milliseconds. The
-/// application under test shares the processor, so the stage skips every other frame.
+/// The time between redraws of the stage, and between renders of everything else, in milliseconds. The
+/// application under test shares the CPU, so the stage skips every other frame.
 const DRAW_MS: f64 = 30.0;
 const REFRESH_MS: f64 = 250.0;
 
@@ -111,7 +111,7 @@ struct Live {
     tab: Option<Tab>,
     /// The client whose requests are listed.
     expanded: Option<u32>,
-    /// Whether a client has ever connected. Until then, the view explains how.
+    /// Whether a client has ever connected. Until then, the view explains how to connect.
     has_had_clients: bool,
     /// Whether the user has run a command.
     has_acted: bool,

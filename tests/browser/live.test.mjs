@@ -29,7 +29,7 @@ async function withGateway(check) {
   }
 }
 
-/** Waits until `read` returns something that `holds`. A real rebalance takes seconds. */
+/** Waits until `read` returns something that satisfies `holds`. A real rebalance takes seconds. */
 async function eventually(read, holds) {
   const until = Date.now() + 60_000;
   let seen = await read();
@@ -92,7 +92,7 @@ test("a real consumer group rebalances live, and a crash from the menu reaches t
       await second.disconnect();
       await eventually(() => roles(page), (it) => partitions(it.billing).length === 3 && !it["billing #2"]);
 
-      // The past is a recording, and the clients keep running behind it.
+      // The past is a recording, and the clients keep running in the background.
       await page.getByRole("slider", { name: "Time" }).fill(String(Number(sharedAt) + 1));
       await eventually(() => roles(page), (it) => "billing #2" in it);
       const before = received;

@@ -1,7 +1,8 @@
 """Measures what the live view costs the gateway.
 
-Run `python live_bench.py TERRARIUM` with confluent-kafka installed. Each round runs the same workloads against a gateway
-with a viewer connected and against one without `--live`. Linux only, because it reads the gateway's usage from /proc.
+Run `python live_bench.py TERRARIUM` with confluent-kafka installed. Each round runs the same workloads against a
+gateway with a viewer connected and against one without `--live`. Linux only, because it reads the gateway's usage from
+/proc.
 """
 
 import json

@@ -1,8 +1,8 @@
 //! Drives the simulation, the connections, and the clock.
 //!
-//! The caller's event loop sleeps for [`Driver::timeout`] or until a socket has news. Then it calls [`Driver::advance`],
-//! reports the news with [`Driver::accept`] and [`Driver::ready`], and calls [`Driver::serve`]. Each connection gets a
-//! limited budget per iteration, so none can starve the others.
+//! The caller's event loop sleeps for [`Driver::timeout`] or until a socket is ready. Then it calls
+//! [`Driver::advance`], reports socket events with [`Driver::accept`] and [`Driver::ready`], and calls
+//! [`Driver::serve`]. Each connection gets a limited budget per iteration, so none can starve the others.
 
 mod commands;
 
@@ -77,7 +77,7 @@ struct Port {
     is_open: bool,
 }
 
-/// A running gateway. The caller identifies each connection by a token of its own choice.
+/// A running gateway. The caller identifies each connection by a token that it chooses.
 pub struct Driver<S: System> {
     system: S,
     session: Session,

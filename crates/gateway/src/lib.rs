@@ -1,5 +1,5 @@
-//! The gateway's logic, without any I/O of its own. `terrarium gateway` and the npm package each supply a [`System`]
-//! with real sockets and a clock, and call a [`Driver`] whenever one of them has news.
+//! The gateway's logic, which does no I/O itself. `terrarium gateway` and the npm package each supply a [`System`]
+//! with real sockets and a clock, and call a [`Driver`] whenever a socket is ready or a timer expires.
 //!
 //! Every broker has a port. Client frames enter the simulation unchanged, and responses go back as the bytes Kafka
 //! would send, while the simulation still controls faults, time, and determinism. The simulated clock follows the wall
@@ -62,7 +62,7 @@ pub trait System {
     /// services'.
     ///
     /// # Errors
-    /// Says which address can't be used.
+    /// Fails if the address can't be used. The message names the address.
     fn set_open(&mut self, port: usize, is_open: bool) -> Result<(), String>;
 
     /// Receives the live view's next update, to add to a [`Reel`].

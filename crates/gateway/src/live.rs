@@ -33,7 +33,7 @@ const REST: u32 = 40;
 /// The number of updates from one keyframe to the next.
 const KEYFRAME_INTERVAL: u64 = 100;
 
-/// The most bytes of a command's output that one line of the terminal gets.
+/// The maximum size of a command's output in one line of the terminal, in bytes.
 const MAX_OUTPUT: usize = 16 << 10;
 
 #[derive(Default)]

@@ -12,7 +12,7 @@ use terrarium_watch::observe::Observer;
 /// The maximum number of lines per simulated second. The rest are only counted.
 const SENTENCES: u32 = 50;
 
-/// The [`Watcher`] that the command lines use.
+/// The [`Watcher`] that both command-line tools use.
 pub struct Narrator {
     script: String,
     tells: bool,

@@ -39,7 +39,7 @@ const BACKOFF: SimDuration = SimDuration::from_millis(100);
 enum Request {
     /// Writes records with `acks=all`, and returns each one's partition and offset.
     Produce { topic: String, records: Vec<NewRecord> },
-    /// Returns the records that a `read_committed` consumer would get, by partition and then by offset.
+    /// Returns the records that a `read_committed` consumer would get, ordered by partition and then by offset.
     Records { topic: String },
     /// Returns how many of those records are at or after a group's committed offsets, or null if that isn't known yet.
     Lag { group: String, topics: Option<Vec<String>> },
@@ -121,7 +121,7 @@ fn produce(session: &mut Session, topic: &str, records: Vec<NewRecord>) -> Resul
 
 /// Sends a batch to its leader as a client would, skipping ahead instead of waiting. Returns its base offset.
 ///
-/// It only retries if the broker can't have appended the batch, so it never writes a duplicate.
+/// It only retries if the broker couldn't have appended the batch, so it never writes a duplicate.
 fn deliver(session: &mut Session, tp: &TopicPartition, batch: &Bytes) -> Result<i64, String> {
     let deadline = session.world().now() + DELIVERY_TIMEOUT;
     while session.world().now() < deadline {
@@ -171,8 +171,8 @@ fn exchange(session: &mut Session, conn: ConnId, frame: Bytes, deadline: SimTime
     Some((ErrorCode(partition.error_code), partition.base_offset))
 }
 
-/// Returns a partition's committed batches from an offset on, without transaction markers and aborted batches. While
-/// the partition has no leader, they come from the replica that has the most.
+/// Returns a partition's committed batches from an offset on, without transaction markers or aborted batches. While
+/// the partition has no leader, they come from the replica that has the most of them.
 fn committed<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> Vec<&'a Bytes> {
     let Some(info) = world.partition(tp) else { return Vec::new() };
     let logs = info.replicas.iter().filter(|id| info.leader.is_none_or(|leader| leader == **id));
@@ -198,7 +198,7 @@ fn committed<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> Vec<&'a By
 
 /// Returns a partition's committed records from an offset on.
 fn records_from<'a>(world: &'a World, tp: &TopicPartition, from: i64) -> impl Iterator<Item = (i64, Record)> + use<'a> {
-    // DeleteRecords can move the log's start into the middle of a batch.
+    // DeleteRecords can move the log start offset into the middle of a batch.
     let leader = world.partition(tp).and_then(|info| world.replica(info.leader?, tp));
     let from = from.max(leader.map_or(0, |log| log.log_start_offset()));
     let all = committed(world, tp, from).into_iter().flat_map(|batch| records::decode(batch).unwrap_or_default());
@@ -230,7 +230,7 @@ fn lag(world: &World, group: &str, topics: Option<Vec<String>>) -> Result<Option
     let Some(group) = world.group(group) else { return Ok(None) };
     let assigned = group.members.iter().flat_map(|member| &member.assigned);
     let used: SortedSet<&str> = assigned.chain(group.committed.iter().map(|(tp, _)| tp)).map(|tp| &*tp.topic).collect();
-    // A topic may have been deleted since.
+    // A topic may have been deleted since then.
     let all = if topics.is_some() { named } else { used.iter().flat_map(|topic| partitions(world, topic)).collect() };
     let left = |tp: &TopicPartition| {
         let offset = group.committed.iter().find(|(of, _)| of == tp).map_or(0, |(_, offset)| *offset);

@@ -54,7 +54,7 @@ pub struct Addresses {
     pub services: Vec<(String, String)>,
 }
 
-/// The most serious thing that is going on in a cluster.
+/// The most serious condition in a cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Health {
     #[default]
@@ -232,7 +232,7 @@ impl LivePlayer {
         }
     }
 
-    /// Shows the cluster as it was at a time. At or after the newest update, it shows the present.
+    /// Shows the cluster as it was at the given time. At or after the newest update, it shows the present.
     pub fn seek(&mut self, at: SimTime) {
         let (start, end) = self.span();
         let keyframe = self.reel.entries.iter().rposition(|entry| entry.is_keyframe && entry.at <= at.max(start));

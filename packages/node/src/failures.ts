@@ -16,7 +16,7 @@ export interface TrackerHolder {
 export class Tracker {
   /** Each cluster that may still be running, and whether it was started outside of a test, as in `beforeAll`. */
   readonly #clusters = new Map<KafkaCluster, boolean>();
-  /** The clusters of each running test. Concurrent tests can't be told apart, so they get each other's too. */
+  /** The clusters of each running test. Concurrent tests can't be told apart, so they get each other's clusters. */
   readonly #tests = new Map<object, KafkaCluster[]>();
 
   add(cluster: KafkaCluster): void {

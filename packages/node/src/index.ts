@@ -78,7 +78,7 @@ export async function startKafka(options: KafkaOptions = {}): Promise<KafkaClust
 
 /** A running cluster. Its methods reject with a `TerrariumError`. */
 class KafkaCluster {
-  /** Each broker's `host:port`, as KafkaJS takes them. */
+  /** Each broker's `host:port`, in the form that KafkaJS expects. */
   readonly brokers: string[];
   /** The same addresses separated by commas, for `bootstrap.servers`. */
   readonly bootstrapServers: string;
@@ -127,7 +127,7 @@ class KafkaCluster {
     return { time: t, ...(value === undefined ? {} : { value: value as Value }), stdout: out, stderr: err };
   }
 
-  /** Skips the cluster's clock ahead. Your client's own timers, such as its heartbeats and retries, aren't skipped. */
+  /** Fast-forwards the cluster's clock, but not your client's own timers, such as its heartbeats and retries. */
   async advance(duration: Duration): Promise<void> {
     await this.command(`run ${Math.round(milliseconds("duration", duration) * 1e3)}us`);
   }
@@ -142,7 +142,7 @@ class KafkaCluster {
     return positions.flat();
   }
 
-  /** Returns the records that a `read_committed` consumer would get, by partition and then by offset. */
+  /** Returns the records that a `read_committed` consumer would get, ordered by partition and then by offset. */
   records(topic: string, options?: { raw?: false }): Promise<StoredRecord<string>[]>;
   /** Returns the records with Buffers instead of strings. */
   records(topic: string, options: { raw: true }): Promise<StoredRecord<Buffer>[]>;

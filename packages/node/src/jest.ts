@@ -14,7 +14,7 @@ interface TestEvent {
   test?: { name: string; errors: unknown[] };
 }
 
-/** Jest's own environment. With pnpm, only Jest can resolve it, so also look from the running Jest program. */
+/** Jest's own environment. With pnpm, only Jest can resolve it, so also resolve it from Jest's location. */
 const paths = [process.cwd(), __dirname, ...(require.main ? [require.main.path] : [])];
 const base: { TestEnvironment: new () => NodeEnvironment } = require(
   require.resolve("jest-environment-node", { paths }),

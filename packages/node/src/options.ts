@@ -27,7 +27,7 @@ export interface KafkaOptions {
   schemaRegistry?: boolean;
   /** Whether to start a Kafka Connect worker, or how many. They're named `w1`, `w2`, and so on. Default: false. */
   connect?: boolean | number;
-  /** Script commands to run last, before any client connects. It can have its own `cluster` line. */
+  /** Script commands to run last, before any client connects. The script can have its own `cluster` line. */
   script?: string;
   /** The simulation's random seed. Default: 1. */
   seed?: number;

@@ -15,7 +15,7 @@ interface Message {
 }
 
 export class Thread {
-  /** Resolves once the thread has exited, with the cluster's result, or the reason that there is none. */
+  /** Resolves once the thread has exited, with the cluster's result, or the reason why there isn't one. */
   readonly exited: Promise<Stopped | string>;
   // The test runner's own flags, such as its loaders, would only slow the thread down.
   readonly #worker = new Worker(join(__dirname, "worker.cjs"), { execArgv: [] });

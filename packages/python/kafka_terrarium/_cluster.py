@@ -70,7 +70,7 @@ def start_kafka(
         config: Configs for every broker. The defaults are Kafka's, except that `group.initial.rebalance.delay.ms` is 0.
         schema_registry: Whether to start a schema registry.
         connect: Whether to start a Kafka Connect worker, or how many. They're named `w1`, `w2`, and so on.
-        script: Commands to run last, before any client connects. It can have its own `cluster` line.
+        script: Commands to run last, before any client connects. The script can have its own `cluster` line.
         seed: The simulation's random seed.
         record: Whether to keep the clients' traffic in memory, so that the run can be saved as a recording.
 
@@ -139,11 +139,11 @@ class KafkaCluster:
         return CommandResult(answer["t"], answer.get("value"), answer.get("out", ""), answer.get("err", ""))
 
     def advance(self, duration: Duration) -> None:
-        """Skips the cluster's clock ahead. Your client's own timers, such as its heartbeats, aren't skipped."""
+        """Fast-forwards the cluster's clock, but not your client's own timers, such as its heartbeats."""
         self.command(f"run {round(seconds('duration', duration) * 1e6)}us")
 
     def produce(self, topic: str, records: Iterable[NewRecord | str | bytes]) -> list[RecordPosition]:
-        """Writes records with `acks=all`, and returns their positions. A string or bytes is just a record's value."""
+        """Writes records with `acks=all`, and returns their positions. A str or bytes item is a record's value."""
         positions = []
         for chunk in encode(records):
             placed = self._request({"produce": {"topic": text("topic", topic), "records": chunk}})
@@ -157,7 +157,7 @@ class KafkaCluster:
     def records(self, topic: str, *, raw: Literal[True]) -> list[StoredRecord[bytes]]: ...
 
     def records(self, topic: str, *, raw: bool = False) -> list[StoredRecord[Any]]:
-        """Returns the records that a `read_committed` consumer would get, by partition and then by offset.
+        """Returns the records that a `read_committed` consumer would get, ordered by partition and then by offset.
 
         Keys, values, and header values are strings, or bytes if `raw` is true.
         """

@@ -38,7 +38,7 @@ def script_lines(
     connect: bool | int,
     script: str,
 ) -> list[tuple[str, str]]:
-    """Validates the options. Returns each line of the script, after the name of the option that it came from."""
+    """Validates the options. Returns an (option name, line) pair for each line of the script."""
     own = re.split(r"\r?\n", text("script", script))
     end = 0
     while end < len(own) and (_SETUP_LINE.match(own[end]) or (end > 0 and own[end - 1].endswith("\\"))):

@@ -41,7 +41,7 @@ impl Live {
             news: &[],
         });
         let (headline, detail) = match self.connection {
-            Connection::None => ("No gateway is connected.", "Run the command, and it will open this view."),
+            Connection::None => ("No gateway is connected.", "Run the command to open this view."),
             Connection::Opening => ("Connecting to the gateway…", ""),
             Connection::Failed => ("*Can’t connect* to the gateway.", "Start it, and open the link that it prints."),
             Connection::Closed if self.player.is_live() => {

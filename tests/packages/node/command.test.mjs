@@ -76,7 +76,7 @@ test("the live link needs its token and its own origin", async (t) => {
   assert.equal((await once(viewer, "close"))[0], 1009);
 });
 
-test("a wrong command line gets a clear message", async (t) => {
+test("an invalid command line gets a clear message", async (t) => {
   writeFileSync("wrong.terra", "status\ncrahs broker 1\n");
   const cases = [
     ["run wrong.terra", /doesn't have `run`: use the native `terrarium` command/],

@@ -26,11 +26,11 @@ const NODE_FULL_TIER: [&str; 6] = [
     "vitest@4.1.12",
 ];
 
-/// This is the last pytest that supports Python 3.9. The example uses a newer one where it can.
+/// This is the last pytest version that supports Python 3.9. The example uses a newer one where it can.
 const PYTHON_CLIENTS: [&str; 2] = ["confluent-kafka==2.16.1", "pytest==8.4.2"];
 const PYTHON_FULL_TIER: [&str; 2] = ["confluent-kafka[avro,schemaregistry]==2.16.1", "pytest-xdist==3.8.0"];
 
-/// Runs a tier's tests, and in the full tier the examples. It continues after a failure, to show them all.
+/// Runs a tier's tests, plus the examples in the full tier. It continues after a failure, to report every failure.
 pub fn test(project: &Project, packages: &Packages, tier: Tier) -> Result<()> {
     let machine = Machine::new(project, packages)?;
     let mut results = vec![

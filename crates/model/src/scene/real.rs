@@ -22,7 +22,7 @@ pub fn is_real(host: u32) -> bool {
 /// A producer, a consumer, or another client. Producers that share a `client.id` count as one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RealClient {
-    /// The whole `client.id`. The host's name may be shortened or numbered.
+    /// The full `client.id`. The host's name may be shortened or numbered.
     pub client_id: Arc<str>,
     /// The name and version that it reported (KIP-511), or nothing.
     pub library: String,

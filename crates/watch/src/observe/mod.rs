@@ -94,7 +94,7 @@ impl Observer {
         self.frame_touching(world, events, Touched::default())
     }
 
-    /// Like [`Observer::frame`], but it also checks what is in `touched` already.
+    /// Like [`Observer::frame`], but it also checks what is already in `touched`.
     fn frame_touching(&mut self, world: &World, events: &[TraceEvent], mut touched: Touched) -> Frame {
         let mut delta = Delta::default();
         let mut frame = Frame { position: position(world), ..Frame::default() };

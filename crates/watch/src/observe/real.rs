@@ -1,4 +1,4 @@
-//! Puts real clients on the stage, each as a host of its own.
+//! Puts real clients on the stage, each as a separate host.
 
 use super::Observer;
 use super::traffic::{Client, PRODUCER, Part, STANDALONE};
@@ -57,7 +57,7 @@ impl Observer {
         has_changed
     }
 
-    /// Adds the cards of one client. `names` has the names that are taken.
+    /// Adds the cards of one client. `names` contains the names that are already taken.
     fn cards<'a>(
         &self,
         world: &World,

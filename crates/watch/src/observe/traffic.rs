@@ -31,7 +31,7 @@ const RECENT: usize = 3;
 pub(super) struct Traffic {
     pub(super) outside: Option<HostId>,
     pub(super) connections: OrdMap<ConnId, Connection>,
-    /// By the host ID of their first slot.
+    /// Keyed by the host ID of each client's first slot.
     pub(super) clients: OrdMap<u32, Arc<Client>>,
     topics: OrdMap<Uuid, Arc<str>>,
 }
@@ -67,7 +67,7 @@ pub(super) struct Client {
 pub(super) struct Part {
     /// Its group and member ID.
     pub(super) member: Option<(Arc<str>, Arc<str>)>,
-    /// The partitions that a member was last given, or last said that it owns.
+    /// The partitions that a member was last assigned, or last reported owning.
     pub(super) assigned: Vec<TopicPartition>,
     pub(super) generation: i32,
     pub(super) is_joining: bool,
@@ -327,7 +327,7 @@ impl Traffic {
             let Some(name) = topic_name(&self.topics, &topic.topic, topic.topic_id) else { continue };
             for it in topic.partitions.iter().filter(|it| it.error_code == 0) {
                 let (mut rest, mut count, mut end) = (it.records.as_deref().unwrap_or_default(), 0, it.high_watermark);
-                // The last batch may be cut off.
+                // The last batch may be truncated.
                 while let Some(header) = records::header(rest).ok().filter(|header| header.size <= rest.len()) {
                     if !header.is_control() {
                         (count, end) = (count + i64::from(header.record_count), header.next_offset());

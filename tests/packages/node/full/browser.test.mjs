@@ -43,7 +43,7 @@ test("a recording opens when it's dropped on the page", async (t) => {
   assert.equal(brokers.find((it) => it.id === 2).process, "down");
 });
 
-test("the live view shows a real consumer, and crashes a broker for it", async (t) => {
+test("the live view shows a real consumer, and can crash a broker", async (t) => {
   const { ready, child, line } = await gateway(t, "--live");
   const brokers = ready.bootstrap.split(",");
   child.stdin.write("kafka-topics.sh --create --topic watched --replication-factor 3\n");
