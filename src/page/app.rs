@@ -106,6 +106,8 @@ pub(super) struct App {
     /// The lesson being edited.
     pub(crate) maker: Maker,
     pub(crate) experiments: Experiments,
+    /// The token from the gateway's link, for the way back to the live view. Empty if there was none.
+    pub(crate) live_token: String,
     frames: FrameLoop,
     /// The embedding page, if there is one.
     around: Option<EmbeddingPage>,
@@ -167,6 +169,7 @@ impl Component for App {
             speaker: Speaker::new(ctx),
             maker: Maker::default(),
             experiments: Experiments::default(),
+            live_token: String::new(),
             other: None,
             frames,
         };
@@ -265,7 +268,7 @@ impl Component for App {
                 { menu::menu(self, ctx) }
                 { dialog::dialogs(self, ctx) }
                 { terms::card(self, ctx) }
-                { self.speech.regions() }
+                if !matches!(self.address.view, View::Live(_)) { { self.speech.regions() } }
             </>
         }
     }
@@ -537,6 +540,9 @@ impl App {
             terrarium_course::lesson(id).into_iter().for_each(|lesson| id.clone_from(&lesson.id));
         }
         gloo::utils::document().set_title(&course::title(&self.address.view));
+        if let View::Live(token) = &self.address.view {
+            self.live_token.clone_from(token);
+        }
         self.learner.exam = None;
         let id = match &self.address.view {
             View::Lesson(id) | View::Make(id) if is_lesson(&self.address.view) => Some(id.clone()),

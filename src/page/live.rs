@@ -38,6 +38,13 @@ pub(super) fn page(app: &App, ctx: &Context<App>, token: &str) -> Html {
     html! { <Live key={token} app={ctx.link().callback(|msg: Msg| msg)} {settings} /> }
 }
 
+/// A top bar's button for the live view.
+pub(super) fn top_button(app: &App, ctx: &Context<App>) -> Html {
+    let class = if app.live_token.is_empty() { "btn minor to-live" } else { "btn line to-live" };
+    let onclick = crate::course::go(ctx, View::Live(app.live_token.clone()));
+    html! { <button {class} {onclick} title="Watch your own application">{ icon("eye", 18) }<span>{ "Live" }</span></button> }
+}
+
 /// The state that comes from the rest of the page.
 #[derive(PartialEq)]
 struct Settings {

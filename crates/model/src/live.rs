@@ -21,6 +21,9 @@ const MAX_LINES: usize = 200;
 /// How far the clock may run ahead of the last update, in microseconds.
 const MAX_LEAD: f64 = 1.2e6;
 
+/// How far the clock may be ahead of an update when it arrives, in microseconds.
+const MAX_DRIFT: f64 = 1e5;
+
 /// The speed of a replay.
 const SLOW_MOTION: f64 = 0.25;
 
@@ -176,6 +179,8 @@ impl LivePlayer {
         let Some(mut update) = decode_plain::<Update>(&bytes) else { return false };
         update.keyframe.iter().for_each(|addresses| self.addresses = addresses.clone());
         keep_recent(&mut self.printed, std::mem::take(&mut update.printed));
+        // After the gateway has stalled, its clock is behind ours.
+        self.present.now = self.present.now.min(update.at.0 as f64 + MAX_DRIFT);
         self.present.apply(update);
         self.reel.push(bytes);
         true
@@ -319,6 +324,15 @@ mod tests {
         assert_eq!(player.shown().scene, scenes[15]);
         (0..20).for_each(|_| player.tick(1_000.0));
         assert!(player.is_live());
+    }
+
+    #[test]
+    fn the_clock_falls_back_after_the_gateway_stalls() {
+        let (mut player, _) = recorded(2);
+        player.tick(5_000.0);
+        assert_eq!(player.present().now, at(1).0 as f64 + MAX_LEAD);
+        player.hear(encode(&Update { at: at(2), ..Update::default() }).into());
+        assert_eq!(player.present().now, at(3).0 as f64);
     }
 
     #[test]

@@ -30,7 +30,7 @@ Usage:
 such as \`crash broker 1\` to stdin or to the control port. To stop it, use \`quit\`, Ctrl+C, or SIGTERM.
 
   FILE                    A script, or - for stdin (default: three brokers and three controllers)
-  --open                  Watch the cluster live in your browser
+  --open                  Watch the cluster live in your browser. Without FILE, it has a topic named orders
   --live                  Print the live view's URL without opening a browser
   --listen ADDRESS        Address of the first broker (default: 127.0.0.1:9092). Port 0 picks any free ports
   --advertised-host NAME  Host name to advertise to clients (default: the --listen address)
@@ -163,7 +163,7 @@ async function gateway(args: string[]): Promise<number> {
   for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => running.stop());
   const url = live ? await serveLive(running) : undefined;
   console.log(JSON.stringify({ ready: { ...ready, live: url } }));
-  if (url && !quiet) console.error(`Watch the cluster live at ${url}`);
+  if (url && !quiet) console.error(`Watch the cluster at ${url}`);
   if (url && flags.open) openBrowser(url);
   if (file !== "-") running.control(process.stdin, process.stdout, () => flags["until-eof"] && running.stop());
 

@@ -43,6 +43,7 @@ pub(crate) fn topbar(app: &App, ctx: &Context<App>) -> Html {
             <button class="btn" onclick={ctx.link().callback(|_| Msg::Go(View::Course))} title="Back to the course">{ icon("book", 18) }<span>{ "Course" }</span></button>
             <button class="btn to-lab" onclick={go} title={other_title}>{ icon(other_icon, 18) }<span>{ other_name }</span></button>
             { crate::course::experiments_button(app, ctx) }
+            { crate::live::top_button(app, ctx) }
             <button class="btn" onclick={cluster} aria-haspopup="dialog" title="Start over with a different cluster">
                 { icon("broker", 18) }<span>{ "New cluster" }</span>
             </button>

@@ -19,11 +19,11 @@ impl Live {
         let server = addresses.bootstrap.split(',').find(|it| !it.is_empty()).unwrap_or("127.0.0.1:9092");
         let language =
             |(n, (name, _)): (usize, &(&str, &str))| toggle(name, n == self.language, on(ctx, LiveMsg::Language(n)));
-        let link = |page: &str, label: &'static str| {
-            let href = manual().map(|index| index.replace("index.html", page));
+        let link = |anchor: &str, label: &'static str| {
+            let href = manual().map(|index| index.replace("index.html", "guides/live-view.html") + anchor);
             html! { if let Some(href) = href { <a class="link" {href} target="_blank">{ label }</a> } }
         };
-        let start = html! { <>{ self.copyable(ctx, "", "terrarium gateway --open") }{ link("guides/live-view.html", "Installing the terrarium command") }</> };
+        let start = html! { <>{ self.copyable(ctx, "", "terrarium gateway --open") }{ link("#installing", "Installing the terrarium command") }</> };
         let point = html! {
             <>
                 <div class="languages">{ for EXAMPLES.iter().enumerate().map(language) }</div>
@@ -42,7 +42,7 @@ impl Live {
                     { step("Crash a broker", false, note("Click one, and watch your client recover.")) }
                 </ol>
                 { note("The cluster has no TLS, and it keeps everything in memory.") }
-                { link("guides/live-view.html#connecting-from-docker", "Connecting from Docker") }
+                { link("#connecting-from-docker", "Connecting from Docker") }
             </aside>
         }
     }

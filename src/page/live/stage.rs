@@ -32,7 +32,9 @@ impl Live {
 
     /// Returns the caption's headline and detail, and whether it reports trouble.
     fn caption(&self) -> (String, String, bool) {
-        let (scene, at) = (&self.player.shown().scene, SimTime(self.player.shown().now as u64));
+        // A heartbeat isn't late just because the next update is.
+        let at = SimTime(self.player.shown().now as u64).min(self.player.span().1);
+        let scene = &self.player.shown().scene;
         let now = caption(&CaptionContext {
             scene,
             at,

@@ -71,10 +71,11 @@ pub(super) fn seats(v: &View, id: &Arc<str>, row: Rect) -> Vec<Seat> {
     all.into_iter().enumerate().map(seat).collect()
 }
 
-/// The number at the end of a name, or else its first letter.
+/// The number or the single letter at the end of a name, or else its first letter.
 fn initial(name: &str) -> String {
     let digits = name.rsplit(|c: char| !c.is_ascii_digit()).find(|run| !run.is_empty()).filter(|run| run.len() < 3);
-    digits.map_or_else(|| name.chars().take(1).flat_map(char::to_uppercase).collect(), str::to_owned)
+    let word = name.rsplit('-').next().filter(|last| last.len() == 1).unwrap_or(name);
+    digits.map_or_else(|| word.chars().take(1).flat_map(char::to_uppercase).collect(), str::to_owned)
 }
 
 fn panel(s: &mut Sketch, row: Rect, title: Text, status: String, is_busy: bool, end: f64) {

@@ -1,6 +1,6 @@
 //! The scene's view of real clients, which connect through the gateway. It only has what the brokers can observe.
 
-use super::Scene;
+use super::{Scene, is_system_topic};
 use crate::base::SimTime;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -32,6 +32,7 @@ pub struct RealClient {
     pub recent: u64,
     /// Whether its batches have a producer ID.
     pub is_idempotent: bool,
+    pub is_transactional: bool,
     /// The last error code that it received, and when.
     pub error: Option<(Arc<str>, SimTime)>,
     /// How many requests of each API came with its `client.id`, such as `Produce v11`.
@@ -55,16 +56,16 @@ impl Scene {
     pub fn real_role(&self, host: u32) -> String {
         let name = self.host_name(host);
         if let Some(producer) = self.producers.get(&name) {
-            let is_idempotent = self.real.get(&host).is_some_and(|client| client.is_idempotent);
-            return format!(
-                "Producer, `acks={}`{}",
-                producer.acks_label(),
-                if is_idempotent { ", idempotent" } else { "" }
-            );
+            let kind = match self.real.get(&host) {
+                Some(client) if client.is_transactional => ", transactional",
+                Some(client) if client.is_idempotent => ", idempotent",
+                _ => "",
+            };
+            return format!("Producer, `acks={}`{kind}", producer.acks_label());
         }
         let Some(consumer) = self.consumers.get(&name) else { return "Hasn’t produced or consumed".into() };
         let mut text = consumer.group.as_ref().map_or("Consumer".into(), |group| format!("Consumer in `{group}`"));
-        let has_one_topic = consumer.assigned.iter().all(|tp| tp.topic == consumer.assigned[0].topic);
+        let has_one_topic = self.topics.keys().filter(|topic| !is_system_topic(topic)).count() == 1;
         for (n, tp) in consumer.assigned.iter().enumerate() {
             text += if n == 0 { ": " } else { ", " };
             match n {

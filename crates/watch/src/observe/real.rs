@@ -125,6 +125,7 @@ impl Observer {
             brokers,
             recent: part.recent_records(now),
             is_idempotent: part.is_idempotent,
+            is_transactional: part.is_transactional,
             error: part.error.max(client.error).map(|(at, error)| (error.name().into(), at)),
             requests: client.requests.iter().map(request).collect(),
         };

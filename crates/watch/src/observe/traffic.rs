@@ -81,6 +81,7 @@ pub(super) struct Part {
     seconds: VecDeque<(u64, u64)>,
     pub(super) acks: i16,
     pub(super) is_idempotent: bool,
+    pub(super) is_transactional: bool,
     pub(super) read_committed: bool,
     pub(super) error: Option<(SimTime, ErrorCode)>,
 }
@@ -231,7 +232,8 @@ impl Traffic {
                     let Some(name) = topic_name(&self.topics, &topic.name, topic.topic_id) else { continue };
                     for it in &topic.partition_data {
                         let Some(Ok(header)) = it.records.as_deref().map(records::header) else { continue };
-                        part.is_idempotent = header.producer_id >= 0;
+                        (part.is_idempotent, part.is_transactional) =
+                            (header.producer_id >= 0, header.is_transactional());
                         connection
                             .produced
                             .push((TopicPartition::new(name.clone(), it.index), header.record_count.into()));
