@@ -18,7 +18,7 @@ use crate::base::TopicPartition;
 use crate::course::lesson::{Learner, LearnerAction};
 use crate::course::maker::{Maker, MakerAction};
 use crate::course::own::OwnLessonAction;
-use crate::course::{class, exam, handout, home, lesson, maker, own, summary};
+use crate::course::{exam, handout, home, lesson, maker, own, playlist, summary, teach};
 use crate::desk::time::PlaybackAction;
 use crate::desk::{Desk, SessionOptions};
 use crate::dialog::script::Source;
@@ -64,6 +64,8 @@ pub(super) struct App {
     pub(crate) desk: Rc<Desk>,
     /// The session that isn't on screen. The sandbox and lessons each have their own.
     other: Option<Rc<Desk>>,
+    /// The sandbox's session, while a playlist's scenario is on screen in its place.
+    parked: Option<Rc<Desk>>,
     /// What's open. The page's URL mirrors this.
     pub(crate) address: Address,
     navigation: Navigation,
@@ -82,6 +84,9 @@ pub(super) struct App {
     pub(crate) preferences: Preferences,
     /// Whether the presentation is blanked.
     pub(crate) blank: bool,
+    /// Whether a QR code covers the presentation.
+    pub(crate) shows_code: bool,
+    pub(crate) student: playlist::Student,
     /// Whether the user has enlarged the panel below the stage.
     pub(crate) tall: bool,
     /// The initial script in the "Open a script" dialog.
@@ -123,7 +128,7 @@ impl Component for App {
         if navigation::link().is_some() {
             address = Address::of_session(&address);
         }
-        own::follow_link().into_iter().for_each(|view| address = Address { view, ..Address::default() });
+        own::follow_link(&mut address);
         let wanted = SessionOptions {
             seed: address.seed,
             scenario: address.scenario.as_deref().and_then(Scenario::named),
@@ -152,6 +157,9 @@ impl Component for App {
             exporter: Exporter::default(),
             preferences,
             blank: false,
+            shows_code: false,
+            student: playlist::Student::load(),
+            parked: None,
             tall: false,
             script: Source::default(),
             dialogs: dialog::Focus::default(),
@@ -175,6 +183,7 @@ impl Component for App {
         app.follow_link();
         app.settle();
         app.learn();
+        app.navigation.follow(&app.address);
         app
     }
 
@@ -215,7 +224,12 @@ impl Component for App {
         let (presented, view) = (self.address.present, self.address.view.clone());
         let (is_linked, is_moved) = (matches!(msg, Msg::Linked), matches!(msg, Msg::Moved));
         self.take(ctx, msg);
-        if self.address.view != view {
+        // A corrected link can replace the lesson that's open.
+        let has_lessons = is_linked && own::follow_link(&mut self.address);
+        if has_lessons {
+            self.learner.reload();
+        }
+        if has_lessons || self.address.view != view {
             self.enter(ctx);
             // The browser restores the position itself when the user goes back.
             if !is_moved {
@@ -227,7 +241,7 @@ impl Component for App {
             self.follow_link();
         }
         if self.address.present != presented {
-            self.blank = false;
+            (self.blank, self.shows_code) = (false, false);
             self.settle();
         }
         self.learn();
@@ -246,11 +260,11 @@ impl Component for App {
             View::Summary(module) => summary::summary(self, ctx, *module),
             View::Exam(kind) => exam::exam(self, ctx, ExamKind::of(kind)),
             View::Experiments(_) => experiments(self, ctx),
-            View::Class => class::class(self, ctx),
+            View::Class => teach::teach(self, ctx),
             View::Lab(example) => lab::lab(self, ctx, example),
             View::Handout(number) => {
-                let back = ctx.link().callback(|_| Msg::Go(View::Course));
-                html! { <handout::Handout key={*number} number={*number} {back} /> }
+                let back = course::go(ctx, if *number == 0 { View::Class } else { View::Course });
+                html! { <handout::Handout key={*number} number={*number} address={self.address.clone()} {back} /> }
             }
             View::Lesson(id) if is_lesson(&self.address.view) => lesson::lesson(self, ctx, id),
             View::Make(_) if is_lesson(&self.address.view) => maker::maker(self, ctx),
@@ -301,7 +315,11 @@ impl Component for App {
 impl App {
     /// Routes a message to the part that handles it.
     fn take(&mut self, ctx: &Context<Self>, msg: Msg) {
-        match msg {
+        // The key that would turn the slide only uncovers it.
+        if self.shows_code && matches!(msg, Msg::Leave | Msg::Learn(_) | Msg::Time(_)) {
+            return self.take(ctx, Msg::ShowCode);
+        }
+        match self.turned_to(&msg).map_or(msg, |address| Msg::Visit(Box::new(address))) {
             Msg::Refresh | Msg::Resized => {}
             Msg::Opened => self.forget_session(),
             Msg::Moved => {
@@ -317,7 +335,6 @@ impl App {
                 if navigation::link().is_some() {
                     self.address = Address::of_session(&self.address);
                 }
-                own::follow_link().into_iter().for_each(|view| self.address = Address { view, ..Address::default() });
             }
             Msg::Time(PlaybackAction::Slide(true)) if self.desk.is_for_lessons() && self.learner.step == Step::Run => {
                 self.learner.update(LearnerAction::Next, &self.desk);
@@ -412,7 +429,7 @@ impl App {
                 self.take(ctx, Msg::Make(MakerAction::Commands(text)));
             }
             Msg::Own(OwnLessonAction::Make(text)) => {
-                self.take(ctx, Msg::Own(OwnLessonAction::Open(View::Make(own::add(&text)))))
+                self.take(ctx, Msg::Own(OwnLessonAction::Open(View::Make(own::add_draft(&text)))))
             }
             Msg::Own(OwnLessonAction::Open(view)) => self.address = Address { view, ..Address::default() },
             // A presentation would give away an assessment's answers.
@@ -476,7 +493,11 @@ impl App {
                 self.experiment(ctx, ExperimentAction::Prefill(values.unwrap_or_default()));
                 self.take(ctx, Msg::Go(View::Experiments(String::new())));
             }
-            Msg::SaveResults => class::save(&self.learner.progress),
+            Msg::Code(action) => self.student.update(ctx, action),
+            Msg::ShowCode => {
+                self.shows_code = !self.shows_code && !present::class::is_on_cover(&self.address);
+                self.desk.play(false);
+            }
         }
     }
 
@@ -535,8 +556,10 @@ impl App {
         if let View::Lesson(id) = &mut self.address.view {
             terrarium_course::lesson(id).into_iter().for_each(|lesson| id.clone_from(&lesson.id));
         }
+        self.enter_playlist(ctx);
         gloo::utils::document().set_title(&course::title(&self.address.view));
         self.learner.exam = None;
+        self.maker.leave();
         let id = match &self.address.view {
             View::Lesson(id) | View::Make(id) if is_lesson(&self.address.view) => Some(id.clone()),
             _ => None,
@@ -547,9 +570,13 @@ impl App {
                 listen(ctx, &desk);
                 desk
             });
-            self.other = Some(std::mem::replace(&mut self.desk, other));
-            self.frames = frames(ctx, &self.desk, &self.canvas);
-            self.forget_session();
+            self.other = Some(self.show_desk(ctx, other));
+        }
+        if let Some(scenario) = playlist::scenario(&self.address.view) {
+            let wanted = SessionOptions { scenario: Some(scenario), alone: true, is_aside: true, seed: None };
+            let desk = Desk::new(false, wanted);
+            listen(ctx, &desk);
+            self.parked = Some(self.show_desk(ctx, desk));
         }
         self.choice.leave();
         match id {
@@ -565,6 +592,30 @@ impl App {
         }
         self.desk.watch(self.address.view.has_stage());
         self.enter_experiments(ctx);
+    }
+
+    /// Puts another session on screen, and returns the one that was there.
+    fn show_desk(&mut self, ctx: &Context<Self>, desk: Rc<Desk>) -> Rc<Desk> {
+        self.frames = frames(ctx, &desk, &self.canvas);
+        self.forget_session();
+        std::mem::replace(&mut self.desk, desk)
+    }
+
+    /// Ends a playlist's scenario, and redirects the views that a playlist or a link can't open as they are.
+    fn enter_playlist(&mut self, ctx: &Context<Self>) {
+        if let Some(sandbox) = self.parked.take() {
+            self.show_desk(ctx, sandbox);
+        }
+        self.shows_code = false;
+        if matches!(playlist::read(&self.address), Some(Err(_))) {
+            // The overview says what's wrong.
+            (self.address.view, self.address.present) = (View::Course, false);
+        }
+        if let View::Make(name) = &mut self.address.view
+            && let Some(text) = own::text(name).filter(|_| own::is_received(name))
+        {
+            *name = own::add(&text);
+        }
     }
 
     /// Stores the learner's place in the open lesson, and puts its step in the URL.
@@ -591,6 +642,7 @@ impl App {
         }
         self.choice.menu = None;
         self.step = None;
+        self.maker.run_now(&self.desk);
         dialog::ask(&dialog, self);
         self.address.dialog = Some(dialog);
     }

@@ -1,6 +1,5 @@
 //! The course: the home page, lessons, summaries, and assessments. This file has the links and the top bar that they share.
 
-pub(crate) mod class;
 pub(crate) mod exam;
 pub(crate) mod handout;
 pub(crate) mod hero;
@@ -8,8 +7,10 @@ pub(crate) mod home;
 pub(crate) mod lesson;
 pub(crate) mod maker;
 pub(crate) mod own;
+pub(crate) mod playlist;
 pub(crate) mod sick;
 pub(crate) mod summary;
+pub(crate) mod teach;
 
 use crate::app::preferences::Preference;
 use crate::app::{App, Msg};
@@ -54,6 +55,10 @@ fn to_next(ctx: &Context<App>, path: Path, next: Next, class: &'static str) -> H
         }
         Next::Exam(kind) => (exam::address(kind), "the assessment".to_owned(), kind.title()),
     };
+    next_link(ctx, address, &name, title, class)
+}
+
+fn next_link(ctx: &Context<App>, address: Address, name: &str, title: &str, class: &'static str) -> Html {
     let content = match class.contains("btn") {
         true => {
             html! { <><span><small>{ format!("Next: {name}") }</small>{ plain_prose(title) }</span>{ icon("right", 16) }</> }
@@ -72,6 +77,8 @@ pub(crate) fn title(view: &View) -> String {
     let name = match view {
         View::Lesson(id) => own::heading(id).map(|(title, _)| title.replace('`', "")),
         View::Summary(module) => Some(format!("Summary: {}", module_title(*module))),
+        View::Class => Some("Teach".into()),
+        View::Handout(0) => Some("Handout".into()),
         View::Handout(module) => Some(format!("Handout: {}", module_title(*module))),
         View::Experiments(_) => Some("Experiments".into()),
         View::Exam(kind) => Some(ExamKind::of(kind).title().to_owned()),
@@ -94,6 +101,10 @@ pub(super) fn experiments_button(app: &App, ctx: &Context<App>) -> Html {
     html! { <button class="btn to-experiments" {onclick} title="Compare settings over many runs">{ icon("pulse", 18) }<span>{ "Experiments" }</span></button> }
 }
 
+fn teach_button(ctx: &Context<App>) -> Html {
+    html! { <button class="btn to-teach" onclick={go(ctx, View::Class)} title="Prepare a class">{ icon("screen", 18) }<span>{ "Teach" }</span></button> }
+}
+
 /// The top bar of pages without a cluster.
 pub(super) fn top(app: &App, ctx: &Context<App>) -> Html {
     let theme = ctx.link().callback(|_| Msg::Preference(Preference::Theme));
@@ -102,10 +113,11 @@ pub(super) fn top(app: &App, ctx: &Context<App>) -> Html {
         <header class="topbar">
             <button class="brand" onclick={go(ctx, View::Course)}>{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></button>
             <span class="grow"></span>
-            if app.address.view != View::Course { <button class="btn" onclick={go(ctx, View::Course)}>{ icon("book", 18) }<span>{ "Course" }</span></button> }
+            if app.address.view != View::Course || app.address.other("playlist").is_some() { <button class="btn" onclick={go(ctx, View::Course)}>{ icon("book", 18) }<span>{ "Course" }</span></button> }
             <button class="btn" onclick={terms} aria-haspopup="dialog">{ icon("search", 18) }<span>{ "Terms" }</span></button>
             <button class="btn" onclick={go(ctx, View::Sandbox)}>{ icon("broker", 18) }<span>{ "Sandbox" }</span></button>
             if !matches!(app.address.view, View::Experiments(_)) { { experiments_button(app, ctx) } }
+            { teach_button(ctx) }
             <button class="btn" onclick={theme} aria-pressed={app.preferences.dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }<span>{ "Theme" }</span></button>
         </header>
     }

@@ -13,6 +13,7 @@ pub(crate) mod share;
 pub(crate) mod what_if;
 
 use crate::app::{App, Msg, help};
+use crate::course::own;
 use crate::desk::{Desk, Phase};
 use crate::panels::branches;
 use crate::stage::{breakpoints, laws};
@@ -60,7 +61,10 @@ pub(super) fn ask(dialog: &Dialog, app: &App) {
         Dialog::Explorer => desk.ask_for_set_up(),
         Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => desk.stand_still(),
         Dialog::Sessions => desk.about_saves(&ToWorker::Saves),
-        Dialog::Share if desk.is_for_lessons() => {}
+        Dialog::Share if desk.is_for_lessons() => share::own_lesson(app)
+            .filter(|text| !own::has_passed(text))
+            .into_iter()
+            .for_each(|text| desk.check_lesson(text)),
         Dialog::Share => desk.share(),
         Dialog::Judgement => desk.judge(),
         Dialog::Rebalancing(change) => desk.run_trial(rebalancing::trial(*change), rebalancing::own_group(app)),
@@ -75,7 +79,9 @@ pub(super) fn ask(dialog: &Dialog, app: &App) {
 
 /// Renders the open dialog.
 pub(super) fn dialogs(app: &App, ctx: &Context<App>) -> Html {
-    let open = app.address.dialog.as_ref().filter(|_| app.desk.phase() == Phase::Open);
+    // A lesson that doesn't run still gets its warning.
+    let is_lesson_shared = app.address.dialog == Some(Dialog::Share) && share::own_lesson(app).is_some();
+    let open = app.address.dialog.as_ref().filter(|_| app.desk.phase() == Phase::Open || is_lesson_shared);
     open.map(|dialog| self::dialog(dialog, app, ctx)).unwrap_or_default()
 }
 

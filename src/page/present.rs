@@ -1,5 +1,6 @@
 //! Presenter mode: the caption and the stage in large type. It's laid out for 1280 × 720 and grows with the screen.
 
+pub(crate) mod class;
 pub(crate) mod notes;
 pub(crate) mod speaker;
 
@@ -16,13 +17,17 @@ use yew::prelude::*;
 
 /// Renders the presentation of a session or a lesson.
 pub(super) fn hall(app: &App, ctx: &Context<App>) -> Html {
+    if class::is_on_cover(&app.address) {
+        return html! { <main key="cover" class="hall">{ class::cover(app, ctx) }{ blank(app) }</main> };
+    }
     let has_slides = app.desk.is_for_lessons() && app.learner.step != Step::Task;
     let buttons = || {
         html! {
             <>
                 if !has_slides && !app.desk.is_for_lessons() { { suggestions::for_teacher(app, ctx) } }
-                { speaker::button(app) }
-                <button class="tbtn" onclick={ctx.link().callback(|_| Msg::Present)} aria-label="Exit presenter mode" title="Exit presenter mode (Esc)">{ icon("x", 18) }</button>
+                if has_slides { { lesson::hall::buttons(app, ctx) } }
+                <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ShowCode)} onmousedown={lesson::hall::keep_focus()} title="Show a QR code for this (Q)">{ "QR" }</button>
+                { speaker::button(app) }{ exit_button(ctx) }
             </>
         }
     };
@@ -32,9 +37,18 @@ pub(super) fn hall(app: &App, ctx: &Context<App>) -> Html {
             { app.part(Part::Top, || if has_slides { lesson::slide(app, ctx) } else { headline(app) }) }
             { app.part(Part::Stage, || html! { <>{ stage::stage(app, ctx) }{ tools::hint(app) }{ trouble(app) }</> }) }
             { app.part(Part::Bottom, || playbar(app, ctx, buttons())) }
-            if app.blank { <div class="blank" role="img" aria-label="Blank screen"></div> }
+            if app.shows_code { { class::current_code(app, ctx) } }
+            { blank(app) }
         </main>
     }
+}
+
+fn blank(app: &App) -> Html {
+    html! { if app.blank { <div class="blank" role="img" aria-label="Blank screen"></div> } }
+}
+
+fn exit_button(ctx: &Context<App>) -> Html {
+    html! { <button class="tbtn" onclick={ctx.link().callback(|_| Msg::Present)} aria-label="Exit presenter mode" title="Exit presenter mode (Esc)">{ icon("x", 18) }</button> }
 }
 
 /// The caption in large type.

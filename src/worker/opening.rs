@@ -98,7 +98,7 @@ impl Worker {
         let lesson = match case.as_ref().map(|case| Lesson::parse(&case.lesson())).or_else(written) {
             Some(Ok(lesson)) => lesson,
             Some(Err(error)) => {
-                return self.tell(&ToPage::Failed { message: format!("This lesson has an error at {error}") });
+                return self.tell(&broken_lesson(error.line, &error.message));
             }
             None => return self.tell(&ToPage::Failed { message: format!("Lesson {id} doesn’t exist.") }),
         };
@@ -114,7 +114,7 @@ impl Worker {
                 self.tell(&ToPage::Lesson(Box::new(ResolvedLesson { id: id.to_owned(), ..told })));
                 self.show(run, false);
             }
-            Err(error) => self.tell(&ToPage::Failed { message: format!("Lesson {id} failed to run: {error}") }),
+            Err(error) => self.tell(&broken_lesson(error.line, &error.message)),
         }
         for message in self.early.take().into_iter().flatten() {
             self.clone().handle(message);
@@ -246,4 +246,13 @@ pub(super) fn fresh_seed() -> u64 {
 )]
 fn fresh_number() -> u64 {
     getrandom::u64().unwrap_or(1 << 32)
+}
+
+/// Tells a student that a lesson can't run, with the details that its author needs.
+fn broken_lesson(line: u32, problem: &str) -> ToPage {
+    let message = format!(
+        "This lesson has a mistake, so it can’t run. Ask its author for a corrected link, and pass on this detail: \
+         “Line {line}: {problem}.”"
+    );
+    ToPage::Failed { message }
 }

@@ -77,7 +77,7 @@ const visit = (before, ...events) => {
     LMSCommit: () => "true",
     LMSFinish: () => "true",
   };
-  const html = readFileSync(new URL("../../xtask/src/scorm.html", import.meta.url), "utf8");
+  const html = readFileSync(new URL("../../www/teach/scorm.html", import.meta.url), "utf8");
   runInNewContext(html.split(/<\/?script>/)[1], {
     window: { API },
     document: { querySelector: () => frame },

@@ -23,7 +23,7 @@ pub fn files(project: &Project, page: &[u8]) -> Result<Site> {
     let lessons: Vec<_> = prerender::lessons(project)?.into_iter().map(|it| (it.id, it.title)).collect();
     Ok(Site::from([
         ("imsmanifest.xml".to_owned(), manifest(&lessons).into_bytes()),
-        (LESSON.to_owned(), include_bytes!("scorm.html").to_vec()),
+        (LESSON.to_owned(), include_bytes!("../../www/teach/scorm.html").to_vec()),
         (one_file::NAME.to_owned(), page.to_vec()),
     ]))
 }

@@ -1,13 +1,20 @@
-//! Combines learners' results files into class results: a tally of predictions per lesson, and a CSV export.
+//! Combines learners' result codes and files into class results: a tally of predictions per lesson, and a CSV export.
 
+use crate::code::{LEARNER_MASK, ResultCode, SureResult};
 use crate::results::{LessonResult, Results, ResultsFileError};
 use crate::{Outline, lesson, retired};
-use terrarium_model::lesson::letter;
+use terrarium_model::lesson::{Confidence, letter};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Class {
     /// Each learner's file name and results.
     files: Vec<(String, Results)>,
+    /// The confidence behind each prediction that came in a code, by the learner's index and the lesson's ID.
+    confidence: Vec<(usize, String, Confidence)>,
+    /// The teacher's own lessons.
+    own: Vec<Outline>,
+    /// The lessons to report on, in order. If it's empty, the report has every lesson that any learner has taken.
+    covered: Vec<String>,
     /// Messages about files that were skipped, replaced another file, or share a learner's name.
     pub remarks: Vec<String>,
 }
@@ -41,9 +48,69 @@ impl Class {
         self.remarks.extend(remark.map(|remark| format!("“{file}” {remark}")));
     }
 
+    /// Adds a result code, and returns `false` if it has nothing new. A learner's codes add up, because each covers
+    /// only one playlist.
+    pub fn take_code(&mut self, code: ResultCode) -> bool {
+        let ResultCode { learner, name, lessons } = code;
+        let known = self.files.iter().position(|(_, other)| is_same_learner(other, learner, &name));
+        let at = known.unwrap_or(self.files.len());
+        if known.is_none() {
+            self.files.push(("a result code".into(), Results { learner, ..Results::default() }));
+        }
+        let results = &mut self.files[at].1;
+        let mut is_new = known.is_none() || results.name.is_empty() && !name.is_empty();
+        if is_new {
+            results.name = name;
+        }
+        for (result, sure) in lessons {
+            let sure = sure.map(|sure| (at, result.id.clone(), sure));
+            if let Some(sure) = sure.filter(|sure| !self.confidence.contains(sure)) {
+                self.confidence.push(sure);
+                is_new = true;
+            }
+            match results.lessons.iter_mut().find(|had| had.id == result.id) {
+                Some(had) => {
+                    let result = LessonResult { solved: had.solved || result.solved, ..result };
+                    is_new |= *had != result;
+                    *had = result;
+                }
+                None => {
+                    results.lessons.push(result);
+                    is_new = true;
+                }
+            }
+        }
+        is_new
+    }
+
+    /// Names the teacher's own lessons, and limits the report to the `covered` lessons unless that list is empty.
+    pub fn report_on(&mut self, own: Vec<Outline>, covered: Vec<String>) {
+        (self.own, self.covered) = (own, covered);
+    }
+
+    /// Returns the name and the results of each learner in the report.
+    pub fn learners(&self) -> Vec<(String, Vec<SureResult>)> {
+        let ids = self.ids();
+        let of = |(at, results): (usize, &Results)| {
+            let lessons = ids.iter().filter_map(|id| Some((had(results, id)?.clone(), self.sure(at, id))));
+            (name_of(results), lessons.collect())
+        };
+        self.reported().into_iter().map(of).collect()
+    }
+
+    /// Returns the learners who have taken a covered lesson, each with their index.
+    fn reported(&self) -> Vec<(usize, &Results)> {
+        let is_covered =
+            |results: &Results| self.covered.is_empty() || self.covered.iter().any(|id| had(results, id).is_some());
+        self.files.iter().map(|(_, results)| results).enumerate().filter(|(_, results)| is_covered(results)).collect()
+    }
+
+    fn sure(&self, learner: usize, id: &str) -> Option<Confidence> {
+        self.confidence.iter().rfind(|(at, of, _)| *at == learner && of == id).map(|(.., sure)| *sure)
+    }
+
     fn add(&mut self, file: &str, results: Results) -> Option<String> {
-        let is_same =
-            |(_, other): &&mut (String, Results)| (other.learner, &other.name) == (results.learner, &results.name);
+        let is_same = |(_, other): &&mut (String, Results)| is_same_learner(other, results.learner, &results.name);
         let Some((counted, other)) = self.files.iter_mut().find(is_same) else {
             let has_name = |(_, other): &&(String, Results)| other.name == results.name;
             let namesake = self.files.iter().find(has_name);
@@ -78,10 +145,13 @@ impl Class {
         names
     }
 
-    /// Returns the IDs of the lessons that any learner has taken, in course order. IDs unknown to this version come
-    /// last.
+    /// Returns the IDs of the covered lessons, or else of those that any learner has taken, in course order. IDs unknown
+    /// to this version come last.
     fn ids(&self) -> Vec<&str> {
-        let mut ids: Vec<&str> = Vec::new();
+        let mut ids: Vec<&str> = self.covered.iter().map(String::as_str).collect();
+        if !ids.is_empty() {
+            return ids;
+        }
         for had in self.files.iter().flat_map(|(_, results)| &results.lessons) {
             if !ids.contains(&had.id.as_str()) {
                 ids.push(&had.id);
@@ -100,7 +170,7 @@ impl Class {
 
     fn bars_of(&self, id: &str) -> PredictionTally {
         let all: Vec<&LessonResult> = self.files.iter().filter_map(|(_, results)| had(results, id)).collect();
-        let lesson = current(id).or_else(|| retired(id));
+        let lesson = current(id).or_else(|| retired(id)).or_else(|| self.own.iter().find(|own| own.id == id));
         let plain = |(id, text): &(usize, String)| (*id, text.replace('`', ""));
         let mut answers: Vec<(usize, String)> = lesson.iter().flat_map(|lesson| &lesson.answers).map(plain).collect();
         // An option that the lesson no longer has appears only if a learner chose it.
@@ -130,29 +200,51 @@ impl Class {
     pub fn csv(&self, separator: char) -> String {
         let ids = self.ids();
         let first = ["Name", "Saved", "Predictions", "Correct", "Tasks"].into_iter().map(str::to_owned);
-        let heads = ids.iter().flat_map(|id| ["prediction", "correct", "task"].map(|what| format!("{id} {what}")));
-        let line = |(_, results): &(String, Results)| {
+        let label = |id: &str| self.own.iter().find(|own| own.id == id).map_or(id, |own| &own.title).replace('`', "");
+        let heads =
+            ids.iter().flat_map(|id| ["prediction", "correct", "task"].map(|what| format!("{} {what}", label(id))));
+        // These columns come last, so that the others are where they were before there were codes.
+        let with_confidence = if self.confidence.is_empty() { &[] } else { &ids[..] };
+        let heads = heads.chain(with_confidence.iter().map(|id| format!("{} confidence", label(id))));
+        let line = |(at, results): (usize, &Results)| {
             let count = |counts: fn(&LessonResult) -> bool| {
-                results.lessons.iter().filter(|had| counts(had)).count().to_string()
+                ids.iter().filter(|id| had(results, id).is_some_and(counts)).count().to_string()
             };
             let saved = results.saved.get(..16).unwrap_or(&results.saved).replace('T', " ");
             let first =
-                [as_text(&results.name), saved, count(|_| true), count(|had| had.held), count(|had| had.solved)];
+                [as_text(&name_of(results)), saved, count(|_| true), count(|had| had.held), count(|had| had.solved)];
             let yes = |is: bool| if is { "yes" } else { "no" }.to_owned();
             let lesson = |id: &&str| match had(results, id) {
                 Some(it) => [it.answer.map(letter).map(String::from).unwrap_or_default(), yes(it.held), yes(it.solved)],
                 None => Default::default(),
             };
-            first.into_iter().chain(ids.iter().flat_map(lesson)).collect::<Vec<_>>()
+            let sure = |id: &&str| self.sure(at, id).map_or("", |sure| Confidence::ALL[sure as usize].1).to_owned();
+            first
+                .into_iter()
+                .chain(ids.iter().flat_map(lesson))
+                .chain(with_confidence.iter().map(sure))
+                .collect::<Vec<_>>()
         };
         let mut lines = vec![first.chain(heads).collect::<Vec<_>>()];
-        lines.extend(self.files.iter().map(line));
+        lines.extend(self.reported().into_iter().map(line));
         let written = |line: Vec<String>| {
             let fields: Vec<String> = line.iter().map(|field| escaped(field)).collect();
             fields.join(separator.encode_utf8(&mut [0; 4])) + "\r\n"
         };
         // Excel needs the byte order mark to read the file as UTF-8.
         std::iter::once("\u{feff}".to_owned()).chain(lines.into_iter().map(written)).collect()
+    }
+}
+
+/// Learners who share a browser have the same ID, so different names tell them apart.
+fn is_same_learner(known: &Results, learner: u64, name: &str) -> bool {
+    (known.learner ^ learner) & LEARNER_MASK == 0 && (known.name == name || known.name.is_empty() || name.is_empty())
+}
+
+fn name_of(results: &Results) -> String {
+    match results.name.is_empty() {
+        true => format!("Anonymous {:04X}", results.learner & 0xffff),
+        false => results.name.clone(),
     }
 }
 
@@ -262,6 +354,29 @@ mod tests {
                 "“new” was saved by a newer version of Kafka Terrarium.",
             ]
         );
+    }
+
+    #[test]
+    fn a_students_codes_add_up_and_cover_the_teachers_own_lessons() {
+        let code = |learner, name: &str, id: &str, solved| {
+            let result = LessonResult { id: id.into(), answer: Some(1), held: true, solved };
+            ResultCode { learner, name: name.into(), lessons: vec![(result, Some(Confidence::Guessing))] }
+        };
+        let mut class = class(&[("a", of(1 << 40 | 1, "Ada", "15", &[("1.1", 1, true, false)]))]);
+        let taken = [
+            code(1, "Ada", "own-000001", true),
+            code(1, "", "own-000001", false),
+            code(2, "", "own-000001", false),
+            code(3, "Cy", "6.1", false),
+        ];
+        assert_eq!(taken.map(|code| class.take_code(code)), [true, false, true, true]);
+        let own = Outline::read("lesson own-000001 \"=Busy?\" --minutes 5\noption \"No\"\noption \"Yes\"").unwrap();
+        class.report_on(vec![own], vec!["own-000001".into(), "1.1".into()]);
+        assert_eq!(class.bars()[0].answers, [('A', "No".into(), 0, false), ('B', "Yes".into(), 2, true)]);
+        let rows = cells(&class.csv(','), ',');
+        assert_eq!([&rows[0][5], &rows[0][11]], ["'=Busy? prediction", "'=Busy? confidence"]);
+        assert_eq!(rows[1].join(","), "Ada,2026-03-04 10:15,2,2,1,B,yes,yes,B,yes,no,Guessing,");
+        assert_eq!(class.learners().iter().map(|(name, _)| name).collect::<Vec<_>>(), ["Ada", "Anonymous 0002"]);
     }
 
     /// Parses CSV the way a spreadsheet does.

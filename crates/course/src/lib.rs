@@ -4,19 +4,29 @@
 //! lesson rebuilds only the page and the command line.
 
 mod class;
+mod code;
 mod exam;
+mod fitting;
 mod lessons;
 mod outline;
 mod path;
+mod playlist;
 mod progress;
 mod results;
+mod spoilers;
 mod summary;
 
 pub use class::{Class, PredictionTally};
+pub use code::{CodeError, ResultCode, SureResult, codes_in};
 pub use exam::{Answered, Exam, ExamKind, ItemKind};
+pub use fitting::fitting;
 pub use lessons::{Module, lesson, lessons, modules, retired, text_of};
 pub use outline::Outline;
 pub use path::{CORE_PARTS, Next, Path};
+pub use playlist::{
+    LOCAL_PREFIX, OWN_PREFIX, Playlist, identity, is_local, lessons_of_link, link_of_lessons, own_id, public_address,
+};
 pub use progress::Progress;
 pub use results::{LessonResult, Results, ResultsFileError};
+pub use spoilers::without_spoilers;
 pub use summary::{Question, Summary, Takeaway};

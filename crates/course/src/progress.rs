@@ -1,11 +1,12 @@
 //! Tracks which lessons the learner has taken. Each prediction comes up for review the next day, and again a week
 //! later.
 
+use crate::code::SureResult;
 use crate::results::LessonResult;
 use crate::{lesson, retired};
 use serde::{Deserialize, Serialize};
 use terrarium_base::Sort;
-use terrarium_model::lesson::{SEEDS, SETS};
+use terrarium_model::lesson::{Confidence, SEEDS, SETS};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
@@ -33,6 +34,9 @@ struct LessonProgress {
     /// Whether the learner was certain of the first prediction.
     #[serde(default)]
     certain: bool,
+    /// How sure the learner was of the first prediction. Progress saved by older versions doesn't have it.
+    #[serde(default)]
+    sure: Option<Confidence>,
 }
 
 /// A prediction and its outcome.
@@ -62,8 +66,33 @@ impl Progress {
 
     /// Notes that the learner is certain of the prediction that [`Self::bet`] is about to record.
     pub fn be_certain(&mut self, id: &str) {
+        self.set_confidence(id, Confidence::Certain);
+    }
+
+    /// Notes how sure the learner is of the prediction that [`Self::bet`] is about to record.
+    pub fn set_confidence(&mut self, id: &str, sure: Confidence) {
         let done = self.entry(id);
-        done.certain |= done.bets == 0;
+        if done.bets == 0 {
+            (done.certain, done.sure) = (sure == Confidence::Certain, Some(sure));
+        }
+    }
+
+    /// Forgets a lesson, so that its next prediction counts as the first.
+    pub fn forget(&mut self, id: &str) {
+        self.lessons.retain(|done| done.id != id);
+    }
+
+    /// Returns the result of any lesson in which the learner has made a prediction.
+    pub fn result(&self, id: &str) -> Option<SureResult> {
+        let done = self.lessons.iter().find(|done| done.id == id && done.bets > 0)?;
+        let (answer, held) = (done.first.map(|bet| bet.answer), done.first.map_or(done.right, |bet| bet.held));
+        let sure = done.sure.or(done.certain.then_some(Confidence::Certain));
+        Some((LessonResult { id: done.id.clone(), answer, held, solved: done.task }, sure))
+    }
+
+    /// Returns the lessons that the learner has taken, in the order that they first took them.
+    pub fn taken(&self) -> Vec<String> {
+        self.lessons.iter().filter(|done| done.bets > 0).map(|done| done.id.clone()).collect()
     }
 
     /// Returns `true` if the learner was certain of a lesson's first prediction.
@@ -104,8 +133,7 @@ impl Progress {
     pub fn results(&self) -> Vec<LessonResult> {
         let had = |done: &LessonProgress| {
             let place = lesson(&done.id).filter(|it| it.id == done.id).or_else(|| retired(&done.id))?.place()?;
-            let (answer, held) = (done.first.map(|bet| bet.answer), done.first.map_or(done.right, |bet| bet.held));
-            (done.bets > 0).then(|| (place, LessonResult { id: done.id.clone(), answer, held, solved: done.task }))
+            Some((place, self.result(&done.id)?.0))
         };
         let mut all: Vec<_> = self.lessons.iter().filter_map(had).collect();
         all.order_by_key(|(place, _)| *place);

@@ -8,7 +8,9 @@
 //! | `lab` | the code lab; `lab=avro` opens an example in it |
 //! | `experiments` | the experiments; `experiments=zone-outage` opens a built-in question |
 //! | `lesson=6.1` | a lesson |
-//! | `handout=6` | a printable course module |
+//! | `teach`, `class` | the page for teachers |
+//! | `playlist=6.1,6.3` | the playlist that **Next** follows; without a view, its overview |
+//! | `handout=6` | a printable course module; `handout=0` prints the playlist |
 //! | `summary=6` | a module's summary |
 //! | `exam=final` | an assessment: `final` or `core` |
 //! | `path=core` | the path that **Next** follows: `core`, `build`, or `run` |
@@ -35,7 +37,7 @@ pub enum View {
     /// The course overview, which links to everything else.
     #[default]
     Course,
-    /// A class's results.
+    /// The page for teachers, which includes a class's results.
     Class,
     Sandbox,
     /// The lesson with this number.
@@ -63,7 +65,7 @@ impl View {
     fn of(name: &str, value: &str) -> Option<Self> {
         match name {
             "course" => Some(Self::Course),
-            "class" => Some(Self::Class),
+            "class" | "teach" => Some(Self::Class),
             "sandbox" => Some(Self::Sandbox),
             "lesson" if !value.is_empty() => Some(Self::Lesson(value.to_owned())),
             "lab" => Some(Self::Lab(value.to_owned())),
@@ -282,8 +284,15 @@ impl Address {
             }
         }
         // Links that predate the course refer to the sandbox without naming it.
+        says_more &= address.other("playlist").is_none();
         address.view = view.unwrap_or(if says_more { View::Sandbox } else { View::Course });
         address
+    }
+
+    /// Returns the value of a parameter in [`Self::rest`].
+    pub fn other(&self, name: &str) -> Option<String> {
+        let mut parts = self.rest.iter().map(|part| part.split_once('=').unwrap_or((part, "")));
+        parts.find(|(other, _)| *other == name).map(|(_, value)| decoded(value))
     }
 
     /// Applies one parameter. Returns `None` if its name or value isn't recognized.
@@ -320,7 +329,7 @@ impl Address {
         let mut parts = Vec::new();
         match &self.view {
             View::Course => {}
-            View::Class => parts.push("class".to_owned()),
+            View::Class => parts.push("teach".to_owned()),
             View::Sandbox => parts.push("sandbox".to_owned()),
             View::Lab(example) if example.is_empty() => parts.push("lab".to_owned()),
             View::Lab(example) => parts.push(format!("lab={}", encoded(example))),
@@ -375,7 +384,7 @@ fn seconds(at: SimTime) -> String {
 }
 
 /// Percent-encodes text for a URL.
-fn encoded(text: &str) -> String {
+pub fn encoded(text: &str) -> String {
     let mut out = String::new();
     for byte in text.bytes() {
         match byte {
@@ -430,7 +439,7 @@ mod tests {
             "?lesson=6.1&step=bet&tab=log&dialog=configs:topic:my%20orders&t=12.5&present&seed=7"
         );
         assert_eq!(Address::parse("?sandbox").query(), "?sandbox");
-        assert_eq!((Address::parse("?class").view, Address::parse("?class").query()), (View::Class, "?class".into()));
+        assert_eq!((Address::parse("?class").view, Address::parse("?class").query()), (View::Class, "?teach".into()));
         assert_eq!(Address::parse("?tab=log").view, View::Sandbox, "links from before there was a course");
         assert_eq!((Address::parse("").view, Address::default().query()), (View::Course, String::new()));
         assert!(Address::parse("embed=1").embed);

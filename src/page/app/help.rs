@@ -35,16 +35,21 @@ const PAGE: [(&str, &str); 8] = [
     ("S", "Saved sessions"),
     ("W", "What if…? Change one thing in the past and compare"),
     ("U", "Share a link to this moment"),
-    ("F", "Present. PageDown and PageUp move between events, Home rewinds, B blanks the screen, and N opens the notes"),
+    (
+        "F",
+        "Present. PageDown and PageUp move between events, Home rewinds, B blanks the screen, N opens the notes, and Q shows a QR code",
+    ),
     ("?", "Show these shortcuts"),
 ];
 
-const LESSON: [(&str, &str); 6] = [
+const LESSON: [(&str, &str); 8] = [
     ("A to D", "Choose an answer"),
     ("Space", "Continue. During the run, play or pause"),
     ("← →", "Previous or next step of the run. PageUp and PageDown work too"),
     ("F", "Start or exit presenter mode"),
     ("1 to 4", "While presenting: mark or unmark an answer for a show of hands"),
+    ("H", "While presenting: enter the number of hands for each answer, and show them as bars"),
+    ("Q", "While presenting: show a QR code for this lesson"),
     (
         "PageDown PageUp",
         "While presenting: next or previous slide. Home replays the run, B blanks the screen, and N opens the notes",

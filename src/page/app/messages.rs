@@ -6,6 +6,7 @@ use super::preferences::Preference;
 use crate::course::lesson::LearnerAction;
 use crate::course::maker::MakerAction;
 use crate::course::own::OwnLessonAction;
+use crate::course::playlist::CodeAction;
 use crate::desk::time::PlaybackAction;
 use crate::dialog;
 use crate::dialog::script::Source;
@@ -116,8 +117,10 @@ pub(crate) enum Msg {
     EditScript(Source),
     /// A request from the embedding page.
     Asked(EmbedRequest),
-    /// Download the learner's results as a file.
-    SaveResults,
+    /// An action on the student's result code.
+    Code(CodeAction),
+    /// Show or hide the QR code for what's being presented.
+    ShowCode,
     /// An action in the Experiments view.
     Experiment(ExperimentAction),
     /// Open the experiments with the numbers of the cluster on the stage.

@@ -2,11 +2,15 @@
 //!
 //! The Back button closes a dialog or exits a presentation, and a reload returns to the same view.
 
-use crate::base::link::link_in;
+use crate::base::link::{link_in, part_of};
+use crate::browser::keep;
 use gloo::utils::window;
 use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::{Step, lesson_in, link_of_lesson};
 use wasm_bindgen::JsValue;
+
+/// The storage key for the address of a hosted copy of the page.
+const PUBLIC: &str = "terrarium-public-address";
 
 /// What has been written to the browser's history.
 pub(crate) struct Navigation {
@@ -63,8 +67,8 @@ impl Navigation {
             return now.clone();
         }
         // Keep the current tab and time.
-        let Address { view, step, path, dialog, present, .. } = self.written.clone();
-        Address { view, step, path, dialog, present, ..now.clone() }
+        let Address { view, step, path, dialog, present, rest, .. } = self.written.clone();
+        Address { view, step, path, dialog, present, rest, ..now.clone() }
     }
 
     fn write(&mut self, now: &Address, push: bool) {
@@ -91,9 +95,34 @@ pub(crate) fn lesson_link() -> Option<String> {
     lesson_in(&window().location().hash().ok()?).map(str::to_owned)
 }
 
+/// Returns the encoded lessons of a playlist in the page's URL, if there are any.
+pub(crate) fn lessons_link() -> Option<String> {
+    part_of(&window().location().hash().ok()?, "#lessons").map(str::to_owned)
+}
+
+/// Returns the URL at which other devices can open the page. If it runs locally, that's the one that the user entered.
+pub(crate) fn public_page() -> String {
+    keep::get::<String>(PUBLIC)
+        .filter(|url| !url.is_empty() && terrarium_course::is_local(&page()))
+        .unwrap_or_else(page)
+}
+
+/// Stores the address of a hosted copy of the page. An empty one removes it.
+pub(crate) fn set_public_page(typed: &str) -> Result<(), &'static str> {
+    let url = if typed.trim().is_empty() { String::new() } else { terrarium_course::public_address(typed)? };
+    keep::set(PUBLIC, url.as_str())
+        .then_some(())
+        .ok_or("This browser is blocking storage, so it can’t keep the address.")
+}
+
+/// Returns `true` if other devices can't open the links that the page makes.
+pub(crate) fn is_local() -> bool {
+    terrarium_course::is_local(&public_page())
+}
+
 /// Returns a URL that contains one of the user's own lessons.
 pub(crate) fn address_of_lesson(text: &str) -> String {
-    format!("{}#lesson={}", page(), link_of_lesson(text))
+    format!("{}#lesson={}", public_page(), link_of_lesson(text))
 }
 
 /// Returns a session's URL. A session shared from the code lab opens there.

@@ -1,15 +1,29 @@
 //! Renders QR codes as SVG.
 
 use qrcodegen::{QrCode, QrCodeEcc};
+use std::cell::RefCell;
 use std::fmt::Write;
 use yew::prelude::*;
 
 /// The width of the quiet zone that scanners need, in modules.
 const QUIET: i32 = 2;
 
-/// Renders `text` as a QR code, or nothing if it's too long. `says` is the accessible name.
-pub(crate) fn code(text: &str, says: String) -> Html {
-    let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Low) else { return Html::default() };
+/// The longest text, in bytes. It needs 137 modules per side, which leaves each four pixels on a 720p projector.
+const LONGEST: usize = 1_700;
+
+thread_local! {
+    /// The last text and its code. A dense code takes too long to encode on every render.
+    static LAST: RefCell<(String, i32, String)> = RefCell::default();
+}
+
+/// Returns `true` if `text` is short enough for a QR code.
+pub(crate) fn fits(text: &str) -> bool {
+    text.len() <= LONGEST
+}
+
+/// Returns the size in modules, and the path of the dark ones.
+fn encode(text: &str) -> Option<(i32, String)> {
+    let code = QrCode::encode_text(text, QrCodeEcc::Low).ok()?;
     let (size, mut path) = (code.size(), String::new());
     for y in 0..size {
         let mut x = 0;
@@ -17,16 +31,30 @@ pub(crate) fn code(text: &str, says: String) -> Html {
             let long = (x..size).take_while(|x| code.get_module(*x, y)).count() as i32;
             if long > 0 {
                 // Writing to a `String` can't fail.
-                let _ = write!(path, "M{x} {y}h{long}v1h-{long}z");
+                let _ = write!(path, "M{} {}h{long}v1h-{long}z", x + QUIET, y + QUIET);
             }
             x += long.max(1);
         }
     }
-    let whole = size + 2 * QUIET;
-    html! {
-        <svg class="qr" viewBox={format!("-{QUIET} -{QUIET} {whole} {whole}")} shape-rendering="crispEdges" role="img" aria-label={says}>
-            <rect x={format!("-{QUIET}")} y={format!("-{QUIET}")} width={whole.to_string()} height={whole.to_string()} fill="#fff" />
-            <path d={path} fill="#000" />
-        </svg>
-    }
+    Some((size + 2 * QUIET, path))
+}
+
+/// Returns the markup of a QR code, or `None` if `text` is too long. `label` is the accessible name.
+pub(crate) fn svg(text: &str, label: &str) -> Option<String> {
+    LAST.with_borrow_mut(|last| {
+        if last.0 != text {
+            let (size, path) = fits(text).then(|| encode(text))??;
+            *last = (text.to_owned(), size, path);
+        }
+        let ((_, size, path), label) = (&*last, label.replace(['<', '&', '"'], " "));
+        Some(format!(
+            "<svg class=\"qr\" viewBox=\"0 0 {size} {size}\" style=\"--modules: {size}\" shape-rendering=\"crispEdges\" \
+             role=\"img\" aria-label=\"{label}\"><path d=\"M0 0h{size}v{size}H0z\" fill=\"#fff\"/><path d=\"{path}\"/></svg>"
+        ))
+    })
+}
+
+/// Renders `text` as a QR code, or nothing if it's too long.
+pub(crate) fn code(text: &str, label: &str) -> Html {
+    svg(text, label).map(|svg| Html::from_html_unchecked(svg.into())).unwrap_or_default()
 }

@@ -1,21 +1,23 @@
-//! A module's printable handout, with the questions on the front and the answers on the back.
+//! The printable handout of a module or a playlist, with the questions on the front and the answers on the back.
 //!
 //! It runs each lesson once to draw the pictures.
 
 use super::lesson::panel::plain_prose;
+use super::{own, playlist};
 use crate::app::navigation;
 use crate::base::SimTime;
 use crate::browser::icons::icon;
 use crate::browser::qr;
-use crate::desk::{Desk, Event};
+use crate::desk::{Desk, Event, Phase};
+use crate::present::class::local_warning;
 use crate::stage::screen::{Casting, Look};
 use gloo::utils::window;
 use std::rc::Rc;
-use terrarium_course::Outline;
-use terrarium_course::{Module, modules};
+use terrarium_course::{Playlist, lesson, modules, without_spoilers};
 use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, letter};
 use terrarium_model::playback::Player;
+use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
 /// The seed of the printed run. It's the first one that a learner sees.
@@ -23,6 +25,12 @@ const SEED: u64 = 1;
 
 /// The size of a picture in its own units.
 const PICTURE: (f64, f64) = (780.0, 390.0);
+
+/// The longest link that can be scanned from a lesson's small QR code.
+const LONGEST_LINK: usize = 200;
+
+/// The optional parts: each one's keyword in the `omit` parameter, and its label.
+const PARTS: [(&str, &str); 3] = [("name", "Name line"), ("qr", "QR codes"), ("answers", "Answer key")];
 
 /// A lesson, ready to print.
 struct PrintedLesson {
@@ -34,8 +42,10 @@ struct PrintedLesson {
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
+    /// The module, or 0 for the playlist in the address.
     pub(crate) number: u32,
-    /// Goes back to the course.
+    pub(crate) address: Address,
+    /// Goes back to the page that links here.
     pub(crate) back: Callback<MouseEvent>,
 }
 
@@ -44,14 +54,19 @@ pub(crate) enum Msg {
     Opened,
     /// The playhead may have moved.
     Changed,
+    /// Include or omit one of [`PARTS`].
+    Toggle(usize),
 }
 
-/// A module's handout.
+/// A handout.
 pub(crate) struct Handout {
-    module: Option<Module>,
+    list: Playlist,
+    /// Whether each of [`PARTS`] is included.
+    has: [bool; 3],
     /// Runs the lessons one at a time.
     desk: Rc<Desk>,
-    ready: Vec<PrintedLesson>,
+    /// One entry for each item so far. A scenario has no run, and neither does a lesson that fails.
+    ready: Vec<Option<PrintedLesson>>,
     /// The current lesson's "before" picture, kept while it runs to its end.
     before: Option<Html>,
 }
@@ -61,34 +76,43 @@ impl Component for Handout {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let (desk, link) = (Desk::for_lessons(), ctx.link().clone());
-        desk.listen(move |event| {
-            link.send_message(if *event == Event::Opened { Msg::Opened } else { Msg::Changed });
+        let Props { number, address, .. } = ctx.props();
+        let module = modules().into_iter().find(|module| module.number == *number).map(|module| Playlist {
+            title: format!("{number} {}", module.title),
+            items: module.lessons.iter().map(|lesson| lesson.id.clone()).collect(),
         });
-        let module = modules().into_iter().find(|module| module.number == ctx.props().number);
-        let handout = Self { module, desk, ready: Vec::new(), before: None };
+        let list = module.or_else(|| playlist::of(address)).unwrap_or_default();
+        let has = PARTS.map(|(part, _)| !address.other("omit").is_some_and(|omitted| omitted.contains(part)));
+        let mut handout = Self { list, has, desk: desk(ctx), ready: Vec::new(), before: None };
         handout.begin();
         handout
     }
 
-    fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
-        let Some(told) = self.desk.lesson().filter(|_| self.desk.is_lesson_open()) else { return true };
-        match msg {
-            Msg::Opened => {
+    fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
+        let told = self.desk.lesson().filter(|_| self.desk.is_lesson_open());
+        match (msg, told) {
+            (Msg::Toggle(part), _) => self.has[part] = !self.has[part],
+            _ if matches!(self.desk.phase(), Phase::Failed(_)) => {
+                self.desk = desk(ctx);
+                self.ready.push(None);
+                self.begin();
+            }
+            (_, None) => {}
+            (Msg::Opened, Some(told)) => {
                 self.before = self.desk.with(|player| picture(player, &told, told.asks_why));
                 self.desk.rest_at(told.moments.end);
             }
-            Msg::Changed => {
+            (Msg::Changed, Some(told)) => {
                 let end = |player: &Player| {
                     let is_there = SimTime(player.now() as u64) >= told.moments.end;
                     is_there.then(|| picture(player, &told, false))
                 };
-                if let Some(after) = self.desk.with(end).flatten()
-                    && self.next().is_some()
+                if self.before.is_some()
+                    && let Some(after) = self.desk.with(end).flatten()
                     && let Some(before) = self.before.take()
                 {
                     let deeds = self.desk.lesson_details().commands;
-                    self.ready.push(PrintedLesson { told, before, after, deeds });
+                    self.ready.push(Some(PrintedLesson { told, before, after, deeds }));
                     self.begin();
                 }
             }
@@ -97,44 +121,99 @@ impl Component for Handout {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let Some(module) = &self.module else { return Html::default() };
-        let (done, all) = (self.ready.len(), module.lessons.len());
+        let (done, all, [has_name, has_codes, has_answers]) = (self.ready.len(), self.list.items.len(), self.has);
         let print = Callback::from(|_| {
             // This fails only where printing is unavailable.
             let _ = window().print();
         });
+        let toggle = |part: usize| {
+            let onclick = ctx.link().callback(move |_| Msg::Toggle(part));
+            html! { <label><input type="checkbox" checked={self.has[part]} {onclick} />{ PARTS[part].1 }</label> }
+        };
+        let is_playlist = ctx.props().number == 0;
+        let mut address = playlist::address_of(&ctx.props().address, None);
+        address.rest.retain(|part| !part.starts_with("omit"));
+        let code =
+            (has_codes && is_playlist).then(|| qr::code(&playlist::shared_link(&address), "QR code for the playlist"));
+        let says = match () {
+            () if has_name => "Name: ______________________________",
+            () if has_answers => "What will happen? Predict before you turn the page.",
+            () => "What will happen?",
+        };
         html! {
             <div class="handout">
                 <header class="topbar">
-                    <button class="btn" onclick={ctx.props().back.clone()}>{ icon("left", 18) }{ "Course" }</button>
+                    <button class="btn" onclick={ctx.props().back.clone()}>{ icon("left", 18) }{ if is_playlist { "Teach" } else { "Course" } }</button>
+                    { for (0..PARTS.len()).map(toggle) }
                     <span class="grow"></span>
                     if done < all { <p role="status">{ format!("Drawing lesson {} of {all}…", done + 1) }</p> }
                     <button class="btn primary" onclick={print} disabled={done < all}>{ icon("print", 18) }{ "Print" }</button>
                 </header>
                 <main>
+                    if has_codes && navigation::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
                     <section class="side" aria-label="Front">
-                        { head(module, "What will happen? Predict before you turn the page.") }
-                        { for self.ready.iter().map(front) }
+                        { self.head(if all == 0 { "There’s no such module or playlist." } else { says }, code) }
+                        { for self.list.items.iter().zip(&self.ready).map(|(id, it)| self.front(id, it.as_ref())) }
                     </section>
-                    <section class="side" aria-label="Back">
-                        { head(module, "What happened") }
-                        { for self.ready.iter().map(back) }
-                    </section>
+                    if has_answers {
+                        <section class="side" aria-label="Back">
+                            { self.head("What happened", None) }
+                            { for self.ready.iter().flatten().map(back) }
+                        </section>
+                    }
                 </main>
             </div>
         }
     }
 }
 
+fn desk(ctx: &Context<Handout>) -> Rc<Desk> {
+    let (desk, link) = (Desk::for_lessons(), ctx.link().clone());
+    desk.listen(move |event| link.send_message(if *event == Event::Opened { Msg::Opened } else { Msg::Changed }));
+    desk
+}
+
 impl Handout {
-    /// Returns the first lesson that has no pictures yet.
-    fn next(&self) -> Option<&'static Outline> {
-        self.module.as_ref()?.lessons.get(self.ready.len()).copied()
+    /// Starts the first lesson that has no pictures yet.
+    fn begin(&mut self) {
+        while let Some(id) = self.list.items.get(self.ready.len()) {
+            if Scenario::named(id).is_none() {
+                return self.desk.teach(id, SEED, true);
+            }
+            self.ready.push(None);
+        }
     }
 
-    fn begin(&self) {
-        if let Some(lesson) = self.next() {
-            self.desk.teach(&lesson.id, SEED, true);
+    fn head(&self, says: &'static str, code: Option<Html>) -> Html {
+        html! { <header><h1>{ &self.list.title }</h1><p>{ says }</p>{ code }</header> }
+    }
+
+    /// Renders a lesson's question, with space for the learner's reasoning.
+    fn front(&self, id: &str, it: Option<&PrintedLesson>) -> Html {
+        let address = Address { view: View::Lesson(id.to_owned()), seed: it.map(|_| SEED), ..Address::default() };
+        let link = Some(playlist::shared_link(&address)).filter(|link| self.has[1] && link.len() <= LONGEST_LINK);
+        let code = link.map(|link| qr::code(&link, &format!("QR code for lesson {id}")));
+        let Some(PrintedLesson { told, before, .. }) = it else {
+            let (title, _) = own::heading(id).unwrap_or_default();
+            let says = match Scenario::named(id) {
+                Some(_) => "Watch this scenario. What did you notice?",
+                None => "This lesson can’t run, so it has no question here.",
+            };
+            return html! { <article class="brief">{ heading(id, &title) }<div>{ code }<p class="guess">{ says }</p></div></article> };
+        };
+        let fair = |text: &str| plain_prose(&without_spoilers(id, text, &self.list.items));
+        html! {
+            <article>
+                { heading(id, &told.title) }
+                { before.clone() }
+                <div>
+                    { code }
+                    <p>{ fair(&told.text.join(" ")) }</p>
+                    <p><b>{ fair(&told.question) }</b></p>
+                    <ol>{ for told.shown_choices().map(option) }</ol>
+                    <p class="guess">{ "My reasoning:" }</p>
+                </div>
+            </article>
         }
     }
 }
@@ -149,32 +228,12 @@ pub(super) fn picture(player: &Player, told: &ResolvedLesson, from_outside: bool
     }
 }
 
-fn head(module: &Module, says: &'static str) -> Html {
-    html! { <header><h1>{ format!("{} {}", module.number, module.title) }</h1><p>{ says }</p></header> }
+fn heading(id: &str, text: &str) -> Html {
+    html! { <h2>if lesson(id).is_some() { <span>{ id }</span> }{ plain_prose(text) }</h2> }
 }
 
-/// Renders a lesson's question, with space for the learner's reasoning.
-fn front(it: &PrintedLesson) -> Html {
-    let told = &it.told;
-    let address = navigation::page_at(&Address {
-        view: View::Lesson(told.id.clone()),
-        seed: Some(told.seed),
-        ..Address::default()
-    });
-    let option = |(n, choice): (usize, &ResolvedChoice)| html! { <li><i>{ letter(n) }</i><span>{ plain_prose(&choice.answer) }</span></li> };
-    html! {
-        <article key={told.id.clone()}>
-            <h2><span>{ told.id.clone() }</span>{ plain_prose(&told.title) }</h2>
-            { it.before.clone() }
-            <div>
-                { qr::code(&address, format!("QR code for lesson {}", told.id)) }
-                <p>{ plain_prose(&told.text.join(" ")) }</p>
-                <p><b>{ plain_prose(&told.question) }</b></p>
-                <ol>{ for told.shown_choices().map(option) }</ol>
-                <p class="guess">{ "My reasoning:" }</p>
-            </div>
-        </article>
-    }
+fn option((n, choice): (usize, &ResolvedChoice)) -> Html {
+    html! { <li><i>{ letter(n) }</i><span>{ plain_prose(&choice.answer) }</span></li> }
 }
 
 /// Renders a lesson's result and explanation.
@@ -182,11 +241,11 @@ fn back(it: &PrintedLesson) -> Html {
     let told = &it.told;
     let held = told.shown_choices().find(|(_, choice)| choice.holds);
     html! {
-        <article key={told.id.clone()}>
-            <h2><span>{ told.id.clone() }</span>{ plain_prose(&told.result()) }</h2>
+        <article>
+            { heading(&told.id, &told.result()) }
             { it.after.clone() }
             <div>
-                if let Some((n, choice)) = held { <ol><li><i>{ letter(n) }</i><span>{ plain_prose(&choice.answer) }</span></li></ol> }
+                <ol>{ held.map(option) }</ol>
                 { for told.explanation.iter().map(|text| html! { <p>{ plain_prose(text) }</p> }) }
                 <pre>{ it.deeds.join("\n") }</pre>
             </div>

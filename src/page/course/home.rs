@@ -4,7 +4,7 @@ use super::hero::Hero;
 use super::lesson::panel::plain_prose;
 use super::lesson::today;
 use super::own::{self, OwnLessonAction};
-use super::{class, exam, go, lesson_address, link, sick, top};
+use super::{exam, go, lesson_address, link, playlist, sick, top};
 use crate::app::{App, Msg, files};
 use crate::browser::icons::icon;
 use crate::terms::figure::shape;
@@ -16,6 +16,9 @@ use terrarium_model::scene::Shape;
 use yew::prelude::*;
 
 pub(crate) fn home(app: &App, ctx: &Context<App>) -> Html {
+    if let Some(overview) = playlist::overview(app, ctx) {
+        return overview;
+    }
     let (modules, count) = (modules(), lessons().len());
     let done = lessons().iter().filter(|lesson| app.learner.progress.has_had(&lesson.id)).count();
     let current = up_next(app, Path::Full).and_then(Outline::module);
@@ -40,10 +43,14 @@ pub(crate) fn home(app: &App, ctx: &Context<App>) -> Html {
                         </div>
                     </article>
                 </section>
+                <p class="for-teachers">
+                    <b>{ "Teaching a class?" }</b>{ " Pick lessons, share one link, present them, and see what your students predicted. " }
+                    <button class="link" onclick={go(ctx, View::Class)}>{ "Prepare a class" }</button>
+                </p>
                 <section aria-label="The full course">
                     <header class="heading">
                         <h2>{ "The full course" }</h2><p>{ format!("{count} lessons in {} modules. Start anywhere.", modules.len()) }</p>
-                        if done > 0 { <b>{ format!("{done} of {count} done") }</b>{ class::button(ctx) } }
+                        if done > 0 { <b>{ format!("{done} of {count} done") }</b>{ playlist::hand_in_link(ctx) } }
                     </header>
                     <div class="modules">{ for modules.iter().map(|it| module(app, ctx, it, current == Some(it.number))) }</div>
                     <p class="after">{ "Finished? " }{ link(ctx, exam::address(ExamKind::Final), "link", html! { "Take the final assessment" }) }</p>
@@ -52,7 +59,7 @@ pub(crate) fn home(app: &App, ctx: &Context<App>) -> Html {
                 { yours(ctx) }
                 <footer>
                     { "A simulator of Apache Kafka 4.1. Your progress is saved in this browser." }
-                    <span>if let Some(href) = crate::app::help::manual() { <a class="link" {href}>{ "Manual" }</a> }{ download() }<button class="link" onclick={go(ctx, View::Class)}>{ "For teachers: class results" }</button></span>
+                    <span>if let Some(href) = crate::app::help::manual() { <a class="link" {href}>{ "Manual" }</a> }{ download() }</span>
                 </footer>
             </main>
         </div>

@@ -52,6 +52,10 @@ pub(crate) enum LearnerAction {
     Replay(usize),
     /// Mark or unmark an option for a show of hands.
     Call(usize),
+    /// Start entering a show of hands, or reveal it.
+    Hands,
+    /// Set the number of hands for an option, by its position on screen.
+    Count(usize, u32),
     /// Go to the next (`true`) or previous slide.
     Turn(bool),
     /// Set the learner's confidence in the prediction.
@@ -96,6 +100,10 @@ pub(crate) struct Learner {
     moves: Moves,
     /// The slide that the audience is reading.
     pub(crate) reading: Reading,
+    /// The number of hands for each option, by its position on screen.
+    hands: [u32; 4],
+    /// Whether the presenter is entering those numbers. Afterward, they're shown as bars.
+    is_counting: bool,
     /// Whether the user prefers reduced motion, which turns a run into a few still pictures.
     pub(crate) still: bool,
     /// Whether the next lesson opens at its run, without a prediction.
@@ -131,6 +139,8 @@ impl Learner {
         let named = |word: &String| place::STEPS.into_iter().find(|step| step.word() == word);
         let (asked, seed) =
             (address.step.as_ref().and_then(named), address.seed.filter(|seed| (1..=SEEDS).contains(seed)));
+        // A whole class sees the same names, and the same letter for each answer.
+        let seed = seed.or(address.other("playlist").map(|_| 1));
         let seed = if ItemKind::of(id).is_some() {
             self.begin_question(id, ExamKind::of(address.path.as_deref().unwrap_or_default()), asked)
         } else if skips_prediction {
@@ -180,6 +190,11 @@ impl Learner {
         self.step = Step::Why;
     }
 
+    /// Picks up a change to the stored progress.
+    pub(crate) fn reload(&mut self) {
+        keep::get(PROGRESS).into_iter().for_each(|progress| self.progress = progress);
+    }
+
     fn keep(&self) {
         keep::set(PROGRESS, &self.progress);
     }
@@ -200,7 +215,7 @@ impl Learner {
 
     /// Returns whether the learner is still diagnosing the problem, so the page must not reveal the cause.
     pub(crate) fn hides_causes(&self, told: &ResolvedLesson) -> bool {
-        told.asks_why && (self.reached < Step::Run || self.exam.is_some())
+        told.asks_why && (self.reached.min(self.step) < Step::Run || self.exam.is_some())
     }
 
     /// Whether it's the stage's turn, in a window that shows either the text or the stage.
@@ -243,7 +258,8 @@ impl Learner {
     /// Handles a learner's action.
     pub(crate) fn update(&mut self, action: LearnerAction, desk: &Rc<Desk>) {
         let Some(told) = desk.lesson().filter(|_| desk.is_lesson_open()) else { return };
-        if !matches!(action, LearnerAction::Turn(_) | LearnerAction::Call(_) | LearnerAction::Space(_)) {
+        use LearnerAction::{Call, Count, Hands, Space, Turn};
+        if !matches!(action, Turn(_) | Call(_) | Space(_) | Hands | Count(..)) {
             self.reading = Reading::default();
         }
         match action {
@@ -253,6 +269,14 @@ impl Learner {
             }
             LearnerAction::Space(otherwise) => self.update(*otherwise, desk),
             LearnerAction::Flip => self.show_stage(!self.shows_stage()),
+            LearnerAction::Hands if self.reading.text(self.step) == Step::Bet => {
+                self.is_counting = !self.is_counting;
+                hall::focus_hands();
+            }
+            LearnerAction::Hands => {}
+            LearnerAction::Count(n, hands) => self.hands.iter_mut().skip(n).take(1).for_each(|count| *count = hands),
+            // The bars come before the run.
+            LearnerAction::Turn(true) if self.is_counting => self.is_counting = false,
             LearnerAction::Turn(next) => self.turn(next, &told, desk),
             LearnerAction::Call(n) => self.call(n, &told),
             LearnerAction::Choose(n) => match (self.step, told.order(self.step).get(n).copied()) {
@@ -347,9 +371,7 @@ impl Learner {
                 let bet = self.bet.and_then(|bet| Some((bet, told.choices.get(bet)?)));
                 if let Some((bet, choice)) = bet.filter(|_| self.reached == Step::Look) {
                     self.decided = Some((bet, choice.holds));
-                    if self.sure == Confidence::Certain {
-                        self.progress.be_certain(&told.id);
-                    }
+                    self.progress.set_confidence(&told.id, self.sure);
                     self.progress.bet(&told.id, today(), choice.id, choice.holds);
                     self.keep();
                 }
@@ -364,7 +386,7 @@ impl Learner {
         let Some(n) = told.order(self.step).get(n).copied() else { return };
         let called = match self.reading.text(self.step) {
             text if text != self.step => return,
-            Step::Bet => &mut self.bet,
+            Step::Bet if self.reached <= Step::Bet => &mut self.bet,
             Step::Look => &mut self.seen,
             _ => return,
         };
@@ -376,9 +398,14 @@ impl Learner {
         if !next && self.reading.text(self.step) == Step::Run && desk.previous_step() {
             return;
         }
+        self.is_counting = false;
         let before = self.reading.reason();
         if !self.reading.turn(next, self.step, told.reasons().count()) {
             self.go_on(told, desk);
+        } else if self.step > Step::Bet && self.reading.text(self.step) <= Step::Bet {
+            // Back at the question, the stage must not show the outcome.
+            self.reading = Reading::default();
+            self.visit(Step::Bet, told, desk);
         } else if self.reading.reason() != before {
             // Each cause is shown at its moment.
             let cause = self.reading.reason().and_then(|n| told.presented_causes().get(n));
@@ -450,6 +477,13 @@ impl Learner {
         }
         self.reached = self.reached.max(self.step);
     }
+}
+
+/// Removes a lesson from the stored progress.
+pub(crate) fn forget(id: &str) {
+    let mut progress: Progress = keep::get(PROGRESS).unwrap_or_default();
+    progress.forget(id);
+    keep::set(PROGRESS, &progress);
 }
 
 /// The step that follows the run. An assessment's questions have no check.

@@ -5,6 +5,7 @@
 
 pub(crate) mod fields;
 pub(crate) mod form;
+mod guided;
 
 use super::own;
 use crate::browser::download;
@@ -46,8 +47,10 @@ impl Sheet {
     /// Returns the tab that a field is on.
     fn of(field: Field) -> Self {
         match field {
-            Field::Title | Field::Minutes | Field::Stage | Field::Text | Field::Commands => Self::SetUp,
-            Field::Deed | Field::Watch => Self::Run,
+            Field::Title | Field::Minutes | Field::Stage | Field::Text | Field::Commands | Field::Cast => Self::SetUp,
+            Field::Deed | Field::Watch | Field::StepTitle(_) | Field::StepAnchor(_) | Field::StepCaption(_) => {
+                Self::Run
+            }
             Field::Look | Field::Figure | Field::Outcome | Field::Chain | Field::Explanation => Self::Outcome,
             Field::Goal | Field::Reached | Field::Hint => Self::Task,
             _ => Self::Bet,
@@ -74,6 +77,15 @@ pub(crate) enum MakerAction {
     Begin(Phase),
     /// Remove the selected command from the lesson.
     Remove,
+    /// Add a command to the run.
+    AddCommand(String),
+    /// Replace the selected command.
+    EditCommand(String),
+    /// Make this option the true one, with this predicate or else the one that fits it best.
+    MarkRight(usize, Option<String>),
+    /// Add a step that is anchored to this predicate.
+    AddStep(String),
+    RemoveStep(usize),
     AddOption,
     RemoveOption(usize),
     RemoveTask,
@@ -129,6 +141,10 @@ impl Maker {
     /// Handles an action. Calls `run` once the user has paused typing.
     pub(crate) fn update(&mut self, wish: MakerAction, desk: &Rc<Desk>, run: impl FnOnce() + 'static) {
         let before = self.draft.text();
+        // A pending run would cancel the check or the search.
+        if matches!(wish, MakerAction::Check | MakerAction::Search) {
+            self.run_now(desk);
+        }
         match wish {
             MakerAction::Turn(sheet) => self.turn(sheet, desk),
             MakerAction::Go(field) => {
@@ -147,11 +163,22 @@ impl Maker {
             MakerAction::Choose(at) => self.chosen = Some(at),
             MakerAction::Begin(phase) => self.chosen.into_iter().for_each(|at| self.draft.begin(phase, at)),
             MakerAction::Remove => self.chosen.into_iter().for_each(|at| self.draft.remove_command(at)),
+            MakerAction::AddCommand(line) => self.add_command(line),
+            MakerAction::EditCommand(line) => {
+                let mut all = self.draft.commands();
+                if let Some(command) = self.chosen.and_then(|at| all.get_mut(at)).filter(|_| !line.trim().is_empty()) {
+                    command.1 = line;
+                }
+                self.draft.set_commands(all);
+            }
+            MakerAction::MarkRight(n, predicate) => self.mark_right(n, predicate, &desk.made().offers.facts),
+            MakerAction::AddStep(predicate) => self.add_step(&predicate, &desk.made().offers.facts),
+            MakerAction::RemoveStep(n) => self.draft.remove_step(n),
             MakerAction::AddOption => self.draft.add_option(),
             MakerAction::RemoveOption(nth) => self.draft.remove_option(nth),
             MakerAction::RemoveTask => self.draft.remove_task(),
             MakerAction::ByHand => self.by_hand = true,
-            MakerAction::Run => return desk.make(before, self.sheet > Sheet::Run, false),
+            MakerAction::Run => return self.run_now(desk),
             MakerAction::Check => desk.check_lesson(before.clone()),
             MakerAction::Search => desk.search(before.clone()),
             MakerAction::Take(OptionVariant { option, old, new }) => {
@@ -164,12 +191,29 @@ impl Maker {
             }
             MakerAction::Retake => self.retakes = true,
             MakerAction::Commands(text) => self.draft.set_commands(Draft::read(&text).commands()),
-            MakerAction::Export => download::offer(&file_name(&self.draft.get(Field::Title)), before.as_bytes()),
+            MakerAction::Export => {
+                let warning = "This lesson hasn’t passed its check, so it may not work for students. Export it anyway?";
+                if own::has_passed(&before) || gloo::dialogs::confirm(warning) {
+                    download::offer(&file_name(&self.draft.get(Field::Title)), before.as_bytes());
+                }
+            }
         }
         let text = self.draft.text();
         if text != before {
             self.is_unstored = !own::put(&self.name, &text);
             self.later = Some(Timeout::new(PAUSE_MS, run));
+        }
+    }
+
+    /// Cancels a pending run, which would replace the next lesson that opens.
+    pub(crate) fn leave(&mut self) {
+        self.later = None;
+    }
+
+    /// Runs the lesson if it has changed since its last run.
+    pub(crate) fn run_now(&mut self, desk: &Desk) {
+        if self.later.take().is_some() {
+            desk.make(self.draft.text(), self.sheet > Sheet::Run, false);
         }
     }
 

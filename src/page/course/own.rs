@@ -1,22 +1,27 @@
 //! The user's own lessons, whether made here or opened from a file or a link. They're stored only in this browser.
+//!
+//! A lesson from a link is stored under its identity, so a corrected link replaces it. Editing one makes a copy, so a
+//! link never replaces the user's work.
 
 use crate::app::{App, Msg, navigation};
+use crate::base::TraceHasher;
 use crate::browser::keep;
 use crate::desk::Desk;
 use gloo::file::callbacks::{FileReader, read_as_bytes};
 use std::cell::RefCell;
 use std::rc::Rc;
-use terrarium_course::lesson;
-use terrarium_model::address::View;
+use terrarium_course::{LOCAL_PREFIX, OWN_PREFIX, Playlist, identity, lesson, lessons_of_link, own_id};
+use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::case_seed;
-use terrarium_model::lesson::{Draft, Field, lesson_of_link};
+use terrarium_model::lesson::{Draft, Field};
 use terrarium_model::link::{Parse, Parsed};
+use terrarium_model::scenarios::Scenario;
 use yew::prelude::Context;
 
 const NAME: &str = "terrarium-lessons";
 
-/// The prefix of their names, which keeps them from clashing with the course's lessons.
-const MINE: &str = "my-";
+/// The storage key for the checksums of the lessons that have passed their check.
+const PASSED: &str = "terrarium-passed";
 
 thread_local! {
     /// A cache of each lesson's name and source, because the page reads them on every frame.
@@ -47,19 +52,70 @@ pub(crate) fn text(name: &str) -> Option<String> {
     ALL.with_borrow(|all| all.iter().find(|(own, _)| own == name).map(|(_, text)| text.clone()))
 }
 
+/// Returns `true` if a lesson exists, even if another window has only just stored it.
+pub(crate) fn reload_has(name: &str) -> bool {
+    ALL.set(stored());
+    text(name).is_some()
+}
+
 /// Stores a lesson and returns its name. A lesson that's already stored keeps its name.
 pub(crate) fn add(text: &str) -> String {
     let mut name = String::new();
     change(|all| {
-        if let Some((own, _)) = all.iter().find(|(_, other)| other == text) {
+        if let Some((own, _)) = all.iter().find(|(own, other)| other == text && !is_received(own)) {
             return name.clone_from(own);
         }
-        let number = |name: &String| name.strip_prefix(MINE).and_then(|number| number.parse::<u32>().ok());
+        let number = |name: &String| name.strip_prefix(LOCAL_PREFIX).and_then(|number| number.parse::<u32>().ok());
         let last = all.iter().filter_map(|(own, _)| number(own)).max().unwrap_or_default();
-        name = format!("{MINE}{}", last + 1);
+        name = format!("{LOCAL_PREFIX}{}", last + 1);
         all.push((name.clone(), text.to_owned()));
     });
     name
+}
+
+/// Stores a new draft with an identity of its own, and returns its name.
+#[expect(clippy::disallowed_methods, reason = "the identity must differ between browsers")]
+pub(crate) fn add_draft(text: &str) -> String {
+    let id = own_id(getrandom::u64().unwrap_or_default() as u32);
+    add(&text.replacen("lesson mine ", &format!("lesson {id} "), 1))
+}
+
+/// Returns `true` if the lesson with this name came from a link or a file.
+pub(crate) fn is_received(name: &str) -> bool {
+    name.starts_with(OWN_PREFIX)
+}
+
+/// Stores a lesson from a link or a file in place of its earlier version, and returns its name.
+fn receive(new: &str) -> String {
+    ALL.set(stored());
+    if let Some((name, _)) = all().into_iter().find(|(_, other)| other == new) {
+        return name;
+    }
+    let name = identity(new);
+    let options = |text: &str| text.lines().filter(|line| line.starts_with("option ")).collect::<String>();
+    // A prediction means nothing once the answers have changed.
+    if text(&name).is_some_and(|old| options(&old) != options(new)) {
+        super::lesson::forget(&name);
+    }
+    put(&name, new);
+    name
+}
+
+fn checksum(text: &str) -> String {
+    let mut hasher = TraceHasher::default();
+    hasher.update(&text);
+    format!("{:016x}", hasher.value())
+}
+
+/// Returns `true` if this version of a lesson has passed its check.
+pub(crate) fn has_passed(text: &str) -> bool {
+    keep::get::<String>(PASSED).is_some_and(|all| all.contains(&checksum(text)))
+}
+
+/// Records that this version of a lesson has passed its check.
+pub(crate) fn pass(text: &str) {
+    let all = checksum(text) + &keep::get::<String>(PASSED).unwrap_or_default();
+    keep::set(PASSED, all.get(..4_000).unwrap_or(&all));
 }
 
 /// Replaces a lesson's source. Returns whether it was stored.
@@ -74,13 +130,14 @@ pub(crate) fn remove(name: &str) {
     change(|all| all.retain(|(own, _)| own != name));
 }
 
-/// Returns the title and the length in minutes of any lesson, whether it's the course's or the user's.
+/// Returns the title and the length in minutes of a scenario or of any lesson, whether it's the course's or the user's.
 pub(crate) fn heading(name: &str) -> Option<(String, u32)> {
     if let Some(lesson) = lesson(name) {
         return Some((lesson.title.clone(), lesson.minutes));
     }
     let case = || case_seed(name).map(|seed| (format!("Incident {seed}"), 5));
-    text(name).map(|text| title(&text)).or_else(case)
+    let scenario = || Scenario::named(name).map(|it| (it.title().to_owned(), super::playlist::SCENARIO_MINUTES));
+    text(name).map(|text| title(&text)).or_else(case).or_else(scenario)
 }
 
 /// Returns the title and the length in minutes from a lesson's source.
@@ -110,7 +167,7 @@ pub(crate) fn read(ctx: &Context<App>, desk: Rc<Desk>, file: gloo::file::File) -
             Err(error) => fail(&error.to_string()),
             Ok(bytes) => desk.parse(Parse::Lesson(bytes), move |parsed| match parsed {
                 Parsed::Lesson(Ok(text)) => {
-                    link.send_message(Msg::Own(OwnLessonAction::Open(View::Lesson(add(&text)))))
+                    link.send_message(Msg::Own(OwnLessonAction::Open(View::Lesson(receive(&text)))))
                 }
                 Parsed::Lesson(Err(reason)) => fail(&reason),
                 _ => {}
@@ -119,16 +176,31 @@ pub(crate) fn read(ctx: &Context<App>, desk: Rc<Desk>, file: gloo::file::File) -
     })
 }
 
-/// Stores the lesson in the page's URL, if there is one, and returns the view to show.
-pub(crate) fn follow_link() -> Option<View> {
-    let link = navigation::lesson_link()?;
-    // The link is no longer needed: the lesson is either stored now or invalid.
+/// Stores the lessons in the page's URL, if it has any, and points `address` at them. Returns whether it had any.
+pub(crate) fn follow_link(address: &mut Address) -> bool {
+    let texts = match (navigation::lessons_link(), navigation::lesson_link()) {
+        (Some(link), _) => lessons_of_link(&link),
+        (_, Some(link)) => lessons_of_link(&link).inspect(|texts| {
+            *address = Address { view: View::Lesson(identity(&texts[0])), embed: address.embed, ..Address::default() }
+        }),
+        _ => return false,
+    };
+    // The link is no longer needed: the lessons are either stored now or invalid.
     navigation::leave_link();
-    match lesson_of_link(&link) {
-        Ok(text) => Some(View::Lesson(add(&text))),
-        Err(reason) => {
-            gloo::dialogs::alert(&format!("Cannot open the lesson: {reason}."));
-            Some(View::Course)
+    if let Err(reason) = &texts {
+        gloo::dialogs::alert(&format!("Cannot open the lesson: {reason}."));
+        address.view = View::Course;
+    }
+    for text in texts.unwrap_or_default() {
+        // The author already has the lesson under another name.
+        let (id, name) = (identity(&text), receive(&text));
+        if address.view == View::Lesson(id.clone()) {
+            address.view = View::Lesson(name.clone());
+        }
+        if let Some(Ok(mut list)) = Playlist::of(address) {
+            list.items.iter_mut().filter(|item| **item == id).for_each(|item| item.clone_from(&name));
+            *address = list.put_in(address);
         }
     }
+    true
 }

@@ -13,6 +13,8 @@ pub(super) struct MakerReports {
     /// Whether the worker is ready for requests.
     pub(super) listens: Cell<bool>,
     made: RefCell<Rc<DraftReport>>,
+    /// The source that is being checked.
+    checking: RefCell<String>,
     checked: RefCell<Option<Rc<LessonCheckProgress>>>,
     searched: RefCell<Option<Rc<LessonSearchProgress>>>,
 }
@@ -46,6 +48,7 @@ impl Desk {
         let Some(teaching) = &self.teaches else { return };
         let making = &teaching.making;
         making.checked.take();
+        making.checking.take();
         // The worker abandons any search in progress.
         let is_over = making.searched.borrow().as_ref().is_none_or(|searched| searched.over);
         if is_new || !is_over {
@@ -65,6 +68,7 @@ impl Desk {
 
     /// Checks a lesson with many seeds.
     pub(crate) fn check_lesson(&self, text: String) {
+        self.teaches.iter().for_each(|teaching| teaching.making.checking.borrow_mut().clone_from(&text));
         self.is_checked(LessonCheckProgress { done: 0, of: 1, over: false, wrong: Vec::new() });
         self.ask(&ToWorker::CheckLesson { text });
     }
@@ -84,6 +88,9 @@ impl Desk {
 
     pub(super) fn is_checked(&self, checked: LessonCheckProgress) {
         if let Some(teaching) = &self.teaches {
+            if checked.over && checked.wrong.is_empty() {
+                crate::course::own::pass(&teaching.making.checking.borrow());
+            }
             teaching.making.checked.replace(Some(Rc::new(checked)));
         }
         self.say(&Event::Changed);

@@ -4,6 +4,7 @@ use crate::app::{App, Msg, navigation};
 use crate::base::SimTime;
 use crate::base::link::LONGEST_LINK;
 use crate::browser::{clipboard, download};
+use crate::course::lesson::panel::plain_prose;
 use crate::course::own;
 use crate::dialog;
 use crate::stage::export;
@@ -16,17 +17,24 @@ use yew::prelude::*;
 
 pub(crate) fn share(app: &App, ctx: &Context<App>) -> Html {
     let save = ctx.link().callback(|()| Msg::Wish(ToWorker::ExportCurrent));
-    let own = match &app.address.view {
-        View::Lesson(name) | View::Make(name) => own::text(name),
-        _ => None,
-    };
-    if let Some(text) = own {
+    if let Some(text) = own_lesson(app) {
         let save = Callback::from({
             let text = text.clone();
             move |()| download::offer(&file_name(&own::title(&text).0), text.as_bytes())
         });
-        let (address, opens) = (navigation::address_of_lesson(&text), "Anyone with the link can open this lesson.");
-        return framed(app, ctx, html! { <Link {address} {opens} {save} what="lesson" /> });
+        let (address, opens) = (
+            navigation::address_of_lesson(&text),
+            match navigation::is_local() {
+                true => {
+                    "This link works only on your computer. To send it to students, enter a public address under Teach."
+                }
+                false => {
+                    "Anyone with the link can open this lesson. If you correct it, the new link replaces their copy."
+                }
+            },
+        );
+        let link = html! { <Link {address} {opens} {save} what="lesson" /> };
+        return framed(app, ctx, if own::has_passed(&text) { link } else { warning(app, link) });
     }
     let (address, opens) = match &app.address.view {
         View::Lesson(id) if app.desk.is_for_lessons() => {
@@ -40,6 +48,32 @@ pub(crate) fn share(app: &App, ctx: &Context<App>) -> Html {
         }
     };
     framed(app, ctx, html! { <Link {address} {opens} {save} what="session" /> })
+}
+
+/// Returns the source of the open lesson, if it's one of the user's own.
+pub(crate) fn own_lesson(app: &App) -> Option<String> {
+    match &app.address.view {
+        View::Lesson(name) | View::Make(name) => own::text(name),
+        _ => None,
+    }
+}
+
+/// Puts the link of a lesson that hasn't passed its check behind the check's progress or its problems.
+fn warning(app: &App, link: Html) -> Html {
+    let checked = app.desk.checked();
+    let problems = checked.iter().flat_map(|checked| &checked.wrong).take(4);
+    let status = match &checked {
+        Some(checked) if checked.over => "This lesson fails its check, so it may not work for students.".to_owned(),
+        Some(checked) if checked.done > 0 => format!("Checking the lesson: run {} of {}…", checked.done, checked.of),
+        _ => "Checking the lesson…".to_owned(),
+    };
+    html! {
+        <div class="share-warning">
+            <p role="status">{ status }</p>
+            <ul>{ for problems.map(|problem| html! { <li>{ plain_prose(&problem.message) }</li> }) }</ul>
+            <details><summary>{ "Share it anyway" }</summary>{ link }</details>
+        </div>
+    }
 }
 
 fn framed(app: &App, ctx: &Context<App>, link: Html) -> Html {

@@ -10,6 +10,7 @@ use crate::app::navigation;
 use crate::app::preferences::{Preference, Preferences};
 use crate::base::SimTime;
 use crate::browser::icons::icon;
+use crate::course::own;
 use crate::desk::time::PlaybackAction;
 use crate::desk::{Desk, Phase, SessionOptions};
 use crate::stage::caption::sentence;
@@ -20,7 +21,6 @@ use gloo::utils::{document, window};
 use js_sys::Date;
 use line::{NotesChannel, NotesMessage, PresentedContent};
 use std::rc::Rc;
-use terrarium_course::lesson as known;
 use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::{ResolvedLesson, Slide, Step};
 use terrarium_model::presentation::Cues;
@@ -33,7 +33,8 @@ use yew::prelude::*;
 const ANSWER_MS: u32 = 1_500;
 
 /// The keys that are forwarded to the presentation: a clicker's keys, and the numbers that mark an answer.
-const KEYS: [&str; 12] = [" ", "PageDown", "PageUp", "ArrowRight", "ArrowLeft", "Home", "b", ".", "1", "2", "3", "4"];
+const KEYS: [&str; 13] =
+    [" ", "q", "PageDown", "PageUp", "ArrowRight", "ArrowLeft", "Home", "b", ".", "1", "2", "3", "4"];
 
 pub(crate) enum Msg {
     /// Something on screen has changed.
@@ -75,7 +76,8 @@ impl Component for Notes {
     type Properties = ();
 
     fn create(ctx: &Context<Self>) -> Self {
-        let address = Address::parse(&window().location().search().unwrap_or_default());
+        let mut address = Address::parse(&window().location().search().unwrap_or_default());
+        own::follow_link(&mut address);
         let link = ctx.link().clone();
         let line = NotesChannel::open(move |said| link.send_message(Msg::Heard(said)));
         let refresh = ctx.link().clone();
@@ -153,7 +155,7 @@ impl Notes {
 
     /// Prepares a lesson's notes by running it.
     fn learn(&mut self, ctx: &Context<Self>, id: &str, seed: u64) {
-        if known(id).is_none() {
+        if terrarium_course::lesson(id).is_none() && !own::reload_has(id) {
             return;
         }
         if !self.desk.is_for_lessons() {
@@ -243,7 +245,8 @@ impl Notes {
     fn top(&self, ctx: &Context<Self>) -> Html {
         let theme = ctx.link().callback(|_| Msg::Theme);
         let title = match (&self.view, &self.cues) {
-            (View::Lesson(id), _) => known(id).map(|lesson| format!("{id} {}", lesson.title)),
+            (View::Lesson(id), _) => own::heading(id)
+                .map(|(title, _)| terrarium_course::lesson(id).map_or(title.clone(), |_| format!("{id} {title}"))),
             (_, cues) => cues.as_ref().map(|cues| cues.title.clone()),
         };
         let state = match (self.follows, &self.view, &self.cues) {
@@ -265,7 +268,7 @@ impl Notes {
     fn foot(&self, ctx: &Context<Self>, told: Option<&ResolvedLesson>) -> Html {
         let press = |key: &'static str| ctx.link().callback(move |_| Msg::Press(key.to_owned()));
         let restart = ctx.link().callback(|_| Msg::Restart);
-        let minutes = told.and_then(|told| known(&told.id)).map(|lesson| lesson.minutes);
+        let minutes = told.and_then(|told| own::heading(&told.id)).map(|(_, minutes)| minutes);
         let seconds = ((Date::now() - self.since.0) / 1e3).max(0.0) as u32;
         let is_late = minutes.is_some_and(|minutes| seconds > minutes * 60);
         html! {
@@ -299,7 +302,7 @@ fn story(cues: &Cues) -> Html {
             </section>
             <section class="next">
                 <h2>{ "Up next" }</h2>
-                if cues.next.is_empty() { <p>{ "Nothing yet. Let it run, or break something." }</p> }
+                if cues.next.is_empty() { <p>{ if cues.now == SimTime::ZERO { "Click Next to continue." } else { "Nothing yet. Let it run, or break something." } }</p> }
                 <ol class="times">{ for cues.next.iter().map(next) }</ol>
             </section>
         </>

@@ -91,6 +91,11 @@ impl App {
     }
 
     fn presented(&self) -> Option<PresentedContent> {
+        if super::class::is_on_cover(&self.address) {
+            let (title, instruction) = super::class::cover_text(&self.address);
+            let said = (title.clone(), instruction.into());
+            return Some(PresentedContent::Caption(Cues { title, said, ..Cues::default() }));
+        }
         if !self.desk.is_for_lessons() {
             let Narration { headline, detail, .. } = caption::current(self);
             let said = Caption { headline, detail, ..Caption::default() };

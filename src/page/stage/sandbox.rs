@@ -5,6 +5,7 @@ use crate::app::held::Part;
 use crate::app::panels::Panel;
 use crate::app::{App, Msg, topbar};
 use crate::browser::icons::icon;
+use crate::course::playlist;
 use crate::panels::{bottom, details};
 use crate::{stage, terminal};
 use terrarium_model::address::View;
@@ -54,7 +55,7 @@ pub(crate) fn center(app: &App, ctx: &Context<App>) -> Html {
     let upper = || {
         html! {
             <>
-                { missing(app) }
+                { missing(app, ctx) }
                 { app.news(ctx) }
                 { caption::caption(app, ctx) }
                 { stage::stage(app, ctx) }
@@ -72,9 +73,10 @@ pub(crate) fn center(app: &App, ctx: &Context<App>) -> Html {
     }
 }
 
-/// Renders a notice if the URL names a lesson or scenario that doesn't exist.
-fn missing(app: &App) -> Html {
+/// Renders a playlist's bar, or a notice if the URL names a lesson or scenario that doesn't exist.
+fn missing(app: &App, ctx: &Context<App>) -> Html {
     let missing = match (&app.address.view, &app.address.scenario) {
+        (view, _) if playlist::scenario(view).is_some() => return playlist::bar(app, ctx),
         (View::Make(_), _) => "that lesson".to_owned(),
         (View::Lesson(id), _) => format!("lesson {id}"),
         (_, Some(name)) if Scenario::named(name).is_none() => format!("scenario {name}"),

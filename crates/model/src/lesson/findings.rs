@@ -48,16 +48,11 @@ pub struct DraftReport {
 }
 
 impl Draft {
-    /// Returns a prompt for each wrong option that has no feedback or no variant yet.
+    /// Returns a prompt for each wrong option that has no feedback yet.
     pub fn unanswered(&self, holds: &[(String, bool)]) -> Vec<DraftProblem> {
         let others = holds.iter().enumerate().filter(|(_, (predicate, holds))| !holds && !predicate.is_empty());
-        let asked = others.flat_map(|(n, _)| {
-            let letter = letter(n);
-            [
-                (Field::Reply(n), format!("What do you tell a learner who predicted {letter}?")),
-                (Field::New(n), format!("What change would make {letter} correct?")),
-            ]
-        });
+        let asked =
+            others.map(|(n, _)| (Field::Reply(n), format!("What do you tell a learner who predicted {}?", letter(n))));
         let empty = asked.filter(|(field, _)| self.get(*field).is_empty());
         empty.map(|(field, message)| DraftProblem { field: Some(field), message, seed: None }).collect()
     }

@@ -56,6 +56,8 @@ pub struct LessonCheck {
     /// Problems that are errors only in newer lessons, so they don't fail this check.
     pub warnings: Vec<Error>,
     pictures: PictureCheck,
+    /// Whether a wrong option must have a `with` line.
+    needs_variants: bool,
 }
 
 /// Finds where the pictures of a run, given its seed and its actors, disagree with the text.
@@ -64,11 +66,11 @@ type PictureCheck = fn(&Lesson, u64, &[String]) -> Vec<Error>;
 impl LessonCheck {
     /// Starts with the checks that don't need a run.
     pub fn new(text: &str, seeds: u64) -> Self {
-        Self { pictures: Lesson::check_pictures, ..Self::without_pictures(text, seeds) }
+        Self { pictures: Lesson::check_pictures, needs_variants: true, ..Self::without_pictures(text, seeds) }
     }
 
     /// Starts a check that skips the rules about pictures. The worker uses this, so that it doesn't need its own
-    /// painter.
+    /// painter. It also accepts a wrong option without a `with` line, because learners can take the lesson without one.
     pub fn without_pictures(text: &str, seeds: u64) -> Self {
         let draft = Draft::read(text);
         let missing = draft.missing().into_iter().map(|(field, message)| Error::new(draft.place_of(field), message));
@@ -82,6 +84,7 @@ impl LessonCheck {
             found,
             warnings: Vec::new(),
             pictures: |_, _, _| Vec::new(),
+            needs_variants: false,
         }
     }
 
@@ -91,8 +94,7 @@ impl LessonCheck {
         let seed = self.done;
         // Use this seed's names, as the page does.
         let named = Lesson::named(&self.text, seed);
-        let wrong =
-            named.map_or_else(|error| vec![error], |named| named.check_run(seed, self.pictures, &mut self.warnings));
+        let wrong = named.map_or_else(|error| vec![error], |named| named.check_run(seed, self));
         // Stop at the first failing seed, because the others would repeat its errors.
         let is_over = !wrong.is_empty() || seed >= self.seeds;
         self.found.extend(wrong.into_iter().map(|error| LessonFinding { error, seed: Some(seed) }));
@@ -159,7 +161,8 @@ impl Lesson {
     }
 
     /// Returns the problems with the run for `seed`. The first few seeds also check the alternate runs and the tasks.
-    fn check_run(&self, seed: u64, pictures: PictureCheck, warnings: &mut Vec<Error>) -> Vec<Error> {
+    fn check_run(&self, seed: u64, check: &mut LessonCheck) -> Vec<Error> {
+        let (pictures, needs_variants, warnings) = (check.pictures, check.needs_variants, &mut check.warnings);
         let mut recorder = (seed == 1 || !self.plan.is_empty()).then(|| self.recorder());
         let run = match self.run(seed, |session, events| recorder.iter_mut().for_each(|it| it.hear(session, &events))) {
             Ok(run) => run,
@@ -197,7 +200,7 @@ impl Lesson {
         // An assessment varies its settings instead of showing alternate runs.
         let others =
             self.choices.iter().zip(&told.choices).filter(|(_, told)| !told.holds && self.heading.see.is_none());
-        out.extend(others.filter_map(|(choice, _)| self.check_other(choice, seed).err()));
+        out.extend(others.filter_map(|(choice, _)| self.check_other(choice, seed, needs_variants).err()));
         out.extend(
             self.tasks
                 .iter()
@@ -221,14 +224,14 @@ impl Lesson {
     }
 
     /// Checks that a false option has feedback and is true under its `with` changes.
-    fn check_other(&self, choice: &Choice, seed: u64) -> Result<(), Error> {
+    fn check_other(&self, choice: &Choice, seed: u64, needs_variant: bool) -> Result<(), Error> {
         let at = choice.answer.at;
         if choice.reply.is_empty() {
             return Err(Error::new(at, "missing feedback for this wrong option: add a `>` line below it"));
         }
         if choice.elsewhere.is_empty() {
             let message = "missing `with` line: add a change to the script that makes this option true";
-            return Err(Error::new(at, message));
+            return if needs_variant { Err(Error::new(at, message)) } else { Ok(()) };
         }
         let other = self.changed(&choice.elsewhere)?.rehearse(seed)?;
         if let Some(error) = other.session.stopped() {

@@ -136,6 +136,8 @@ fn changes(lesson: &Lesson) -> Vec<(String, String)> {
     }
     // A `with` line quotes its text, which therefore can't contain a quote or span lines.
     let lines = || script.lines().enumerate().filter(|(_, line)| !line.contains(['"', '\\']) && !line.contains("<<"));
+    let intervals = script.split_whitespace().find(|word| word.starts_with("max.poll.interval.ms="));
+    out.extend(intervals.map(|old| (old.to_owned(), "max.poll.interval.ms=600000".to_owned())));
     for (verb, known, more) in MORE {
         let clients = lines().filter(|(_, line)| line.starts_with(verb) && !line.contains(known));
         out.extend(clients.map(|(_, line)| (line.to_owned(), format!("{line} --{}-property {more}", verb.trim()))));

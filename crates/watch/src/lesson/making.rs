@@ -57,7 +57,8 @@ impl DraftRuns {
         let (draft, run) = (Draft::read(text), &self.runs[0]);
         let worlds: Vec<_> = self.runs.iter().map(|run| run.session.world()).collect();
         let filled = draft.filled();
-        let mut made = DraftReport { offers: offers(&run.causes, &worlds), ..DraftReport::default() };
+        let mut made =
+            DraftReport { offers: offers(&run.causes, run.before.world(), &worlds), ..DraftReport::default() };
         let missing = draft.missing().into_iter();
         made.wrong = missing.map(|(field, message)| DraftProblem { field: Some(field), message, seed: None }).collect();
         let lesson = match Lesson::parse(&filled.text()) {
@@ -158,8 +159,7 @@ mod tests {
             draft.set(field, text);
         }
         let (made, _) = making.look(&draft.text());
-        let missing: Vec<&str> = made.wrong.iter().map(|wrong| &*wrong.message).collect();
-        assert_eq!(missing, ["What change would make B correct?"]);
+        assert_eq!(made.wrong, [], "a change that makes B correct is optional");
         let mut search = Search::new(Lesson::parse(&draft.text()).expect("the lesson parses"));
         while search.go_on() {}
         let found = search.found.iter().find(|it| it.option == 1).expect("there is a change");
@@ -169,6 +169,36 @@ mod tests {
         assert!(making.is_of(&draft.text()));
         let found = check(&draft.text(), 4).err().unwrap_or_default();
         assert_eq!(draft.found(found), [], "{}", draft.text());
+    }
+
+    #[test]
+    fn a_busy_consumer_gets_conditions_steps_and_a_cast() {
+        let consumer = "--topic orders --group parcels --consumer-property max.poll.interval.ms=10000";
+        let script = format!(
+            "cluster --brokers 1 --controllers 1 --set offsets.topic.num.partitions=1\n\
+             kafka-topics.sh --create --topic orders --partitions 2\nconsumer a {consumer}\nconsumer b {consumer}\nrun 10s"
+        );
+        let mut draft = Draft::default();
+        let mut commands: Vec<_> = script.lines().map(|line| (Phase::SetUp, line.to_owned())).collect();
+        commands.extend(["busy a 30s", "run 20s"].map(|line| (Phase::Act, line.to_owned())));
+        draft.set_commands(commands);
+        let (making, _) = DraftRuns::run(&draft.text()).expect("it runs");
+        let facts = making.look(&draft.text()).0.offers.facts;
+        let fact = |words: &str| facts.iter().find(|fact| fact.words == words).unwrap_or_else(|| panic!("{words}"));
+        let left = fact("`a` left the group `parcels`");
+        assert!(left.holds && fact("`b` owns every partition").holds && fact("`parcels` rebalanced").holds);
+        assert!(!fact("`a` is still in the group `parcels`").holds && !fact("`b` left the group `parcels`").holds);
+
+        let before = draft.text();
+        draft.set(Field::Cast, "orders parcels coordinator");
+        draft.set(Field::StepTitle(0), "The poll timeout");
+        draft.set(Field::StepAnchor(0), &left.predicate);
+        draft.set(Field::StepCaption(0), "`a` **leaves the group**.");
+        let (_, (watch, _)) = DraftRuns::run(&draft.text()).expect("it runs");
+        assert_eq!(watch.tour().expect("a tour").steps[0].title, "The poll timeout");
+        draft.remove_step(0);
+        draft.set(Field::Cast, "");
+        assert_eq!(draft.text(), before);
     }
 
     #[test]

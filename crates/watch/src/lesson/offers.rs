@@ -10,6 +10,9 @@ use terrarium_model::lesson::{DraftSuggestions, Fact};
 /// The maximum number of partitions that the menus cover.
 const PARTITIONS: usize = 6;
 
+/// The largest group whose members each get a statement about their membership.
+const MEMBERS: usize = 4;
+
 /// Returns the first few partitions of user-created topics.
 fn partitions(world: &World) -> Vec<TopicPartition> {
     let topics = world.topics().into_iter().filter(|topic| !topic.name.starts_with('_'));
@@ -21,11 +24,12 @@ fn partitions(world: &World) -> Vec<TopicPartition> {
 }
 
 /// Returns the menu entries for the end of a run. Statements that depend on the seed are left out, because they
-/// wouldn't be true for every learner.
-pub(super) fn offers(causes: &Causes, worlds: &[&World]) -> DraftSuggestions {
+/// wouldn't be true for every learner. Statements that changed since `before`, the moment of the prediction, come first.
+pub(super) fn offers(causes: &Causes, before: &World, worlds: &[&World]) -> DraftSuggestions {
     let Some(world) = worlds.first() else { return DraftSuggestions::default() };
     let mut out = DraftSuggestions::default();
     let partitions = partitions(world);
+    of_members(&mut out, before, world, &partitions);
     of_clients(&mut out, world);
     partitions.iter().for_each(|tp| of_partition(&mut out, world, tp));
     of_losses(&mut out, world, &partitions);
@@ -36,6 +40,7 @@ pub(super) fn offers(causes: &Causes, worlds: &[&World]) -> DraftSuggestions {
         fact.holds = predicate.holds(world);
         worlds.iter().all(|other| predicate.holds(other) == fact.holds)
     });
+    out.facts.order_by_key(|fact| predicate_at(&fact.predicate, start).is_ok_and(|it| it.holds(before) == fact.holds));
     of_causes(&mut out, causes, world, &partitions);
     out
 }
@@ -104,6 +109,71 @@ fn of_losses(out: &mut DraftSuggestions, world: &World, partitions: &[TopicParti
     };
     add_fact(out, format!("{what} lost an acknowledged record"), lost);
     add_fact(out, format!("{what} has every acknowledged record"), safe);
+}
+
+/// Adds statements about who is in each group and who owns which partitions, compared with `before`.
+fn of_members(out: &mut DraftSuggestions, before: &World, world: &World, partitions: &[TopicPartition]) {
+    let set = |names: &[String]| format!("{{{}}}", names.join(","));
+    let names = |all: &[TopicPartition]| set(&all.iter().map(ToString::to_string).collect::<Vec<_>>());
+    for group in world.groups() {
+        let id = &group.id;
+        let members = |world: &World| -> Vec<String> {
+            world.group(id).iter().flat_map(|group| &group.members).map(|member| member.client.to_string()).collect()
+        };
+        let (then, now) = (members(before), members(world));
+        let mut all = then.clone();
+        all.extend(now.iter().filter(|name| !then.contains(name)).cloned());
+        for (n, name) in all.iter().enumerate().filter(|_| all.len() <= MEMBERS) {
+            // A predicate can't test for one element of a set, so it lists every set that has it, or doesn't.
+            let any_set = |has_it: usize| {
+                let subset = |mask: usize| {
+                    let names = all.iter().enumerate().filter(|(at, _)| mask >> at & 1 == 1);
+                    format!("members({id}) = {}", set(&names.map(|(_, name)| name.clone()).collect::<Vec<_>>()))
+                };
+                (0..1 << all.len()).filter(|mask| mask >> n & 1 == has_it).map(subset).collect::<Vec<_>>().join(" or ")
+            };
+            let words = if then.contains(name) { ["left", "is still in"] } else { ["isn't in", "joined"] };
+            for (has_it, words) in words.into_iter().enumerate() {
+                add_fact(out, format!("`{name}` {words} the group `{id}`"), any_set(has_it));
+            }
+        }
+        if let Some(generation) = before.group(id).map(|group| group.generation) {
+            add_fact(out, format!("`{id}` rebalanced"), format!("generation({id}) > {generation}"));
+            add_fact(out, format!("`{id}` did not rebalance"), format!("generation({id}) = {generation}"));
+        }
+        if all.len() > 1 {
+            add_fact(out, format!("`{id}` has no members"), format!("members({id}) = {{}}"));
+            add_fact(out, format!("`{id}` has the same members"), format!("members({id}) = {}", set(&then)));
+        }
+        for name in &all {
+            let had = before.consumer(name).map(|it| it.assigned()).filter(|had| !had.is_empty());
+            let has = world.consumer(name).map(|it| it.assigned()).unwrap_or_default();
+            let mut owns = |words: &str, all: &[TopicPartition]| {
+                let predicate = format!("assigned({name}) = {}", names(all));
+                if out.facts.iter().all(|fact| fact.predicate != predicate) {
+                    add_fact(out, format!("`{name}` {words}"), predicate);
+                }
+            };
+            // A consumer that has dropped out doesn't learn that it lost its partitions until it polls again.
+            if now.contains(name) {
+                owns("owns no partitions", &[]);
+                let topic = has.iter().chain(had.iter().flatten()).next().map(|tp| &tp.topic);
+                let whole: Vec<_> = partitions.iter().filter(|tp| Some(&tp.topic) == topic).cloned().collect();
+                owns("owns every partition", &whole);
+                had.iter().for_each(|had| owns("still owns the same partitions", had));
+                owns(&format!("owns {}", names(&has).trim_matches(['{', '}']).replace(',', ", ")), &has);
+            }
+            if let Some(predicate) = requests_since(before, "LeaveGroup", name) {
+                add_fact(out, format!("`{name}` sent a request to leave its group"), predicate);
+            }
+        }
+    }
+}
+
+/// Returns the predicate that a client has sent a request, unless it had already sent one in `before`.
+fn requests_since(before: &World, api: &str, client: &str) -> Option<String> {
+    let predicate = format!("requests({api}, {client}) > 0");
+    (!predicate_at(&predicate, Position { line: 1, column: 1 }).ok()?.holds(before)).then_some(predicate)
 }
 
 fn of_groups(out: &mut DraftSuggestions, world: &World) {

@@ -3,8 +3,12 @@
 use super::panel::plain_prose;
 use super::{Learner, LearnerAction};
 use crate::app::{App, Msg};
+use crate::course::playlist;
 use crate::present;
-use terrarium_model::lesson::{ResolvedLesson, Step, letter};
+use gloo::timers::callback::Timeout;
+use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Step, letter};
+use wasm_bindgen::JsCast;
+use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// Renders the slide above the stage.
@@ -14,9 +18,11 @@ pub(crate) fn slide(app: &App, ctx: &Context<App>) -> Html {
     let text = match step {
         Step::Run => return present::headline(app),
         Step::SetUp => html! { <>{ heading(&told.title) }{ for told.text.iter().map(|text| paragraph(text)) }</> },
-        Step::Bet => html! { <>{ heading(&told.question) }{ options(ctx, told, step, learner.bet) }</> },
+        Step::Bet => {
+            html! { <>{ heading(&told.question) }{ options(ctx, told, step, learner.bet) }{ hands(ctx, told, learner, false) }</> }
+        }
         Step::Look => html! { <>{ heading(&told.look) }{ options(ctx, told, step, learner.seen) }</> },
-        Step::Why | Step::Task => why(told, learner),
+        Step::Why | Step::Task => why(ctx, told, learner),
     };
     html! { <header class={classes!("slide", step.word())} aria-live={(!app.speech.muted()).then_some("polite")}>{ text }</header> }
 }
@@ -38,12 +44,10 @@ fn paragraph(text: &str) -> Html {
 fn options(ctx: &Context<App>, told: &ResolvedLesson, step: Step, called: Option<usize>) -> Html {
     let one = |(shown, n): (usize, usize)| {
         let call = ctx.link().callback(move |_| Msg::Learn(LearnerAction::Call(shown)));
-        // A click doesn't take focus, so the space bar still continues.
-        let stay = Callback::from(|event: MouseEvent| event.prevent_default());
         let is_called = called == Some(n);
         let answer = if step == Step::Look { &told.check.answers[n].0 } else { &told.choices[n].answer };
         html! {
-            <button key={n} class={classes!("call", is_called.then_some("on"))} aria-pressed={is_called.to_string()} onclick={call} onmousedown={stay}>
+            <button key={n} class={classes!("call", is_called.then_some("on"))} aria-pressed={is_called.to_string()} onclick={call} onmousedown={keep_focus()}>
                 <kbd>{ letter(shown) }</kbd>
                 <span><b style={long(answer)}>{ plain_prose(answer) }</b>if step == Step::Bet { <small>{ plain_prose(&told.choices[n].reason) }</small> }</span>
             </button>
@@ -52,8 +56,77 @@ fn options(ctx: &Context<App>, told: &ResolvedLesson, step: Step, called: Option
     html! { <div class="calls" role="group" aria-label="Answers">{ for told.order(step).into_iter().enumerate().map(one) }</div> }
 }
 
+/// Keeps a click from taking the focus, so that the space bar still continues.
+pub(crate) fn keep_focus() -> Callback<MouseEvent> {
+    Callback::from(|event: MouseEvent| event.prevent_default())
+}
+
+/// The play bar's buttons for a show of hands, and for the next slide.
+pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
+    let button = |label: &'static str, title: &'static str, action| {
+        html! { <button class="btn line" {title} onclick={super::panel::act(ctx, action)} onmousedown={keep_focus()}>{ label }</button> }
+    };
+    let (slide, _) = app.learner.slide();
+    let is_last =
+        app.desk.lesson().is_some_and(|told| slide.step == Step::Why && slide.reasons == told.reasons().count());
+    let hands = if app.learner.is_counting { "Show the bars" } else { "Count hands" };
+    html! {
+        <>
+            if slide.step == Step::Bet { { button(hands, "Show of hands (H)", LearnerAction::Hands) } }
+            // During the run, the play bar has its own Next button.
+            if slide.step != Step::Run && (!is_last || playlist::of(&app.address).is_some()) {
+                { button("Next slide", "Next slide (PageDown)", LearnerAction::Turn(true)) }
+            }
+        </>
+    }
+}
+
+/// Moves the focus to the first field of a show of hands, once it has been rendered.
+pub(super) fn focus_hands() {
+    let focus = || {
+        let field = gloo::utils::document().query_selector(".hands input").ok().flatten();
+        field.iter().map(JsCast::unchecked_ref::<HtmlInputElement>).for_each(|field| {
+            // A removed element doesn't need focus.
+            let _ = field.focus();
+            field.select();
+        });
+    };
+    Timeout::new(0, focus).forget();
+}
+
+/// Renders a show of hands: a field for each option while the presenter counts, and then a bar.
+fn hands(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner, reveals: bool) -> Html {
+    let (all, most) = (learner.hands.iter().sum::<u32>(), learner.hands.into_iter().fold(1, u32::max));
+    if all == 0 && !learner.is_counting {
+        return Html::default();
+    }
+    let one = |(n, choice): (usize, &ResolvedChoice)| {
+        let hands = learner.hands.get(n).copied().unwrap_or_default();
+        if learner.is_counting {
+            let oninput = ctx.link().callback(move |event: InputEvent| {
+                let typed = event.target_unchecked_into::<HtmlInputElement>().value();
+                Msg::Learn(LearnerAction::Count(n, typed.parse().unwrap_or_default()))
+            });
+            let value = if hands > 0 { hands.to_string() } else { String::new() };
+            return html! { <label>{ format!("Hands for {}", letter(n)) }<input inputmode="numeric" maxlength="4" {value} {oninput} /></label> };
+        }
+        let (class, mark) = if reveals && choice.holds { ("right", " ✓") } else { ("", "") };
+        let text = format!("{}{mark}: {hands} ({}%)", letter(n), (200 * hands + all) / (2 * all));
+        html! { <div {class} style={format!("--part: {}%", 100 * hands / most)}>{ text }</div> }
+    };
+    // The page's shortcuts don't apply in a field.
+    let onkeydown = ctx.link().batch_callback(|event: KeyboardEvent| {
+        let is_done = matches!(&*event.key(), "Enter" | "Escape" | "PageDown" | "PageUp" | "h" | "H");
+        is_done.then(|| {
+            event.prevent_default();
+            Msg::Learn(LearnerAction::Hands)
+        })
+    });
+    html! { <div class="hands" role="group" aria-label="Show of hands" {onkeydown}>{ for told.shown_choices().map(one) }</div> }
+}
+
 /// Renders the result, the correct option, and one reason.
-fn why(told: &ResolvedLesson, learner: &Learner) -> Html {
+fn why(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner) -> Html {
     let held = told.shown_choices().find(|(_, choice)| choice.holds);
     let reason = learner.reading.reason().and_then(|n| Some((n + 1, told.reasons().nth(n)?)));
     html! {
@@ -61,6 +134,7 @@ fn why(told: &ResolvedLesson, learner: &Learner) -> Html {
             { heading(&told.result()) }
             if let Some((n, choice)) = held { <p class="held"><kbd>{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
             if let Some((n, text)) = reason { <p class="reason" key={n}><small>{ format!("{n} of {}", told.reasons().count()) }</small><span>{ plain_prose(text) }</span></p> }
+            else { { hands(ctx, told, learner, true) } }
         </>
     }
 }

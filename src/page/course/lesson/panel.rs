@@ -7,7 +7,7 @@ use crate::app::held::Part;
 use crate::app::preferences::Preference;
 use crate::app::{App, Msg, topbar};
 use crate::browser::icons::icon;
-use crate::course::{exam, go, link, own, sick, to_next};
+use crate::course::{exam, go, link, own, playlist, sick, to_next};
 use crate::desk::Phase;
 use crate::terms::{marked_for, named};
 use terrarium_course::{ExamKind, ItemKind, Path, modules};
@@ -85,7 +85,9 @@ fn top(app: &App, ctx: &Context<App>, id: &str) -> Html {
         <header class="topbar">
             <button class="brand" aria-label="Kafka Terrarium" onclick={go(ctx, View::Course)}>{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></button>
             <span class="sep"></span>
-            if let Some(module) = module {
+            if let Some(crumb) = playlist::crumb(app, ctx) {
+                { crumb }
+            } else if let Some(module) = module {
                 <span class="crumb"><b class="mono">{ id.to_owned() }</b>{ " " }{ module.title }</span>
             } else if let Some(n) = items.iter().position(|item| item == id) {
                 <span class="crumb">{ format!("Question {} of {}", n + 1, items.len()) }</span>
@@ -119,7 +121,7 @@ fn steps(app: &App, ctx: &Context<App>, told: Option<&ResolvedLesson>) -> Html {
     let is_there = |step: &Step| match (step, told) {
         (Step::Look, Some(told)) => ItemKind::of(&told.id).is_none(),
         (Step::Run | Step::Why, _) => learner.exam.is_none(),
-        (Step::Task, Some(told)) => has_challenge(told),
+        (Step::Task, Some(told)) => has_challenge(app, told),
         _ => true,
     };
     let one = |step: Step| {
@@ -136,8 +138,10 @@ fn steps(app: &App, ctx: &Context<App>, told: Option<&ResolvedLesson>) -> Html {
 }
 
 /// Whether a lesson has a challenge. A design's task only lists its requirements.
-fn has_challenge(told: &ResolvedLesson) -> bool {
-    !told.tasks.is_empty() && ItemKind::of(&told.id) != Some(ItemKind::Design)
+fn has_challenge(app: &App, told: &ResolvedLesson) -> bool {
+    !playlist::skips(&app.address, "challenges")
+        && !told.tasks.is_empty()
+        && ItemKind::of(&told.id) != Some(ItemKind::Design)
 }
 
 /// A lesson's text, with names as code, and terms linked to their cards.
@@ -343,7 +347,7 @@ fn foot(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
             </>
         },
         Step::Task if kind.is_some() => next(onward("Submit my fix"), learner.moves.is_busy()),
-        Step::Why if has_challenge(told) && ItemKind::of(&told.id).is_none() => {
+        Step::Why if has_challenge(app, told) && ItemKind::of(&told.id).is_none() => {
             html! { <>{ button(LearnerAction::Try, onward("Start the challenge"), false) }{ following(app, ctx, &told.id, false) }</> }
         }
         Step::Why => following(app, ctx, &told.id, true),
@@ -367,6 +371,7 @@ fn following(app: &App, ctx: &Context<App>, id: &str, is_main: bool) -> Html {
     let (class, path) =
         (if is_main { "btn big primary next" } else { "link skip" }, Path::of(app.address.path.as_deref()));
     match path.after(id) {
+        _ if let Some(next) = playlist::to_next(app, ctx, class) => next,
         // The page around an embedded lesson decides what comes next.
         _ if app.address.embed => html! { <a {class} href="?course" target="_blank">{ "More lessons" }</a> },
         _ if case_seed(id).is_some() => {

@@ -61,18 +61,38 @@ pub(super) fn choice(
 ) -> Html {
     let now = app.maker.shown(Some(of));
     let is_known = now.is_empty() || all.iter().any(|(_, value)| *value == now);
-    let one = |(words, value): &(String, String)| {
-        html! { <option value={value.clone()} selected={*value == now}>{ words.replace('`', "") }</option> }
-    };
+    let one = |(words, value): &(String, String)| option(words, value, *value == now);
     html! {
         <label class="made">{ label.to_owned() }
             <select id={id(of)} onchange={chosen(ctx, of)}>
-                if !none.is_empty() { <option value="" selected={now.is_empty()}>{ none.to_owned() }</option> }
-                if !is_known { <option value={now.clone()} selected=true>{ now.clone() }</option> }
+                if !none.is_empty() { { option(none, "", now.is_empty()) } }
+                if !is_known { { option(&now, &now, true) } }
                 { for all.iter().map(one) }
             </select>
         </label>
     }
+}
+
+/// Renders a dropdown of `(label, value)` pairs that performs an action, and then resets.
+pub(super) fn menu(
+    ctx: &Context<App>,
+    label: &'static str,
+    all: &[(String, String)],
+    action: fn(String) -> MakerAction,
+) -> Html {
+    let onchange = ctx.link().callback(move |event: Event| {
+        let select: HtmlSelectElement = event.target_unchecked_into();
+        let value = select.value();
+        select.set_value("");
+        Msg::Make(action(value))
+    });
+    let options = all.iter().map(|(words, value)| option(words, value, false));
+    html! { <label class="made">{ label }<select {onchange}>{ option("Choose…", "", true) }{ for options }</select></label> }
+}
+
+fn option(words: &str, value: &str, selected: bool) -> Html {
+    // The key keeps the browser's selection from moving to another option when the list changes.
+    html! { <><option key={format!("{value}{selected}")} value={value.to_owned()} {selected}>{ words.replace('`', "") }</option></> }
 }
 
 /// The placeholder value of the option that switches to typing a predicate by hand.
@@ -90,26 +110,29 @@ fn chosen(ctx: &Context<App>, of: Field) -> Callback<Event> {
 pub(super) fn predicate(app: &App, ctx: &Context<App>, of: Field, label: &str, held: Option<bool>) -> Html {
     let (made, now) = (app.desk.made(), app.maker.shown(Some(of)));
     let facts = &made.offers.facts;
-    let is_known = now.is_empty() || facts.iter().any(|fact| fact.predicate == now);
+    let is_fact = |predicate: &str| facts.iter().any(|fact| fact.predicate == predicate);
+    let is_opposite = now.strip_prefix("not (").and_then(|it| it.strip_suffix(')')).is_some_and(is_fact);
+    let is_known = now.is_empty() || is_opposite || is_fact(&now);
     let by_hand = app.maker.by_hand || !is_known;
-    let one = |fact: &Fact| {
-        let selected = fact.predicate == now;
-        html! { <option value={fact.predicate.clone()} {selected}>{ fact.words.replace('`', "") }</option> }
-    };
+    let one = |fact: &Fact| option(&fact.words, &fact.predicate, fact.predicate == now);
     let group = |holds: bool| facts.iter().filter(move |fact| fact.holds == holds).map(one);
     let result = held.filter(|_| !now.is_empty()).map(|held| {
-        let (class, words) =
-            if held { ("so", "True at the end of the run") } else { ("otherwise", "False at the end of the run") };
+        let (class, words) = if held {
+            ("so", "This is the right answer: it’s true at the end of the run")
+        } else {
+            ("otherwise", "False at the end of the run")
+        };
         html! { <small class={class}>if held { { icon("check", 13) } }{ words }</small> }
     });
     html! {
         <>
             <label class="made">{ label.to_owned() }
                 <select id={id(of)} onchange={chosen(ctx, of)}>
-                    <option value="" selected={now.is_empty()}>{ "Choose…" }</option>
+                    { option("Choose…", "", now.is_empty()) }
+                    if is_opposite { { option("the other answer’s condition is false", &now, true) } }
                     <optgroup label="True at the end of the run">{ for group(true) }</optgroup>
                     <optgroup label="False at the end of the run">{ for group(false) }</optgroup>
-                    <option value={BY_HAND} selected={!is_known}>{ "Write your own…" }</option>
+                    { option("Write your own…", BY_HAND, !is_known) }
                 </select>
             </label>
             if by_hand { <div class="made">{ bare(app, ctx, of, Kind::Code, "delivered(billing) = 0") }</div> }
@@ -118,7 +141,7 @@ pub(super) fn predicate(app: &App, ctx: &Context<App>, of: Field, label: &str, h
     }
 }
 
-pub(super) fn button(ctx: &Context<App>, label: impl Into<AttrValue>, wish: MakerAction) -> Html {
+pub(super) fn button(ctx: &Context<App>, label: &str, wish: MakerAction) -> Html {
     let press = ctx.link().callback(move |_: MouseEvent| Msg::Make(wish.clone()));
-    html! { <button class="btn line" onclick={press}>{ plain_prose(&label.into()) }</button> }
+    html! { <button class="btn line" onclick={press}>{ plain_prose(label) }</button> }
 }

@@ -1,7 +1,7 @@
 //! The lesson maker's layout: its tabs, and below them the list of what's still missing.
 
 use super::fields::{Kind, bare, button, choice, field, predicate, typed};
-use super::{MakerAction, Sheet};
+use super::{MakerAction, Sheet, guided};
 use crate::app::preferences::Preference;
 use crate::app::{App, Msg, topbar};
 use crate::browser::icons::icon;
@@ -45,6 +45,7 @@ fn top(app: &App, ctx: &Context<App>) -> Html {
             </span>
             <span class="grow"></span>
             { topbar::levels(app.preferences.detail, &ctx.link().callback(|msg| msg)) }
+            { crate::course::teach_button(ctx) }
             <topbar::More open={app.panels.more} send={ctx.link().callback(|msg| msg)}>
             <button class="btn" onclick={go(ctx, View::Course)}>{ icon("book", 18) }<span>{ "Course" }</span></button>
             <button class="btn" onclick={go(ctx, View::Sandbox)}>{ icon("broker", 18) }<span>{ "Sandbox" }</span></button>
@@ -83,6 +84,8 @@ fn sheet(app: &App, ctx: &Context<App>) -> Html {
                 { texts(Field::Text, "Background for the learner", "Three brokers store a shop’s orders.") }
                 { choice(app, ctx, Field::Stage, "Show on the stage", "", &offers.stages) }
                 { commands(app, ctx) }
+                { guided::events(app, ctx) }
+                { guided::cast(app, ctx) }
             </>
         },
         Sheet::Bet => html! {
@@ -96,6 +99,7 @@ fn sheet(app: &App, ctx: &Context<App>) -> Html {
             <>
                 { line(Field::Deed, "Button label", "Crash broker 1") }
                 { texts(Field::Watch, "What to watch: a heading, then one item per line", "Broker 1 crashes\nWhich broker takes over?") }
+                { guided::steps(app, ctx) }
             </>
         },
         Sheet::Outcome => html! {
@@ -120,6 +124,9 @@ fn sheet(app: &App, ctx: &Context<App>) -> Html {
 /// Renders the recorded commands, grouped by the lesson's phases.
 fn commands(app: &App, ctx: &Context<App>) -> Html {
     let all = app.maker.draft.commands();
+    let edit = ctx.link().callback(|event: Event| {
+        Msg::Make(MakerAction::EditCommand(event.target_unchecked_into::<web_sys::HtmlInputElement>().value()))
+    });
     let heading = |phase| match phase {
         Phase::SetUp => "Setup (before the prediction)",
         Phase::Act => "Run (after the prediction)",
@@ -137,6 +144,7 @@ fn commands(app: &App, ctx: &Context<App>) -> Html {
                     <button onclick={choose} aria-expanded={is_chosen.to_string()}><code>{ line }</code></button>
                     if is_chosen {
                         <div>
+                            if !line.contains('\n') { <input class="mono" aria-label="Command" spellcheck="false" value={line.clone()} onchange={edit.clone()} /> }
                             if begins(Phase::Act) { { button(ctx, "Start the run here", MakerAction::Begin(Phase::Act)) } }
                             if begins(Phase::Task) && *phase != Phase::SetUp { { button(ctx, "Start the solution here", MakerAction::Begin(Phase::Task)) } }
                             { button(ctx, "Remove", MakerAction::Remove) }
@@ -165,12 +173,14 @@ fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
             <legend><kbd>{ letter(n) }</kbd></legend>
             { field(app, ctx, Field::Answer(n), Kind::Line, "Answer text", if n == 0 { "It’s lost" } else { "It’s safe" }) }
             { field(app, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
+            if held != Some(true) { { guided::suggestions(app, ctx, n, false) } }
             { predicate(app, ctx, Field::Holds(n), "Correct if", held) }
+            if held == Some(true) { { guided::suggestions(app, ctx, n, true) } }
             if is_other {
                 { field(app, ctx, Field::Reply(n), Kind::Texts, "Feedback for learners who choose it", "Kafka had acknowledged it, but only one broker had it.") }
                 { elsewhere(app, ctx, n) }
             }
-            if draft.options() > 2 { { button(ctx, format!("Remove {}", letter(n)), MakerAction::RemoveOption(n)) } }
+            if draft.options() > 2 { { button(ctx, &format!("Remove {}", letter(n)), MakerAction::RemoveOption(n)) } }
         </fieldset>
     }
 }
@@ -178,7 +188,7 @@ fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
 /// Renders the fields for the change that would make a wrong option correct.
 fn elsewhere(app: &App, ctx: &Context<App>, n: usize) -> Html {
     let (draft, searched) = (&app.maker.draft, app.desk.searched());
-    let label = format!("When {} would be right", letter(n));
+    let label = format!("When {} would be right (optional)", letter(n));
     let is_set = !draft.get(Field::New(n)).is_empty() || !draft.get(Field::Old(n)).is_empty();
     let found: Vec<&OptionVariant> =
         searched.iter().flat_map(|searched| &searched.found).filter(|it| it.option == n).take(4).collect();
@@ -189,7 +199,7 @@ fn elsewhere(app: &App, ctx: &Context<App>, n: usize) -> Html {
             Some(more) => format!("with `{}` for `{}`", more.trim(), it.old.split(" --").next().unwrap_or_default()),
             None => format!("with `{}` instead of `{}`", it.new, it.old),
         };
-        button(ctx, words, wish)
+        button(ctx, &words, wish)
     };
     let is_over = searched.as_ref().is_some_and(|searched| searched.over);
     let by_hand = is_set || is_over && found.is_empty();

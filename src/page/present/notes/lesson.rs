@@ -5,6 +5,8 @@ use crate::app::navigation;
 use crate::browser::icons::icon;
 use crate::browser::qr;
 use crate::course::lesson::panel::plain_prose;
+use crate::course::playlist;
+use crate::present::class::local_warning;
 use terrarium_model::address::Address;
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Slide, Step, letter};
 use yew::prelude::*;
@@ -29,7 +31,7 @@ pub(super) fn notes(notes: &Notes, ctx: &Context<Notes>, told: &ResolvedLesson) 
                 { next(notes, told) }
                 { asked(told) }
                 { keys(told) }
-                { elsewhere(notes, told) }
+                { elsewhere(notes, ctx, told) }
             </div>
         </>
     }
@@ -65,7 +67,7 @@ fn next(notes: &Notes, told: &ResolvedLesson) -> Html {
     html! {
         <section class="next">
             <h2>{ "Up next" }</h2>
-            if is_last { <p>{ "This is the last slide. Press " }<kbd>{ "F" }</kbd>{ " to return to the lesson." }</p> }
+            if is_last { <p>{ "This is the lesson’s last slide. In a playlist, Next continues. Press " }<kbd>{ "F" }</kbd>{ " to return to the lesson." }</p> }
             else { <p class="text">{ plain_prose(&told.text_at(slide)) }</p> }
             if slide.step == Step::Run { <pre>{ notes.desk.lesson_details().commands.join("\n") }</pre> }
         </section>
@@ -95,6 +97,7 @@ fn keys(told: &ResolvedLesson) -> Html {
         (format!("1 to {last}"), "mark an answer"),
         ("Home".to_owned(), "replay"),
         ("B".to_owned(), "blank"),
+        ("Q".to_owned(), "QR code"),
     ];
     let one =
         |(key, does): &(String, &'static str)| html! { <li><kbd>{ key.clone() }</kbd>{ format!(" {does}") }</li> };
@@ -102,14 +105,15 @@ fn keys(told: &ResolvedLesson) -> Html {
 }
 
 /// Renders a link and a QR code for opening these notes on another device.
-fn elsewhere(notes: &Notes, told: &ResolvedLesson) -> Html {
-    let address = navigation::page_at(&Address { seed: Some(told.seed), ..notes.address() });
+fn elsewhere(notes: &Notes, ctx: &Context<Notes>, told: &ResolvedLesson) -> Html {
+    let address = playlist::shared_link(&Address { seed: Some(told.seed), ..notes.address() });
     html! {
         <details>
             <summary>{ "On another device" }</summary>
-            { qr::code(&address, "QR code that opens these notes on a phone".into()) }
+            { qr::code(&address, "QR code that opens these notes on a phone") }
+            if navigation::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
             <p>{ "On another device, you advance the notes manually." }</p>
-            <a href={address.clone()}>{ address.clone() }</a>
+            <a href={address.clone()}>{ address.split('#').next().unwrap_or_default() }</a>
         </details>
     }
 }

@@ -30,6 +30,12 @@ pub enum Field {
     Goal,
     Reached,
     Hint,
+    /// The words of the `cast` line.
+    Cast,
+    StepTitle(usize),
+    /// The predicate that a step is anchored to.
+    StepAnchor(usize),
+    StepCaption(usize),
 }
 
 /// Where a field is within its part.
@@ -43,6 +49,8 @@ pub(super) enum Slot {
     Texts,
     /// The commands below the part's line.
     Commands,
+    /// The `cast` line below the part's line.
+    Cast,
 }
 
 impl Field {
@@ -107,6 +115,10 @@ impl Field {
             Self::Goal => ("task", 0, Quoted(0)),
             Self::Reached => ("task", 0, Flag("--if")),
             Self::Hint => ("hint", 0, Quoted(0)),
+            Self::Cast => ("lesson", 0, Slot::Cast),
+            Self::StepTitle(n) => ("step", n, Quoted(0)),
+            Self::StepAnchor(n) => ("step", n, Flag("--if")),
+            Self::StepCaption(n) => ("step", n, Texts),
         }
     }
 }

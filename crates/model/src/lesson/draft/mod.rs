@@ -106,6 +106,18 @@ impl Draft {
         self.parts.iter().filter(|part| part.verb() == "option").count()
     }
 
+    /// Returns the number of declared steps.
+    pub fn steps(&self) -> usize {
+        self.parts.iter().filter(|part| part.verb() == "step").count()
+    }
+
+    /// Removes a declared step.
+    pub fn remove_step(&mut self, nth: usize) {
+        if let Some(at) = self.find("step", nth) {
+            self.remove(at, at + 1);
+        }
+    }
+
     pub fn has_task(&self) -> bool {
         self.find("task", 0).is_some()
     }
@@ -119,6 +131,7 @@ impl Draft {
             Slot::Quoted(nth) => quoted(&words, nth).map(|at| words[at].text.clone()),
             Slot::Flag(name) => value(&words, name).map(|at| words[at].text.clone()),
             Slot::Texts => Some(part.texts().collect::<Vec<_>>().join("\n")),
+            Slot::Cast => Some(part.cast()),
             Slot::Commands => None,
         }
         .unwrap_or_default()
@@ -159,6 +172,7 @@ impl Draft {
                 }
                 self.parts[at].set_words(&words);
             }
+            Slot::Cast => self.parts[at].set_cast(&one_line(text)),
             Slot::Commands => {}
         }
     }
@@ -334,7 +348,11 @@ impl Draft {
             let (verb, nth, _) = field.place();
             self.find(verb, nth) == Some(n)
         };
-        let mut all = Field::all(self.options()).into_iter().filter(here);
+        let mut all = Field::all(self.options());
+        for n in 0..self.steps() {
+            all.extend([Field::StepTitle(n), Field::StepAnchor(n), Field::StepCaption(n)]);
+        }
+        let mut all = all.into_iter().filter(here);
         if below > 0 {
             let mut left = below;
             let unit = part.below.iter().find(|unit| {
@@ -342,6 +360,9 @@ impl Draft {
                 left = left.saturating_sub(lines);
                 left == 0
             });
+            if unit.is_some_and(|unit| unit.starts_with("cast ")) {
+                return Some(Field::Cast);
+            }
             let is_text = unit.is_some_and(|unit| unit.starts_with('>'));
             let texts = all.find(|field| field.place().2 == Slot::Texts);
             return texts.filter(|_| is_text).or_else(|| part.phase().map(|_| Field::Commands));
@@ -350,7 +371,7 @@ impl Draft {
         let column = |field: &Field| match field.place().2 {
             Slot::Quoted(nth) => Some(words[quoted(&words, nth)?].column),
             Slot::Flag(name) => Some(words[value(&words, name)?].column),
-            Slot::Texts | Slot::Commands => None,
+            Slot::Texts | Slot::Commands | Slot::Cast => None,
         };
         let mut placed: Vec<(u32, Field)> = all.filter_map(|field| Some((column(&field)?, field))).collect();
         placed.order_by_key(|(column, _)| *column);
@@ -386,6 +407,7 @@ impl Draft {
         };
         let at = match verb {
             "with" => self.make("option", nth) + 1,
+            "step" => self.make("look", 0),
             "option" if nth > 0 => {
                 let mut at = self.make("option", nth - 1) + 1;
                 while self.parts.get(at).is_some_and(|part| part.verb() == "with") {
@@ -403,7 +425,7 @@ impl Draft {
         };
         self.parts.insert(at, Part { line, below });
         // Keep the blank line directly before the next part.
-        let joins = matches!(verb, "with" | "option" | "hint" | "solution");
+        let joins = matches!(verb, "with" | "option" | "step" | "hint" | "solution");
         let before = &mut self.parts[at - 1].below;
         if joins && before.last().is_some_and(|line| line.trim().is_empty()) {
             let empty = self.parts[at - 1].below.pop().expect("the last line was just checked");

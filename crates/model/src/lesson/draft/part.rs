@@ -62,6 +62,20 @@ impl Part {
         self.below.splice(at..at, texts);
     }
 
+    /// Returns the words of the `cast` lines.
+    pub(super) fn cast(&self) -> String {
+        let lines = self.below.iter().filter(|line| verb_of(line) == "cast");
+        lines.flat_map(|line| line.split_whitespace().skip(1)).collect::<Vec<_>>().join(" ")
+    }
+
+    pub(super) fn set_cast(&mut self, words: &str) {
+        self.below.retain(|line| verb_of(line) != "cast");
+        if !words.trim().is_empty() {
+            let at = self.below.iter().take_while(|line| line.starts_with('>')).count();
+            self.below.insert(at, format!("cast {}", words.trim()));
+        }
+    }
+
     /// Returns the delimiter that ends a `solution` block.
     pub(super) fn end(&self) -> Option<&str> {
         self.line.rsplit_once("<<").filter(|_| self.verb() == "solution").map(|(_, end)| end.trim())

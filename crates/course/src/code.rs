@@ -1,0 +1,241 @@
+//! The result code that a student pastes into a chat, such as `KT1-7QF4-M2XD-9B0A-31RC`.
+//!
+//! After the version, a code is Crockford's base 32 in groups of four. Its last four symbols are a checksum, and the
+//! others contain these bits:
+//!
+//! | Bits | Meaning |
+//! |---|---|
+//! | 30 | The student's random ID |
+//! | 7 | The number of lessons |
+//! | 15 per lesson | Module (4), number (4), prediction (3), whether it was right, confidence (2), whether it's solved |
+//! | 8 per byte | The student's name |
+//!
+//! A teacher's own lesson has module 0, and its 30-bit ID in place of the number. A code names its lessons, so it stays
+//! valid when the playlist changes.
+
+use crate::playlist::{own_id, own_number};
+use crate::results::LessonResult;
+use terrarium_model::lesson::Confidence;
+
+pub(crate) const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+/// The bits of a student's ID that a code keeps.
+pub(crate) const LEARNER_MASK: u64 = (1 << 30) - 1;
+
+/// The most characters of a name that a code keeps.
+const LONGEST_NAME: usize = 40;
+
+/// No valid code has more characters than this.
+const LONGEST_CODE: usize = 2_000;
+
+/// The prediction of a student whose progress doesn't say which option they chose.
+const NO_ANSWER: u32 = 7;
+
+/// A result, and how sure the student was of the prediction.
+pub type SureResult = (LessonResult, Option<Confidence>);
+
+/// One student's results.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ResultCode {
+    /// A random ID from the student's browser.
+    pub learner: u64,
+    /// The student's name. It can be empty.
+    pub name: String,
+    pub lessons: Vec<SureResult>,
+}
+
+/// Why a code can't be read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CodeError {
+    /// A newer version made it.
+    Newer,
+    /// Characters are missing, extra, or different.
+    Damaged,
+}
+
+fn push(bits: &mut Vec<u8>, value: u32, count: u32) {
+    bits.extend((0..count).rev().map(|n| (value >> n & 1) as u8));
+}
+
+fn take(bits: &mut &[u8], count: usize) -> Option<u32> {
+    let (taken, rest) = bits.split_at_checked(count)?;
+    *bits = rest;
+    Some(taken.iter().fold(0, |value, bit| value << 1 | u32::from(*bit)))
+}
+
+fn checksum(bits: &[u8]) -> u32 {
+    crc32c::crc32c(bits) & 0xf_ffff
+}
+
+/// Returns a lesson's module and number, and how many bits the number has.
+fn numbers(id: &str) -> Option<(u32, u32, u32)> {
+    let Some((module, number)) = id.split_once('.') else { return Some((0, own_number(id)?, 30)) };
+    let (module, number) = (module.parse().ok()?, number.parse().ok()?);
+    ((1..16).contains(&module) && number < 16).then_some((module, number, 4))
+}
+
+impl ResultCode {
+    /// Returns the code.
+    pub fn write(&self) -> String {
+        let (mut bits, mut lessons, mut count) = (Vec::new(), Vec::new(), 0);
+        for (result, sure) in self.lessons.iter().take(127) {
+            let Some((module, number, width)) = numbers(&result.id) else { continue };
+            push(&mut lessons, module, 4);
+            push(&mut lessons, number, width);
+            push(&mut lessons, result.answer.map_or(NO_ANSWER, |answer| NO_ANSWER.min(answer as u32)), 3);
+            push(&mut lessons, result.held.into(), 1);
+            push(&mut lessons, sure.map_or(3, |sure| sure as u32), 2);
+            push(&mut lessons, result.solved.into(), 1);
+            count += 1;
+        }
+        push(&mut bits, self.learner as u32, 30);
+        push(&mut bits, count, 7);
+        bits.append(&mut lessons);
+        let name: String = self.name.trim().chars().take(LONGEST_NAME).collect();
+        name.bytes().for_each(|byte| push(&mut bits, byte.into(), 8));
+        bits.resize(bits.len().next_multiple_of(5), 0);
+        let sum = checksum(&bits);
+        push(&mut bits, sum, 20);
+        let (mut code, mut rest) = ("KT1".to_owned(), &bits[..]);
+        while let Some(symbol) = take(&mut rest, 5) {
+            if code.len() % 5 == 3 {
+                code.push('-');
+            }
+            code.push(ALPHABET[symbol as usize].into());
+        }
+        code
+    }
+
+    /// Parses a code that [`codes_in`] found. Case and dashes don't matter, and O, I, and L are read as digits.
+    ///
+    /// # Errors
+    /// Fails if the code is damaged or from a newer version.
+    pub fn read(code: &str) -> Result<Self, CodeError> {
+        match code.as_bytes() {
+            [_, _, b'1', symbols @ ..] if code.len() <= LONGEST_CODE => Self::of(symbols).ok_or(CodeError::Damaged),
+            [_, _, b'2'..=b'9', ..] => Err(CodeError::Newer),
+            _ => Err(CodeError::Damaged),
+        }
+    }
+
+    fn of(symbols: &[u8]) -> Option<Self> {
+        let mut all = Vec::new();
+        for symbol in symbols {
+            let symbol = match symbol.to_ascii_uppercase() {
+                b'-' => continue,
+                b'O' => b'0',
+                b'I' | b'L' => b'1',
+                other => other,
+            };
+            push(&mut all, ALPHABET.iter().position(|it| *it == symbol)? as u32, 5);
+        }
+        let (mut bits, mut sum) = all.split_at(all.len().checked_sub(20)?);
+        if take(&mut sum, 20)? != checksum(bits) {
+            return None;
+        }
+        let mut next = |count| take(&mut bits, count);
+        let mut code = Self { learner: next(30)?.into(), ..Self::default() };
+        for _ in 0..next(7)? {
+            let id = match next(4)? {
+                0 => own_id(next(30)?),
+                module => format!("{module}.{}", next(4)?),
+            };
+            let answer = Some(next(3)? as usize).filter(|answer| *answer != NO_ANSWER as usize);
+            let (held, sure) = (next(1)? == 1, Confidence::ALL.get(next(2)? as usize).map(|(sure, _)| *sure));
+            code.lessons.push((LessonResult { id, answer, held, solved: next(1)? == 1 }, sure));
+        }
+        let name: Vec<u8> = std::iter::from_fn(|| Some(next(8)? as u8)).collect();
+        code.name = String::from_utf8_lossy(&name).chars().filter(|c| !c.is_control()).take(LONGEST_NAME).collect();
+        Some(code)
+    }
+}
+
+/// Returns everything in a text that looks like a result code, with its line number.
+pub fn codes_in(text: &str) -> Vec<(usize, &str)> {
+    let mut found = Vec::new();
+    for (n, line) in text.lines().enumerate() {
+        for word in line.split(|c: char| !c.is_ascii_alphanumeric() && c != '-') {
+            // A chat log can put a time or a name directly before the code.
+            let is_start = |it: &[u8]| matches!(it, [b'K' | b'k', b'T' | b't', b'1'..=b'9', b'-']);
+            let start = word.as_bytes().windows(4).position(is_start);
+            found.extend(start.map(|start| (n + 1, word[start..].trim_end_matches('-'))));
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use terrarium_base::Rng;
+
+    fn ada() -> ResultCode {
+        let had = |id: &str, answer, held, solved| LessonResult { id: id.into(), answer, held, solved };
+        let lessons = vec![
+            (had("6.1", Some(1), true, true), Some(Confidence::Certain)),
+            (had("own-4f9k2a", None, false, false), None),
+        ];
+        ResultCode { learner: 0x1234_5678, name: "Ada".into(), lessons }
+    }
+
+    #[test]
+    fn version_1_stays_readable() {
+        let code = "@@CODE@@";
+        assert_eq!(ada().write(), code);
+        assert_eq!(ResultCode::read(&code.to_lowercase().replace('0', "o")), Ok(ada()));
+        assert_eq!(ResultCode::read(&code.replacen("KT1", "KT2", 1)), Err(CodeError::Newer));
+        assert_eq!(ResultCode::read(&format!("KT1-{}", "A".repeat(1 << 20))), Err(CodeError::Damaged));
+    }
+
+    #[test]
+    fn every_lesson_and_option_fits_in_a_code() {
+        for lesson in crate::lessons() {
+            assert!(numbers(&lesson.id).is_some(), "{}", lesson.id);
+            assert!(lesson.answers.iter().all(|(id, _)| *id < NO_ANSWER as usize), "{}", lesson.id);
+        }
+    }
+
+    #[test]
+    fn finds_codes_in_a_chat_log() {
+        let code = ada().write();
+        let log = format!(
+            "10:02 Ada: **{code}**, thanks!\nKT is fun\n10:03{code}\t\"https://a.example/?teach#results={code}\""
+        );
+        assert_eq!(codes_in(&log), [(1, &*code), (3, &code), (3, &code)]);
+    }
+
+    #[test]
+    fn random_codes_round_trip_and_damage_is_detected() {
+        let mut rng = Rng::stream(7, "result codes");
+        let letters = ['a', 'Ü', '=', '"', '<', '木', '-', '🙂'];
+        for _ in 0..3_000 {
+            let mut below = |bound: usize| rng.below(bound as u64) as usize;
+            let name = (0..below(12)).map(|_| letters[below(letters.len())]).collect();
+            let lesson = |_| {
+                let id = match below(13) {
+                    0 => own_id(below(1 << 30) as u32),
+                    module => format!("{module}.{}", below(10)),
+                };
+                let answer = Some(below(8)).filter(|answer| *answer < 7);
+                let result = LessonResult { id, answer, held: below(2) == 0, solved: below(2) == 0 };
+                (result, Confidence::ALL.get(below(4)).map(|(sure, _)| *sure))
+            };
+            let lessons = (0..5).map(lesson).collect();
+            let code = ResultCode { lessons, name, learner: below(1 << 30) as u64 };
+            let text = code.write();
+            assert_eq!(codes_in(&format!("me: {text}.")), [(1, &*text)]);
+            assert_eq!(ResultCode::read(&text).as_ref(), Ok(&code));
+            let mut damaged: Vec<char> = text.chars().collect();
+            let at = below(damaged.len());
+            match below(3) {
+                0 => damaged.truncate(at),
+                1 => damaged[at] = letters[below(letters.len())],
+                _ => damaged[at] = ALPHABET[below(32)].into(),
+            }
+            let damaged: String = damaged.into_iter().collect();
+            for found in codes_in(&damaged).into_iter().map(|(_, found)| found).chain([&*damaged]) {
+                assert!(ResultCode::read(found).ok().is_none_or(|read| read == code), "{damaged}");
+            }
+        }
+    }
+}

@@ -1,0 +1,259 @@
+//! A teacher's list of lessons and scenarios, and the link that carries it.
+//!
+//! ```text
+//! ?playlist=3:6.1,leader-crash,own-4f9k2a&skip=challenges,codes&title=Failover#lessons=1…
+//! ```
+//!
+//! The number before the colon is the item count, which reveals a truncated link. It's optional, so that people can
+//! type a link. The fragment has the text of the teacher's own lessons.
+
+use crate::code::ALPHABET;
+use crate::lesson;
+use terrarium_model::address::{Address, View, encoded};
+use terrarium_model::lesson::{lesson_of_link, link_of_lesson};
+use terrarium_model::scenarios::Scenario;
+
+/// The most items that a playlist can have.
+const MOST_ITEMS: usize = 100;
+
+/// The most characters of a title that are shown.
+const LONGEST_TITLE: usize = 80;
+
+/// The most bytes of lesson text that a link can carry.
+const LARGEST_LESSONS: usize = 1 << 18;
+
+/// The prefix of the ID that a teacher's lesson has in every browser.
+pub const OWN_PREFIX: &str = "own-";
+
+/// The prefix of the name that a lesson has in the browser where it's written.
+pub const LOCAL_PREFIX: &str = "my-";
+
+const CUT_OFF: &str = "This link is incomplete or damaged. Make sure you copied all of it.";
+
+/// Lessons and scenarios in the order that a class takes them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Playlist {
+    pub title: String,
+    /// Lesson IDs and scenario names.
+    pub items: Vec<String>,
+}
+
+impl Playlist {
+    /// Reads the playlist in an address, if it has one. The error is a message for the person who opened the link.
+    pub fn of(address: &Address) -> Option<Result<Self, String>> {
+        let list = address.other("playlist")?;
+        let title = address.other("title").unwrap_or_default();
+        let title: String = title.trim().chars().filter(|c| !c.is_control()).take(LONGEST_TITLE).collect();
+        let title = if title.is_empty() { "Kafka class".to_owned() } else { title };
+        Some(items(&list).map(|items| Self { title, items }))
+    }
+
+    /// Returns `address` with this playlist's items in place of the ones that it has.
+    pub fn put_in(&self, address: &Address) -> Address {
+        let items: Vec<String> = self.items.iter().map(|item| encoded(item)).collect();
+        let mut address = address.clone();
+        address.rest.retain(|part| !part.starts_with("playlist"));
+        address.rest.insert(0, format!("playlist={}:{}", items.len(), items.join(",")));
+        address
+    }
+
+    /// Returns the position of the item that a view shows.
+    pub fn position(&self, view: &View) -> Option<usize> {
+        self.items.iter().position(|item| matches!(view, View::Lesson(id) if id == item))
+    }
+}
+
+fn items(list: &str) -> Result<Vec<String>, String> {
+    let (count, list) = list.split_once(':').map_or((None, list), |(count, list)| (Some(count), list));
+    let names: Vec<&str> = list.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+    if names.len() > MOST_ITEMS {
+        return Err(format!("This playlist has {} items, and the limit is {MOST_ITEMS}.", names.len()));
+    }
+    if names.is_empty() || count.is_some_and(|count| count.parse() != Ok(names.len())) {
+        return Err(CUT_OFF.into());
+    }
+    let mut items = Vec::new();
+    for name in names {
+        let item = match lesson(name).filter(|lesson| lesson.place().is_some()) {
+            Some(lesson) => lesson.id.clone(),
+            None if Scenario::named(name).is_some() || own_number(name).is_some() => name.to_owned(),
+            None if name.strip_prefix(LOCAL_PREFIX).is_some_and(|n| n.parse::<u32>().is_ok()) => name.to_owned(),
+            None => {
+                let name: String = name.chars().take(30).collect();
+                return Err(format!(
+                    "There’s no lesson or scenario called “{name}.” The link may be damaged, or from a newer version."
+                ));
+            }
+        };
+        if !items.contains(&item) {
+            items.push(item);
+        }
+    }
+    Ok(items)
+}
+
+/// Returns the lesson ID for the low 30 bits of a number.
+pub fn own_id(number: u32) -> String {
+    let letter = |n: u32| char::from(ALPHABET[(number >> (25 - 5 * n) & 31) as usize].to_ascii_lowercase());
+    OWN_PREFIX.chars().chain((0..6).map(letter)).collect()
+}
+
+/// The inverse of [`own_id`].
+pub(crate) fn own_number(id: &str) -> Option<u32> {
+    let mut letters = id.strip_prefix(OWN_PREFIX).filter(|letters| letters.len() == 6)?.bytes();
+    letters.try_fold(0, |number, letter| {
+        Some(number << 5 | ALPHABET.iter().position(|it| it.to_ascii_lowercase() == letter)? as u32)
+    })
+}
+
+/// Returns the ID that every version of a teacher's lesson shares. The lesson maker writes it into the `lesson` line.
+/// Any other lesson is identified by its number and title.
+pub fn identity(text: &str) -> String {
+    let heading = text.lines().find_map(|line| line.strip_prefix("lesson ")).unwrap_or_default();
+    let name = heading.split("\" --").next().unwrap_or_default();
+    own_id(name.split(' ').next().and_then(own_number).unwrap_or_else(|| crc32c::crc32c(name.as_bytes())))
+}
+
+/// Encodes lessons as the part of a URL after `#lessons=`.
+pub fn link_of_lessons(texts: &[String]) -> String {
+    link_of_lesson(&texts.join("\0"))
+}
+
+/// Decodes the lessons in a link.
+///
+/// # Errors
+/// Returns a clause that explains why the link can't be opened.
+pub fn lessons_of_link(link: &str) -> Result<Vec<String>, String> {
+    let all = lesson_of_link(link)?;
+    if all.len() > LARGEST_LESSONS || all.split('\0').count() > MOST_ITEMS {
+        return Err(format!("a link can contain at most {MOST_ITEMS} lessons and {} kB", LARGEST_LESSONS >> 10));
+    }
+    Ok(all.split('\0').map(str::to_owned).collect())
+}
+
+/// Returns `true` if other devices can't open a URL, because it's a file or on this computer's loopback interface.
+pub fn is_local(url: &str) -> bool {
+    let url = url.to_ascii_lowercase();
+    let Some(rest) = url.strip_prefix("http://").or_else(|| url.strip_prefix("https://")) else { return true };
+    let host = rest.split(['/', ':']).next().unwrap_or_default();
+    let is_loopback = host.starts_with("127.") && !host.contains(char::is_alphabetic) || rest.starts_with("[::1]");
+    is_loopback || host == "localhost" || host.ends_with(".localhost") || host == "0.0.0.0"
+}
+
+/// Turns what a teacher typed into the URL of a hosted page.
+///
+/// # Errors
+/// Returns a sentence that says what's wrong with it.
+pub fn public_address(typed: &str) -> Result<String, &'static str> {
+    let typed = typed.trim().split(['?', '#']).next().unwrap_or_default();
+    let (scheme, rest) = typed.split_once("://").unwrap_or(("https", typed));
+    let (scheme, (host, path)) = (scheme.to_ascii_lowercase(), rest.split_once('/').unwrap_or((rest, "")));
+    let is_odd = |c: char| c.is_whitespace() || c.is_control() || "<>\"'\\@".contains(c);
+    let has_port = host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok() || port.ends_with(']'));
+    if !["http", "https"].contains(&&*scheme)
+        || host.is_empty()
+        || !has_port
+        || rest.contains(is_odd)
+        || rest.len() > 200
+    {
+        return Err("That isn’t a web address. Enter one such as https://example.edu/kafka/.");
+    }
+    let is_file = path.is_empty() || path.ends_with('/') || path.ends_with(".html");
+    let url = format!("{scheme}://{host}/{path}{}", if is_file { "" } else { "/" });
+    if is_local(&url) {
+        Err("Phones can’t reach that address either. Enter the address of a web server.")
+    } else {
+        Ok(url)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use terrarium_base::Rng;
+
+    fn read(query: &str) -> Result<Playlist, String> {
+        Playlist::of(&Address::parse(query)).expect("it names a playlist")
+    }
+
+    #[test]
+    fn a_typed_link_needs_no_count_or_title() {
+        let list = read("?playlist=6.1,leader-crash,1.4,1.2,own-4f9k2a").unwrap();
+        assert_eq!(list.items, ["6.1", "leader-crash", "1.2", "own-4f9k2a"]);
+        assert_eq!((list.title.as_str(), list.position(&View::Lesson("1.2".into()))), ("Kafka class", Some(2)));
+        assert_eq!(Address::parse("?embed&playlist=6.1").view, View::Course);
+        assert_eq!(read("?playlist=6.1&title=%3Cb%3E+%26%0A").unwrap().title, "<b> &");
+    }
+
+    #[test]
+    fn every_truncation_of_the_list_is_reported() {
+        let query = read("?playlist=6.1,leader-crash,3.3,own-4f9k2a").unwrap().put_in(&Address::default()).query();
+        assert_eq!(query, "?course&playlist=4:6.1,leader-crash,3.3,own-4f9k2a");
+        for end in "?course&playlist".len()..query.len() {
+            assert!(read(&query[..end]).is_err(), "{}", &query[..end]);
+        }
+    }
+
+    #[test]
+    fn says_what_is_wrong_with_a_list() {
+        assert!(read("?playlist=6.1,99.9").unwrap_err().contains("“99.9.”"));
+        assert!(read("?playlist=final-1").is_err(), "an assessment's questions aren't lessons");
+        assert!(read(&format!("?playlist={}", "6.1,".repeat(101))).unwrap_err().contains("the limit is 100"));
+    }
+
+    #[test]
+    fn any_query_is_rejected_or_round_trips() {
+        let pieces =
+            ["6.1,", "1.4,", "3.3", ",", ":", "2", "my-", "own-", "4f9k2a", "leader-crash", "%", "é", "&title="];
+        let (mut rng, mut accepted) = (Rng::stream(7, "playlists"), 0);
+        for _ in 0..5_000 {
+            let text: String = (0..rng.below(6)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
+            let address = Address::parse(&format!("?playlist={text}"));
+            if let Some(Ok(list)) = Playlist::of(&address) {
+                assert_eq!(read(&list.put_in(&address).query()), Ok(list), "{text}");
+                accepted += 1;
+            }
+        }
+        assert!(accepted > 200, "{accepted}");
+    }
+
+    #[test]
+    fn damaged_lessons_are_never_accepted() {
+        let texts = ["1.1", "3.5"].map(|id| crate::text_of(id).unwrap().to_owned());
+        let (link, mut rng) = (link_of_lessons(&texts), Rng::stream(7, "lesson links"));
+        assert_eq!(lessons_of_link(&link).unwrap(), texts);
+        for _ in 0..300 {
+            let (mut bytes, at) = (link.clone().into_bytes(), rng.below(link.len() as u64) as usize);
+            if rng.below(2) == 0 {
+                bytes.truncate(at)
+            } else {
+                bytes[at] = ALPHABET[rng.below(32) as usize]
+            }
+            let read = lessons_of_link(&String::from_utf8(bytes).unwrap());
+            assert!(read.is_err() || read.unwrap() == texts);
+        }
+        assert!(lessons_of_link(&link_of_lessons(&["x".repeat(300_000)])).unwrap_err().contains("256 kB"));
+    }
+
+    #[test]
+    fn a_corrected_lesson_keeps_its_identity() {
+        let id = own_id(0x1234_5678);
+        assert_eq!(own_number(&id), Some(0x1234_5678));
+        assert_eq!(identity(&format!("lesson {id} \"A new title\" --minutes 5")), id);
+        let by_hand = |rest: &str| identity(&format!("lesson 7.4 \"{rest}"));
+        assert_eq!(by_hand("Lost?\" --minutes 5\n> One"), by_hand("Lost?\" --minutes 6\n> Two"));
+        assert_ne!(by_hand("Lost?\" --minutes 5"), by_hand("Safe?\" --minutes 5"));
+    }
+
+    #[test]
+    fn a_public_address_is_one_that_phones_can_open() {
+        assert_eq!(public_address(" example.edu/kafka?teach ").unwrap(), "https://example.edu/kafka/");
+        assert_eq!(public_address("http://192.168.1.5:8080").unwrap(), "http://192.168.1.5:8080/");
+        assert_eq!(public_address("a.example/k.html").unwrap(), "https://a.example/k.html");
+        for typed in ["", "localhost:8080", "http://127.0.0.1/", "[::1]:80", "file:///a", "javascript:x", "a b", "a\"b"]
+        {
+            assert!(public_address(typed).is_err(), "{typed}");
+        }
+        assert!(is_local("file:///a/b.html") && !is_local("https://localhost.example/"));
+    }
+}

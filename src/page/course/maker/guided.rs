@@ -1,0 +1,162 @@
+//! The lesson maker's shortcuts: events to add to the run, conditions that fit an answer, the cast, and the steps.
+
+use super::fields::{Kind, button, choice, field, menu};
+use super::{Maker, MakerAction};
+use crate::app::App;
+use terrarium_course::fitting;
+use terrarium_model::lesson::{Draft, Fact, Field, Phase};
+use terrarium_model::tour::MOST_STEPS;
+use yew::prelude::*;
+
+/// What a cast can add to its actors.
+const EXTRAS: [&str; 8] =
+    ["coordinator", "commits", "history", "controller", "followers", "metadata", "keys", "segments"];
+
+/// Returns each word that follows `before` in the lesson's commands, once.
+fn names_after(draft: &Draft, before: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    for (_, line) in draft.commands() {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let at = words.iter().position(|word| *word == before).filter(|at| *at == 0 || before.starts_with('-'));
+        let name = at.and_then(|at| words.get(at + 1)).map(|name| (*name).to_owned());
+        names.extend(name.filter(|name| !names.contains(name)));
+    }
+    names
+}
+
+/// Renders the menu of events that can be added to the run.
+pub(super) fn events(app: &App, ctx: &Context<App>) -> Html {
+    const EVENTS: [(&str, &str, &str); 7] = [
+        ("consumer", "Keep # busy for 30 seconds", "busy # 30s"),
+        ("consumer", "Crash #", "crash consumer #"),
+        ("consumer", "Shut down #", "stop consumer #"),
+        ("producer", "Send a record from #", "send # key=alice value=tea"),
+        ("--topic", "Crash the leader of #-0", "crash leader(#-0)"),
+        ("--topic", "Shut down the leader of #-0", "stop leader(#-0)"),
+        ("cluster", "Wait 10 seconds", "run 10s"),
+    ];
+    let mut all = Vec::new();
+    for (before, label, line) in EVENTS {
+        for name in names_after(&app.maker.draft, before) {
+            all.push((label.replace('#', &name), line.replace('#', &name)));
+        }
+    }
+    menu(ctx, "Add an event to the run", &all, MakerAction::AddCommand)
+}
+
+/// Renders the cast: a button for each actor and extra.
+pub(super) fn cast(app: &App, ctx: &Context<App>) -> Html {
+    let (draft, cast) = (&app.maker.draft, app.maker.draft.get(Field::Cast));
+    let mut actors = Vec::new();
+    for before in ["producer", "--topic", "consumer"] {
+        actors.append(&mut names_after(draft, before));
+    }
+    let set = |label: &str, words: String| button(ctx, label, MakerAction::Write(Field::Cast, words));
+    let mut buttons = Vec::new();
+    if cast.is_empty() {
+        buttons.push(set("Choose the cast yourself", actors.join(" ")));
+    } else {
+        let mut all: Vec<&str> = actors.iter().map(String::as_str).chain(EXTRAS).collect();
+        all.extend(cast.split(' ').filter(|word| !all.contains(word)).collect::<Vec<_>>());
+        for word in all {
+            let others = cast.split(' ').filter(|it| *it != word).collect::<Vec<_>>().join(" ");
+            buttons.push(match others == cast {
+                true => set(&format!("+ {word}"), format!("{cast} {word}")),
+                false => set(&format!("✓ {word}"), others),
+            });
+        }
+        buttons.push(set("Choose automatically", String::new()));
+    }
+    group("Cast: who is on the stage", buttons)
+}
+
+fn group(label: &'static str, content: Vec<Html>) -> Html {
+    html! { <div class="made guided" role="group" aria-label={label}><span>{ label }</span>{ for content }</div> }
+}
+
+/// Renders the declared steps, and the menu that adds one.
+pub(super) fn steps(app: &App, ctx: &Context<App>) -> Html {
+    let (made, count) = (app.desk.made(), app.maker.draft.steps());
+    let facts = made.offers.facts.iter().filter(|fact| fact.holds);
+    let anchors: Vec<(String, String)> = facts.map(|fact| (fact.words.clone(), fact.predicate.clone())).collect();
+    let one = |n: usize| {
+        html! {
+            <fieldset>
+                <legend><kbd>{ n + 1 }</kbd></legend>
+                { field(app, ctx, Field::StepTitle(n), Kind::Line, "Step title", "The takeover") }
+                { choice(app, ctx, Field::StepAnchor(n), "Pause when", "Its request or response is sent", &anchors) }
+                { field(app, ctx, Field::StepCaption(n), Kind::Texts, "Caption, and an optional second line", "`billing` **leaves the group**.") }
+                { button(ctx, "Remove this step", MakerAction::RemoveStep(n)) }
+            </fieldset>
+        }
+    };
+    html! {
+        <>
+            { for (0..count).map(one) }
+            if count < MOST_STEPS { { menu(ctx, "Add a step that pauses when", &anchors, MakerAction::AddStep) } }
+            if count == 0 { <p class="aside">{ "Steps are optional. Without them, the run pauses at its most important events." }</p> }
+        </>
+    }
+}
+
+/// Renders the button that marks an option as right, or the other conditions that fit it.
+pub(super) fn suggestions(app: &App, ctx: &Context<App>, n: usize, is_right: bool) -> Html {
+    if !is_right {
+        return button(ctx, "Mark as the right answer", MakerAction::MarkRight(n, None));
+    }
+    let (made, draft) = (app.desk.made(), &app.maker.draft);
+    let mut buttons = Vec::new();
+    for fact in fitting(&draft.get(Field::Answer(n)), true, &made.offers.facts) {
+        if fact.predicate != draft.get(Field::Holds(n)) {
+            buttons.push(button(ctx, &fact.words, MakerAction::MarkRight(n, Some(fact.predicate.clone()))));
+        }
+    }
+    group("Other conditions that may fit", buttons)
+}
+
+impl Maker {
+    /// Makes one option true, with `predicate` or else the one that fits it best, and makes the others false.
+    pub(super) fn mark_right(&mut self, right: usize, predicate: Option<String>, facts: &[Fact]) {
+        let best = |draft: &Draft, n| {
+            fitting(&draft.get(Field::Answer(n)), n == right, facts).first().map(|fact| fact.predicate.clone())
+        };
+        let Some(predicate) = predicate.or_else(|| best(&self.draft, right)) else { return };
+        let count = self.draft.options().max(2);
+        for n in 0..count {
+            let now = self.draft.get(Field::Holds(n));
+            let is_false = facts.iter().any(|fact| fact.predicate == now && !fact.holds);
+            let value = match () {
+                () if n == right => Some(predicate.clone()),
+                () if is_false => None,
+                // With two answers, exactly one is then true in any run.
+                () if count == 2 => Some(format!("not ({predicate})")),
+                () => best(&self.draft, n),
+            };
+            value.iter().for_each(|value| self.draft.set(Field::Holds(n), value));
+        }
+    }
+
+    /// Adds a command to the run, before the wait that lets it play out.
+    pub(super) fn add_command(&mut self, line: String) {
+        let mut all = self.draft.commands();
+        let end = all.iter().position(|(phase, _)| *phase == Phase::Task).unwrap_or(all.len());
+        let has_wait = all[..end].last().is_some_and(|(phase, line)| *phase == Phase::Act && line.starts_with("run "));
+        let at = end - usize::from(has_wait);
+        if !has_wait && !line.starts_with("run ") {
+            all.insert(at, (Phase::Act, "run 20s".into()));
+        }
+        all.insert(at, (Phase::Act, line));
+        self.draft.set_commands(all);
+        self.chosen = Some(at);
+    }
+
+    /// Adds a step that is anchored to a fact, with the fact as its first caption.
+    pub(super) fn add_step(&mut self, predicate: &str, facts: &[Fact]) {
+        let Some(fact) = facts.iter().find(|fact| fact.predicate == predicate) else { return };
+        let n = self.draft.steps();
+        self.draft.set(Field::StepTitle(n), &format!("Step {}", n + 1));
+        self.draft.set(Field::StepAnchor(n), predicate);
+        self.draft.set(Field::StepCaption(n), &format!("{}.", fact.words));
+        self.wanted = Some(Field::StepTitle(n));
+    }
+}
