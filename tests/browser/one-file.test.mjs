@@ -58,3 +58,11 @@ fullTier("a lesson runs, and its progress survives a reload", () =>
     await page.reload();
     await page.getByRole("link", { name: "Continue with lesson 1.0" }).waitFor();
   }));
+
+fullTier("the page for teachers works from the file, and says that phones can't open its links", () =>
+  fromAStick("?teach", async (page) => {
+    await page.getByRole("button", { name: "20-minute demo" }).click();
+    await page.getByText("Phones can’t open this link").waitFor();
+    await page.getByRole("button", { name: "Present", exact: true }).click();
+    await page.getByRole("heading", { name: "Kafka in 20 minutes" }).waitFor();
+  }));

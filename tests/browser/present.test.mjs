@@ -182,7 +182,10 @@ test("a clicker steps through a lesson, and the audience predicts by a show of h
       await page.keyboard.press("PageDown");
       await page.locator(".slide h1", { hasText: question }).waitFor();
       assert.deepEqual(await called(page), ["C"], "the bet stands once it runs");
+      // Going back to the question rewound the run, so it starts over and pauses at its first step.
       await page.keyboard.press("PageDown");
+      await page.locator(".play[aria-label=Pause]").waitFor();
+      await page.locator(".play[aria-label=Play]").waitFor();
       await page.keyboard.press("Space");
       await page.locator(".slide h1", { hasText: "get its acknowledgment?" }).waitFor({ timeout: 60_000 });
       assert.deepEqual(await hardToRead(page), []);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
-import { withPage } from "./harness.mjs";
+import { fullTier, withPage } from "./harness.mjs";
 import { SOLVES_1_1, makeMoves, toExplanation } from "./terrarium.mjs";
 import { host } from "./host.mjs";
 
@@ -59,6 +59,52 @@ test("the platform records a completed lesson, and a second visit resumes where 
         assert.deepEqual(await page.evaluate(() => calls), ["initialize"], "nothing was refused");
       },
       { path: "about:blank", front: true, viewport: { width: 1200, height: 720 } },
+    );
+  } finally {
+    await server.close();
+  }
+});
+
+/** Returns the text of each file in a ZIP archive without compression. */
+function unzipped(zip) {
+  const files = {};
+  for (let at = 0; zip.readUInt32LE(at) === 0x04034b50; ) {
+    const [start, size] = [at + 30 + zip.readUInt16LE(at + 26), zip.readUInt32LE(at + 18)];
+    files[zip.toString("utf8", at + 30, start)] = zip.toString("utf8", start, start + size);
+    at = start + size;
+  }
+  return files;
+}
+
+fullTier("a playlist's package has its items, and reports the teacher's own lesson", async () => {
+  const server = await host();
+  try {
+    await withPage(
+      async (page) => {
+        const own = readFileSync(new URL("../../www/lessons/1.1.lesson", import.meta.url), "utf8");
+        await page.evaluate((text) => {
+          localStorage.setItem("terrarium-lessons /", JSON.stringify([["my-1", text]]));
+          localStorage.setItem("terrarium-playlist /", JSON.stringify({ title: "A & <B>", items: ["leader-crash", "my-1"], off: ["challenges"] }));
+        }, own);
+        await page.reload();
+        // A site that offers the single-file page has this link.
+        await page.evaluate(() => document.head.insertAdjacentHTML("beforeend", `<link rel="alternate" href="kafka-terrarium.html">`));
+        await page.getByRole("button", { name: "SCORM package" }).click();
+        const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download the package" }).click()]);
+        const files = unzipped(readFileSync(await download.path()));
+        assert.deepEqual(Object.keys(files), ["imsmanifest.xml", "lesson.html", "kafka-terrarium.html"]);
+        const titles = await page.evaluate((xml) => {
+          return [...new DOMParser().parseFromString(xml, "text/xml").querySelectorAll("title")].map((title) => title.textContent);
+        }, files["imsmanifest.xml"]);
+        assert.deepEqual(titles, ["A & <B>", "The leader dies", "What if no consumer is running?"]);
+
+        await page.route("**/scorm/lesson.html*", (route) => route.fulfill({ contentType: "text/html", body: files["lesson.html"] }));
+        await page.route("**/platform", (route) => route.fulfill({ contentType: "text/html", body: platform("my-1") }));
+        await page.goto(`${server.url}/platform`);
+        await toExplanation(page.frameLocator("iframe").frameLocator("iframe").frameLocator("iframe"), /read it late/);
+        await page.waitForFunction(() => kept["cmi.core.score.raw"] === "100");
+      },
+      { path: `${server.url}/?teach`, viewport: { width: 1200, height: 720 } },
     );
   } finally {
     await server.close();

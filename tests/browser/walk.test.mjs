@@ -47,7 +47,11 @@ const MOVES = [
   ["assessment", css(".course .after a"), { via: "back" }],
   ["experiments", css(".topbar .to-experiments")],
   ["another question", css(".questions [aria-pressed=false]"), { via: "experiments", any: true }],
-  ["class results", button("For teachers: class results"), { via: "back" }],
+  ["teach", button("Prepare a class"), { via: "back" }],
+  ["ready-made class", button("20-minute demo"), { via: "teach" }],
+  ["present a playlist", css("#t-present"), { via: "ready-made class" }],
+  ["playlist", css("main.hall:has(.join) [aria-label^=Exit]"), { via: "present a playlist" }],
+  ["playlist: scenario", css(".playlist li a", "The leader dies"), { via: "playlist" }],
   ["lesson maker", button("Turn into a lesson"), { via: "sessions", act: makeLesson }],
   ["presentation", css(".topbar .hall")],
   ["comparison", button("Compare to KRaft"), { via: "ZooKeeper scenario" }],
@@ -184,7 +188,8 @@ const stage = (page) =>
     }
     // The form outlives its view, so it can differ from a fresh load.
     if (document.querySelector(".experiments")) return document.querySelector("form footer") ? { experiments: true } : null;
-    if (document.querySelector(".course, .handout")) return { heading: document.querySelector("h1")?.textContent };
+    if (document.querySelector("terrarium-teach:empty")) return null;
+    if (document.querySelector(".course, .handout, .join")) return { heading: document.querySelector("h1")?.textContent };
     const canvases = all(".its-cluster canvas").map(fingerprint).filter((it) => it !== "empty");
     return canvases.length === 2 ? { canvases } : null;
   });

@@ -11,6 +11,7 @@
  * @property {() => string} version The query string for static files.
  * @property {() => Entry[]} catalog
  * @property {(query: string) => string} link The link that opens a query on another device.
+ * @property {(query: string, lessons: string) => string[] | string} adopt The items in a link, or what's wrong with it.
  * @property {(link: string, label: string) => string | undefined} qr SVG markup, unless the link is too long.
  * @property {() => boolean} isLocal Whether links work only on this computer.
  * @property {(typed: string) => string | undefined} setAddress Stores the public address, or says what's wrong with it.
@@ -45,6 +46,8 @@ const STORAGE = `terrarium-playlist ${location.pathname.slice(0, location.pathna
 /** Email and chat apps cut off longer links. */
 const LONGEST_LINK = 8000;
 const MOST_ITEMS = 100;
+/** The options that are part of the link. The others are the handout's. */
+const LINK_OPTIONS = ["challenges", "codes"];
 /** The minutes to plan for students to join, for their results, and for a break in a class that's longer than an hour. */
 const [JOINING, HANDING_IN, BREAK] = [2, 2, 5];
 
@@ -124,7 +127,7 @@ function turnedOff(name, options) {
 /** @returns {string} */
 function query() {
   const named = draft.title.trim() && `&${new URLSearchParams({ title: draft.title.trim() })}`;
-  return `playlist=${draft.items.length}:${draft.items}${turnedOff("skip", ["challenges", "codes"])}${named}`;
+  return `playlist=${draft.items.length}:${draft.items}${turnedOff("skip", LINK_OPTIONS)}${named}`;
 }
 
 function restore() {
@@ -179,14 +182,14 @@ function showCatalog() {
     const text = `${item.id} ${item.title} ${item.section} ${item.detail}`.toLowerCase();
     return words.every((word) => text.includes(word) || (/[a-z]\./.test(word) && sources?.get(item.id)?.includes(word)));
   };
-  const found = [...catalog.values()].filter(matches);
+  const found = [...catalog.values()].filter(matches).sort((a, b) => Number(b.kind === "own") - Number(a.kind === "own"));
   const row = (/** @type {Item} */ item) => {
     const box = h("input", { type: "checkbox", value: item.id, onchange: () => include(item.id, box.checked) });
     return h("label", {}, box, item.kind === "lesson" ? h("b", {}, `${item.id} `) : "", h("span", {}, item.title));
   };
   const sections = [...new Set(found.map((item) => item.section))].map((name, n) => {
     const rows = found.filter((item) => item.section === name);
-    const open = words.length > 0 || rows.some((item) => draft.items.includes(item.id)) || (n === 0 && draft.items.length === 0);
+    const open = words.length > 0 || rows.some((item) => item.kind === "own" || draft.items.includes(item.id)) || (n === 0 && draft.items.length === 0);
     return h("details", { open }, h("summary", {}, icon("right", 14), h("span", {}, name), h("small", {})), ...rows.map(row));
   });
   byId("catalog").replaceChildren(...(found.length > 0 ? sections : [h("p", { className: "t-empty" }, "No lesson matches your search.")]));
@@ -359,6 +362,25 @@ async function write(starter) {
   await read(`teach/${starter}.lesson`).then(page.write, () => alert("Cannot download the lesson to start from. Check your connection."));
 }
 
+/**
+ * Makes a pasted link the playlist.
+ *
+ * @param {ClipboardEvent} event
+ */
+function adopt(event) {
+  const text = event.clipboardData?.getData("text/plain").trim() ?? "";
+  const [, search, lessons] = /^[^\s?]*\?((?:\S*&)?playlist=[^\s#]*)(?:#lessons=(\S*))?$/.exec(text) ?? [];
+  if (!search || event.target === byId("address")) return;
+  event.preventDefault();
+  event.stopImmediatePropagation();
+  const [found, parameters] = [page.adopt(search, lessons ?? ""), new URLSearchParams(search)];
+  if (typeof found === "string") return alert(found);
+  restore();
+  const off = [...draft.off.filter((option) => !LINK_OPTIONS.includes(option)), ...(parameters.get("skip")?.split(",") ?? [])];
+  change({ title: parameters.get("title") ?? "", items: found, off }, true);
+  showCatalog();
+}
+
 function listen() {
   /** @param {string} selector @param {(button: HTMLInputElement) => unknown} act */
   const onClick = (selector, act) => all(selector).forEach((button) => button.addEventListener("click", () => act(button)));
@@ -395,6 +417,7 @@ function listen() {
   onClick("#t-link", (field) => field.select());
   onClick("#t-file", saveFile);
   onClick("#t-package", savePackage);
+  onClick("#t-qr", () => byId("present").click());
   onClick("#t-present", () => page.visit(`${query()}&present`));
   onClick(".t-notes", () => open("?notes", "terrarium-notes", "popup,width=1180,height=760"));
   onClick("#t-print", () => page.visit(`handout=0&${query()}${turnedOff("omit", ["name", "qr", "answers"])}`));
@@ -432,6 +455,7 @@ customElements.define(
       this.prepend(h("style", {}, styles));
       restore();
       listen();
+      document.addEventListener("paste", adopt, { capture: true, signal: this.#shown.signal });
       showResults = mount(tools, this, this.#shown.signal);
       showCatalog();
       change({});

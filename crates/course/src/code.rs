@@ -180,7 +180,7 @@ mod tests {
 
     #[test]
     fn version_1_stays_readable() {
-        let code = "@@CODE@@";
+        let code = "KT1-938N-KR0K-1782-7MSH-5ES0-P8R8-6BGE";
         assert_eq!(ada().write(), code);
         assert_eq!(ResultCode::read(&code.to_lowercase().replace('0', "o")), Ok(ada()));
         assert_eq!(ResultCode::read(&code.replacen("KT1", "KT2", 1)), Err(CodeError::Newer));

@@ -41,7 +41,7 @@ impl Navigation {
         let is_merged = matches!(&self.written.view, View::Lesson(id) if terrarium_course::lesson(id).is_some_and(|it| it.id != *id));
         if now.embed || is_merged {
             self.write(now, false);
-        } else if now.view != self.written.view {
+        } else if now.view != self.written.view || is_overview(now) != is_overview(&self.written) {
             self.own = 0;
             self.write(now, true);
         } else if depth > before {
@@ -83,6 +83,11 @@ impl Navigation {
             false => history.replace_state_with_url(&state, "", Some(&url)),
         };
     }
+}
+
+/// Returns `true` for a playlist's overview or the student's results, which take the course's place.
+fn is_overview(address: &Address) -> bool {
+    address.view == View::Course && !address.rest.is_empty()
 }
 
 /// Returns the encoded session in the page's URL, if there is one.

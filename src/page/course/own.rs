@@ -191,7 +191,13 @@ pub(crate) fn follow_link(address: &mut Address) -> bool {
         gloo::dialogs::alert(&format!("Cannot open the lesson: {reason}."));
         address.view = View::Course;
     }
-    for text in texts.unwrap_or_default() {
+    receive_all(texts.unwrap_or_default(), address);
+    true
+}
+
+/// Stores the lessons from a link, and makes `address` use the names that they have in this browser.
+pub(crate) fn receive_all(texts: Vec<String>, address: &mut Address) {
+    for text in texts {
         // The author already has the lesson under another name.
         let (id, name) = (identity(&text), receive(&text));
         if address.view == View::Lesson(id.clone()) {
@@ -202,5 +208,4 @@ pub(crate) fn follow_link(address: &mut Address) -> bool {
             *address = list.put_in(address);
         }
     }
-    true
 }

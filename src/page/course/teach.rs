@@ -13,7 +13,9 @@ use crate::desk::host;
 use gloo::utils::{document, head, window};
 use js_sys::{Array, Object, Reflect};
 use std::cell::{Cell, RefCell};
-use terrarium_course::{Class, CodeError, Outline, Path, ResultCode, Results, codes_in, identity, modules};
+use terrarium_course::{
+    Class, CodeError, Outline, Path, ResultCode, Results, codes_in, identity, lessons_of_link, modules,
+};
 use terrarium_model::address::Address;
 use terrarium_model::link::ToWorker;
 use terrarium_model::scenarios::SCENARIOS;
@@ -40,10 +42,11 @@ pub(crate) fn teach(app: &App, ctx: &Context<App>) -> Html {
 /// A function that the element calls with two strings.
 type Call = fn(&Scope<App>, &str, &str) -> JsValue;
 
-const CALLS: [(&str, Call); 12] = [
+const CALLS: [(&str, Call); 13] = [
     ("version", |_, _, _| host::version().into()),
     ("catalog", |_, _, _| catalog().into()),
     ("link", |_, query, _| playlist::shared_link(&Address::parse(query)).into()),
+    ("adopt", |_, query, lessons| adopt(query, lessons)),
     ("qr", |_, link, label| qr::svg(link, label).into()),
     ("isLocal", |_, _, _| navigation::is_local().into()),
     ("setAddress", |_, typed, _| navigation::set_public_page(typed).err().into()),
@@ -119,6 +122,19 @@ fn catalog() -> Array {
         add("own", "Your lessons", &name, &title, minutes, &identity(&text), own::has_passed(&text));
     }
     all
+}
+
+/// Stores the lessons in a playlist's link. Returns the playlist's items, or a message if the link is damaged.
+fn adopt(query: &str, lessons: &str) -> JsValue {
+    let mut address = Address::parse(query);
+    own::receive_all(
+        if lessons.is_empty() { Vec::new() } else { lessons_of_link(lessons).unwrap_or_default() },
+        &mut address,
+    );
+    match playlist::read(&address) {
+        Some(Ok(list)) => list.items.iter().map(JsValue::from).collect::<Array>().into(),
+        other => other.and_then(Result::err).into(),
+    }
 }
 
 /// Returns what has been collected. Another tab may have added to it.

@@ -101,6 +101,8 @@ fn step_buttons(app: &App, ctx: &Context<App>, tour: &Tour, now: f64) -> Html {
         (ctx.link().callback(|_| PlaybackAction::Slide(false)), ctx.link().callback(|_| PlaybackAction::Slide(true)));
     // After a lesson's last step comes its question.
     let has_next = tour.next_key(now).is_some() || app.desk.is_for_lessons() && app.learner.step == Step::Run;
+    let has_next =
+        has_next || app.address.present && !app.desk.is_for_lessons() && app.address.other("playlist").is_some();
     // A button that became `disabled` would lose the focus.
     let off = |is_off: bool| is_off.then_some("true");
     html! {

@@ -83,8 +83,8 @@ fn sheet(app: &App, ctx: &Context<App>) -> Html {
                 { line(Field::Title, "Title, as a question", "Can Kafka lose an order?") }
                 { texts(Field::Text, "Background for the learner", "Three brokers store a shop’s orders.") }
                 { choice(app, ctx, Field::Stage, "Show on the stage", "", &offers.stages) }
-                { commands(app, ctx) }
                 { guided::events(app, ctx) }
+                { commands(app, ctx) }
                 { guided::cast(app, ctx) }
             </>
         },
@@ -156,7 +156,7 @@ fn commands(app: &App, ctx: &Context<App>) -> Html {
     };
     html! {
         <section class="done-list" id="Commands" tabindex="-1" aria-label="Recorded commands">
-            <h2>{ "Recorded commands" }</h2>{ button(ctx, "Reload from the sandbox", MakerAction::Retake) }
+            <h2>{ "Commands" }</h2>{ button(ctx, "Reload from the sandbox", MakerAction::Retake) }
             <ol>{ for all.iter().enumerate().map(one) }</ol>
         </section>
     }
