@@ -25,7 +25,9 @@ const long = (...values) => values.flatMap((value) => short(value, value >>> 16)
  * @returns {Blob}
  */
 function zip(files) {
-  const [parts, directory, encoder] = [[], [], new TextEncoder()];
+  const parts = [];
+  const directory = [];
+  const encoder = new TextEncoder();
   let at = 0;
   for (const [file, text] of files) {
     const [name, bytes] = [encoder.encode(file), encoder.encode(text)];

@@ -73,7 +73,7 @@ pub(crate) fn add(text: &str) -> String {
     name
 }
 
-/// Stores a new draft with an identity of its own, and returns its name.
+/// Stores a new draft with a new identity, and returns its name.
 #[expect(clippy::disallowed_methods, reason = "the identity must differ between browsers")]
 pub(crate) fn add_draft(text: &str) -> String {
     let id = own_id(getrandom::u64().unwrap_or_default() as u32);

@@ -1,7 +1,7 @@
 //! Follows a teacher's playlist: its overview, the links between its items, and the result code at the end.
 //!
 //! The playlist is part of the address, so it needs no storage. A scenario in it has the view [`View::Lesson`], with the
-//! scenario's name, and runs in a session of its own.
+//! scenario's name, and runs in a separate session.
 
 use super::lesson::panel::plain_prose;
 use super::{link, own, top};
@@ -118,9 +118,10 @@ pub(crate) fn to_next(app: &App, ctx: &Context<App>, class: &'static str) -> Opt
     let list = of(&app.address)?;
     let at = list.position(&app.address.view)? + 1;
     let next = list.items.get(at);
+    let has_lessons = list.items.iter().any(|item| Scenario::named(item).is_none());
     let (name, title) = match next.and_then(|item| own::heading(item)) {
         Some((title, _)) => (format!("{} of {}", at + 1, list.items.len()), title),
-        None if skips(&app.address, "codes") => ("the overview".into(), list.title),
+        None if !has_lessons || skips(&app.address, "codes") => ("the overview".into(), list.title),
         None => ("your results".into(), "Get your result code".into()),
     };
     Some(super::next_link(ctx, address_of(&app.address, next), &name, &title, class))

@@ -74,8 +74,7 @@ pub(crate) fn current_code(app: &App, ctx: &Context<App>) -> Html {
 fn slide(ctx: &Context<App>, heading: &str, instruction: &'static str, detail: &str, address: &Address) -> Html {
     let link = playlist::shared_link(address);
     let typed = link.split("&title=").next().unwrap_or_default().trim_start_matches("https://");
-    let typed = (link.len() < 600 && typed.len() <= LONGEST_TYPED && !link.contains('#'))
-        .then(|| typed.replace('=', "=\u{200b}"));
+    let typed = (typed.len() <= LONGEST_TYPED && !link.contains('#')).then(|| typed.to_owned());
     let instruction = if qr::fits(&link) {
         instruction
     } else {
