@@ -319,7 +319,7 @@ impl Component for App {
 impl App {
     /// Routes a message to the part that handles it.
     fn take(&mut self, ctx: &Context<Self>, msg: Msg) {
-        // The key that would turn the slide only uncovers it.
+        // A key that would change the slide only hides the QR code.
         if self.shows_code && matches!(msg, Msg::Leave | Msg::Learn(_) | Msg::Time(_)) {
             return self.take(ctx, Msg::ShowCode);
         }
@@ -608,7 +608,7 @@ impl App {
         std::mem::replace(&mut self.desk, desk)
     }
 
-    /// Ends a playlist's scenario, and redirects the views that a playlist or a link can't open as they are.
+    /// Closes a playlist's scenario, and redirects the views that a playlist or a link can't open as they are.
     fn enter_playlist(&mut self, ctx: &Context<Self>) {
         if let Some(sandbox) = self.parked.take() {
             self.show_desk(ctx, sandbox);

@@ -26,7 +26,7 @@ pub(super) fn hall(app: &App, ctx: &Context<App>) -> Html {
             <>
                 if !has_slides && !app.desk.is_for_lessons() { { suggestions::for_teacher(app, ctx) } }
                 if has_slides { { lesson::hall::buttons(app, ctx) } }
-                <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ShowCode)} onmousedown={lesson::hall::keep_focus()} title="Show a QR code for this (Q)">{ "QR" }</button>
+                <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ShowCode)} onmousedown={lesson::hall::keep_focus()} title="Show the QR code (Q)">{ "QR" }</button>
                 { speaker::button(app) }{ exit_button(ctx) }
             </>
         }

@@ -203,7 +203,7 @@ export function mount({ page, h, icon, byId, counted, download }, root, signal) 
     byId("remarks").replaceChildren();
     show();
   };
-  // These run before the app's own listeners, which would take the text or the file for a script.
+  // These run before the app's own listeners, which would treat the text or the file as a script.
   /** @param {ClipboardEvent} event */
   const pasted = (event) => {
     if (event.target instanceof HTMLInputElement && !["checkbox", "file"].includes(event.target.type)) return;

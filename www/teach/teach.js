@@ -24,8 +24,9 @@
  */
 
 /**
- * Kind, section, ID, title, minutes, detail, flag, and whether it has a challenge. A lesson's detail is its terms, and its flag says whether it's on
- * the core path. For the teacher's own lesson, they're its ID in result codes, and whether it has passed its check.
+ * Kind, section, ID, title, minutes, detail, flag, and whether it has a challenge. A lesson's detail is its
+ * terms, and its flag says whether it's on the core path. For the teacher's own lesson, the detail is its ID in result
+ * codes, and the flag says whether it has passed its check.
  *
  * @typedef {["lesson" | "scenario" | "own", string, string, string, number, string, boolean, boolean]} Entry
  * @typedef {{ kind: Entry[0], section: string, id: string, title: string, minutes: number, detail: string, flag: boolean, hasChallenge: boolean }} Item
@@ -46,7 +47,7 @@ const STORAGE = `terrarium-playlist ${location.pathname.slice(0, location.pathna
 /** Email and chat apps cut off longer links. */
 const LONGEST_LINK = 8000;
 const MOST_ITEMS = 100;
-/** The options that are part of the link. The others are the handout's. */
+/** The options that are part of the link. The others apply to the handout. */
 const LINK_OPTIONS = ["challenges", "codes"];
 /** The minutes to plan for students to join, for their results, and for a break in a class that's longer than an hour. */
 const [JOINING, HANDING_IN, BREAK] = [2, 2, 5];
@@ -192,7 +193,7 @@ function showCatalog() {
     const open = words.length > 0 || rows.some((item) => item.kind === "own" || draft.items.includes(item.id)) || (n === 0 && draft.items.length === 0);
     return h("details", { open }, h("summary", {}, icon("right", 14), h("span", {}, name), h("small", {})), ...rows.map(row));
   });
-  byId("catalog").replaceChildren(...(found.length > 0 ? sections : [h("p", { className: "t-empty" }, "No lesson matches your search.")]));
+  byId("catalog").replaceChildren(...(found.length > 0 ? sections : [h("p", { className: "t-empty" }, "No lessons match your search.")]));
   showChecks();
 }
 
@@ -269,7 +270,7 @@ function showOrder() {
   byId("items").replaceChildren(...list.map(row));
   byId("total").textContent = list.length > 0 ? `${counted(list.length, "item")} · ${now + HANDING_IN} min` : "";
   const pause = breakAt > 0 ? `, a ${BREAK}-minute break at ${clock(breakAt)},` : "";
-  byId("plan").textContent = list.length > 0 ? `Includes ${JOINING} minutes to join${pause} and ${HANDING_IN} to wrap up.` : "";
+  byId("plan").textContent = list.length > 0 ? `Includes ${JOINING} minutes to join${pause} and ${HANDING_IN} minutes to wrap up.` : "";
 }
 
 /** @param {Item} item @param {string} label @returns {HTMLElement} */
@@ -359,7 +360,7 @@ async function write(starter) {
   draft.known = ownIds();
   store();
   if (starter === "sandbox") return page.write("");
-  await read(`teach/${starter}.lesson`).then(page.write, () => alert("Cannot download the lesson to start from. Check your connection."));
+  await read(`teach/${starter}.lesson`).then(page.write, () => alert("Cannot download the lesson template. Check your connection."));
 }
 
 /**

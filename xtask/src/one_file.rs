@@ -69,7 +69,7 @@ fn assemble(html: &str, site: &Site, [page_script, engine_script]: [&str; 2]) ->
     };
     // Each file's name and text, separated by NUL characters.
     let lessons = site.iter().filter(|(name, _)| name.starts_with("www/lessons/") || *name == "www/thumbnails.json");
-    // The teachers' page downloads its own files.
+    // The page for teachers downloads its own files.
     let teach = site.iter().filter(|(name, _)| name.starts_with("www/teach/"));
     let lessons: Vec<u8> =
         lessons.chain(teach).flat_map(|(name, text)| [name.as_bytes(), b"\0", text, b"\0"].concat()).collect();

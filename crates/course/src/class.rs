@@ -9,7 +9,7 @@ use terrarium_model::lesson::{Confidence, letter};
 pub struct Class {
     /// Each learner's file name and results.
     files: Vec<(String, Results)>,
-    /// The confidence behind each prediction that came in a code, by the learner's index and the lesson's ID.
+    /// The confidence level of each prediction from a result code, by the learner's index and the lesson's ID.
     confidence: Vec<(usize, String, Confidence)>,
     /// The teacher's own lessons.
     own: Vec<Outline>,
@@ -203,7 +203,7 @@ impl Class {
         let label = |id: &str| self.own.iter().find(|own| own.id == id).map_or(id, |own| &own.title).replace('`', "");
         let heads =
             ids.iter().flat_map(|id| ["prediction", "correct", "task"].map(|what| format!("{} {what}", label(id))));
-        // These columns come last, so that the others are where they were before there were codes.
+        // These columns come last, so the others keep the positions they had before result codes were added.
         let with_confidence = if self.confidence.is_empty() { &[] } else { &ids[..] };
         let heads = heads.chain(with_confidence.iter().map(|id| format!("{} confidence", label(id))));
         let line = |(at, results): (usize, &Results)| {

@@ -22,7 +22,7 @@ pub(crate) const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 /// The bits of a student's ID that a code keeps.
 pub(crate) const LEARNER_MASK: u64 = (1 << 30) - 1;
 
-/// The most characters of a name that a code keeps.
+/// The maximum length of a name in a code, in characters.
 const LONGEST_NAME: usize = 40;
 
 /// No valid code has more characters than this.

@@ -2,7 +2,7 @@
 
 use terrarium_model::lesson::Fact;
 
-/// Word stems that mean the same in an answer and in a condition. The first one stands for the others.
+/// Word stems that mean the same thing in an answer and in a condition. The first one stands for the others.
 const SYNONYMS: [&str; 8] = [
     "left leav kick remov evict drop out expel",
     "still stay remain keep kept noth wait same contin",

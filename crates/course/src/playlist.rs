@@ -13,13 +13,13 @@ use terrarium_model::address::{Address, View, encoded};
 use terrarium_model::lesson::{lesson_of_link, link_of_lesson};
 use terrarium_model::scenarios::Scenario;
 
-/// The most items that a playlist can have.
+/// The maximum number of items in a playlist.
 const MOST_ITEMS: usize = 100;
 
-/// The most characters of a title that are shown.
+/// The maximum displayed length of a title, in characters.
 const LONGEST_TITLE: usize = 80;
 
-/// The most bytes of lesson text that a link can carry.
+/// The maximum size of the lesson text in a link, in bytes.
 const LARGEST_LESSONS: usize = 1 << 18;
 
 /// The prefix of the ID that a teacher's lesson has in every browser.

@@ -69,7 +69,7 @@ impl Progress {
         self.set_confidence(id, Confidence::Certain);
     }
 
-    /// Notes how sure the learner is of the prediction that [`Self::bet`] is about to record.
+    /// Records how sure the learner is of the prediction that [`Self::bet`] is about to record.
     pub fn set_confidence(&mut self, id: &str, sure: Confidence) {
         let done = self.entry(id);
         if done.bets == 0 {

@@ -85,7 +85,7 @@ impl Navigation {
     }
 }
 
-/// Returns `true` for a playlist's overview or the student's results, which take the course's place.
+/// Returns `true` for a playlist's overview or the student's results, which replace the course's home page.
 fn is_overview(address: &Address) -> bool {
     address.view == View::Course && !address.rest.is_empty()
 }

@@ -8,7 +8,7 @@ use yew::prelude::*;
 /// The width of the quiet zone that scanners need, in modules.
 const QUIET: i32 = 2;
 
-/// The longest text, in bytes. It needs 137 modules per side, which leaves each four pixels on a 720p projector.
+/// The longest text, in bytes. It needs 137 modules per side, or four pixels per module on a 720p projector.
 const LONGEST: usize = 1_700;
 
 thread_local! {

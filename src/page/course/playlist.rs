@@ -134,7 +134,7 @@ pub(crate) fn crumb(app: &App, ctx: &Context<App>) -> Option<Html> {
     Some(link(ctx, address_of(&app.address, None), "crumb link in-playlist", text.into()))
 }
 
-/// The bar above a scenario, which has no lesson's buttons to continue with.
+/// The bar above a scenario. Unlike a lesson, a scenario has no button to continue.
 pub(crate) fn bar(app: &App, ctx: &Context<App>) -> Html {
     let (Some(crumb), Some(next)) = (crumb(app, ctx), to_next(app, ctx, "btn big primary next")) else {
         return Html::default();
@@ -186,7 +186,7 @@ fn items(app: &App, ctx: &Context<App>, list: &Playlist) -> Html {
         let content = html! { <><i>{ mark }</i><b>{ number }</b><span>{ plain_prose(&title) }</span></> };
         rows.push(html! { <li>{ link(ctx, address_of(&app.address, Some(item)), class, content) }</li> });
     }
-    // A scenario leaves no trace, so continue right after the last of the lessons that are done.
+    // A scenario leaves no trace, so continue right after the last completed lesson.
     let next = list.items.iter().position(is_left).or(lessons.is_empty().then_some(0));
     let next =
         next.map(|at| list.items[..at].iter().rposition(|item| progress.has_had(item)).map_or(0, |done| done + 1));

@@ -28,7 +28,7 @@ const RESULTS: &str = "terrarium-class-results";
 
 thread_local! {
     static IS_LOADED: Cell<bool> = const { Cell::new(false) };
-    /// Each results file's name and text. A code has no name. This outlasts a browser that blocks storage.
+    /// Each results file's name and text. A code has no name. This works even if the browser blocks storage.
     static COLLECTED: RefCell<Vec<(String, String)>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -162,7 +162,7 @@ fn class(ids: &str) -> Class {
     class.remarks.clear();
     let outline = |(_, text): &(String, String)| Some(Outline { id: identity(text), ..Outline::read(text)? });
     let mut own: Vec<Outline> = Vec::new();
-    // The teacher's own version comes before a copy that they got from a link.
+    // The teacher's own version takes priority over a copy that they got from a link.
     for is_received in [false, true] {
         own.extend(own::all().iter().filter(|(name, _)| own::is_received(name) == is_received).filter_map(outline));
     }

@@ -26,7 +26,7 @@ pub(crate) fn share(app: &App, ctx: &Context<App>) -> Html {
             navigation::address_of_lesson(&text),
             match navigation::is_local() {
                 true => {
-                    "This link works only on your computer. To send it to students, enter a public address under Teach."
+                    "This link works only on your computer. To share it, enter a public address on the Teach page."
                 }
                 false => {
                     "Anyone with the link can open this lesson. If you correct it, the new link replaces their copy."
@@ -58,7 +58,7 @@ pub(crate) fn own_lesson(app: &App) -> Option<String> {
     }
 }
 
-/// Puts the link of a lesson that hasn't passed its check behind the check's progress or its problems.
+/// Hides a lesson's link until the lesson passes its check, and shows the check's progress or problems instead.
 fn warning(app: &App, link: Html) -> Html {
     let checked = app.desk.checked();
     let problems = checked.iter().flat_map(|checked| &checked.wrong).take(4);

@@ -67,7 +67,7 @@ pub(super) fn cast(app: &App, ctx: &Context<App>) -> Html {
         }
         buttons.push(set("Choose automatically", String::new()));
     }
-    group("Cast: who is on the stage", buttons)
+    group("Cast (actors on the stage)", buttons)
 }
 
 fn group(label: &'static str, content: Vec<Html>) -> Html {

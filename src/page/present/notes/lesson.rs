@@ -67,7 +67,7 @@ fn next(notes: &Notes, told: &ResolvedLesson) -> Html {
     html! {
         <section class="next">
             <h2>{ "Up next" }</h2>
-            if is_last { <p>{ "This is the lesson’s last slide. In a playlist, Next continues. Press " }<kbd>{ "F" }</kbd>{ " to return to the lesson." }</p> }
+            if is_last { <p>{ "This is the lesson’s last slide. In a playlist, click Next to continue. Press " }<kbd>{ "F" }</kbd>{ " to return to the lesson." }</p> }
             else { <p class="text">{ plain_prose(&told.text_at(slide)) }</p> }
             if slide.step == Step::Run { <pre>{ notes.desk.lesson_details().commands.join("\n") }</pre> }
         </section>
