@@ -118,6 +118,7 @@ pub(super) fn top(app: &App, ctx: &Context<App>) -> Html {
             <button class="btn" onclick={terms} aria-haspopup="dialog">{ icon("search", 18) }<span>{ "Terms" }</span></button>
             <button class="btn" onclick={go(ctx, View::Sandbox)}>{ icon("broker", 18) }<span>{ "Sandbox" }</span></button>
             if !matches!(app.address.view, View::Experiments(_)) { { experiments_button(app, ctx) } }
+            { crate::live::top_button(app, ctx) }
             { teach_button(ctx) }
             <button class="btn" onclick={theme} aria-pressed={app.preferences.dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }<span>{ "Theme" }</span></button>
         </header>

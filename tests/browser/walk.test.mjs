@@ -45,6 +45,7 @@ const MOVES = [
   ["handout", button("Handout for module 1"), { via: "back" }],
   ["summary", css(".modules a", "Summary"), { via: "back" }],
   ["assessment", css(".course .after a"), { via: "back" }],
+  ["live view", css(".topbar .to-live")],
   ["experiments", css(".topbar .to-experiments")],
   ["another question", css(".questions [aria-pressed=false]"), { via: "experiments", any: true }],
   ["teach", button("Prepare a class"), { via: "back" }],
@@ -186,6 +187,7 @@ const stage = (page) =>
       const panel = all("#panel[aria-labelledby=tab-tables], #panel[aria-labelledby=tab-records]").map((it) => it.textContent);
       return picture === "empty" ? null : { picture, listed, panel };
     }
+    if (document.querySelector(".live-view")) return { heading: document.querySelector("h1")?.textContent };
     // The form outlives its view, so it can differ from a fresh load.
     if (document.querySelector(".experiments")) return document.querySelector("form footer") ? { experiments: true } : null;
     if (document.querySelector("terrarium-teach:empty")) return null;
