@@ -1,4 +1,6 @@
 //! Maps wall-clock time to simulated time.
+//!
+//! The driver restarts the clock whenever a command skips ahead or the process has stalled.
 
 use crate::base::{SimDuration, SimTime};
 use std::time::Duration;

@@ -1,4 +1,6 @@
 //! Logs a running gateway's notable events as sentences.
+//!
+//! It skips routine events and limits the lines per second, so heavy traffic doesn't flood the terminal.
 
 use crate::Watcher;
 use crate::base::SimTime;

@@ -1,5 +1,7 @@
 //! A client connection. Reads and writes frames the way Kafka's `Selector` and `NetworkReceive` do. On a connection to
 //! an HTTP server, a frame is one request or one response.
+//!
+//! The buffer grows only as bytes arrive, and an idle Kafka connection has none.
 
 use crate::base::{ConnId, SimDuration, SimTime};
 use crate::wire::http::HttpRequest;

@@ -288,7 +288,7 @@ mod tests {
     #[test]
     fn hides_open_and_aborted_transactions() {
         let mut session = session(
-            "producer p --topic orders transactional.id=t\nrun 3s\n\
+            "producer p --topic orders --producer-property transactional.id=t\nrun 3s\n\
              begin p\nsend p value=aborted partition=0\nrun 1s\nabort p\nrun 1s\n\
              begin p\nsend p value=yes partition=0\nrun 1s\ncommit p\nrun 1s\n\
              begin p\nsend p value=open partition=0\nrun 1s",
@@ -304,7 +304,9 @@ mod tests {
         let lag = |session: &mut Session| ask(session, json!({ "lag": { "group": "billing" } })).unwrap();
         write(&mut session, json!([{}, {}, {}, {}])).unwrap();
         assert_eq!(lag(&mut session), Value::Null);
-        session.command("consumer c --topic orders --group billing auto.offset.reset=earliest").unwrap();
+        session
+            .command("consumer c --topic orders --group billing --consumer-property auto.offset.reset=earliest")
+            .unwrap();
         session.command("run until assigned(c) != {} within 10s").unwrap();
         assert_eq!(lag(&mut session), json!(4));
         session.command("run 10s").unwrap();
@@ -337,7 +339,7 @@ mod tests {
     #[test]
     fn damaged_requests_never_panic() {
         let (mut session, mut rng) = (session(""), Rng::stream(1, "requests"));
-        let valid = r#"{"produce":{"topic":"orders","records":[{"key":"YQ==","partition":1,"timestamp":9223372036854775807},{"timestamp":0,"partition":1}]}}"#;
+        let valid = r#"{"produce":{"topic":"orders","records":[{"key":"YQ==","partition":1,"timestamp":1700000000000},{"timestamp":0,"partition":1}]}}"#;
         let mut accepted = 0;
         for _ in 0..500 {
             let mut bytes = valid.as_bytes().to_vec();

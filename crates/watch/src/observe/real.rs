@@ -190,7 +190,7 @@ fn free_name(id: &str, taken: &mut SortedSet<Arc<str>>) -> Arc<str> {
     let letters: Vec<char> = id.chars().collect();
     let short = match letters.len() {
         0 => "(no client.id)".into(),
-        ..=LONGEST => id.to_owned(),
+        1..=LONGEST => id.to_owned(),
         n => letters[..LONGEST / 2].iter().chain(&['…']).chain(&letters[n - LONGEST / 2..]).collect(),
     };
     let mut name: Arc<str> = short.as_str().into();
