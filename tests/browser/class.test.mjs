@@ -90,10 +90,11 @@ async function writeLesson(page) {
   await page.getByLabel("Step title").nth(1).waitFor();
   await sheet("Result");
   await write("Question after the run", "What happened to `shipping1`?");
+  await page.getByText("Learners choose from the answers on the Predict tab again").waitFor();
   await write("Result, as a sentence", "`shipping1` left the group after 10 seconds.");
   await button(page, "Check").click();
   await page.getByText("All checks passed").waitFor({ timeout: 120_000 });
-  await button(page, "Teach").click();
+  await button(page, "Add to playlist").click();
 }
 
 fullTier("a teacher prepares a class with their own lesson, presents it, and collects results from three phones", () =>
@@ -108,6 +109,8 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       assert.deepEqual(await titles(page), ["What if a consumer is <b>busy</b>?", "What if no consumer is running?"]);
       assert.equal(await page.getByText("hasn’t passed its check").count(), 0);
       await page.getByRole("img", { name: "QR code for the playlist" }).waitFor();
+      await page.getByText("This QR code may be too dense to scan from a projector.").waitFor();
+      await button(page, "Save as a file").waitFor();
       const link = await linkOf(page);
 
       await button(page, "Present").click();
@@ -137,6 +140,15 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       await pressUntil(page, "PageDown", page.locator("main.hall:not(:has(.slide.why))"));
       await heading(page, "What if no consumer is running?");
       await pressUntil(page, "PageDown", page.getByRole("heading", { name: "Hand in your results" }));
+      await page.keyboard.press("PageUp");
+      await heading(page, "order waited on the broker");
+      assert.match(await page.locator(".reason small").innerText(), /^(\d+) of \1$/, "going back lands on the last reason");
+      await pressUntil(page, "PageUp", page.locator(".slide.set-up"));
+      await page.keyboard.press("PageUp");
+      await heading(page, "left the group after 10 seconds");
+      await page.keyboard.press("PageDown");
+      await heading(page, "What if no consumer is running?");
+      await pressUntil(page, "PageDown", page.getByRole("heading", { name: "Hand in your results" }));
       await page.keyboard.press("Escape");
       await button(page, "Teach").click();
 
@@ -164,6 +176,7 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       await page.reload();
       await page.getByText("“What if a consumer is <b>busy</b>?” needs another look: only 1 of 3 predicted it correctly.").waitFor();
       assert.deepEqual((await page.locator(".t-lessons td").allInnerTexts()).slice(1, 3), ["Nothing, it keeps its partition", "1"]);
+      assert.deepEqual(await page.locator("[data-label='Challenge solved']").allInnerTexts(), ["No challenge", "0 of 3"]);
       await page.getByText("Each student’s results and confidence").click();
       assert.match(await page.locator(".t-students tbody tr").first().innerText(), /^Jörg <u>M<\/u>\s+Wrong\s+Certain\s+Right\s+Certain$/);
       const csv = await downloaded(page, "Save as CSV");

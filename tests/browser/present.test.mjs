@@ -189,7 +189,14 @@ test("a clicker steps through a lesson, and the audience predicts by a show of h
       await page.keyboard.press("Space");
       await page.locator(".slide h1", { hasText: "get its acknowledgment?" }).waitFor({ timeout: 60_000 });
       assert.deepEqual(await hardToRead(page), []);
+      assert.equal(await page.locator(".call.right").count(), 0);
+      await turn(page, "PageDown", "get its acknowledgment?");
+      assert.equal(await page.locator(".call.right b").innerText(), "Before billing started", "the question gets its own answer");
+      await page.keyboard.press("PageUp");
+      await page.locator(".slide.look:not(:has(.right))").waitFor();
+      await page.keyboard.press("PageDown");
       await turn(page, "PageDown", "order waited on the broker");
+      assert.match(await page.locator(".recalled").innerText(), /^Earlier question: Alice orders tea now/);
       assert.equal(await page.locator(".held").innerText(), `${right}\nbilling will read it late`);
       await turn(page, "PageDown", "order waited on the broker");
       await page.locator(".reason", { hasText: /^1 of \d/ }).waitFor();
@@ -218,6 +225,8 @@ fullTier("the audience can skip the prediction, and reduced motion is respected"
       assert.ok(seen[3] > seen[0]);
       await page.keyboard.press("PageDown");
       await page.locator(".slide.look").waitFor();
+      await page.keyboard.press("PageDown");
+      await page.locator(".call.right").waitFor();
       await turn(page, "PageDown", "");
       await page.keyboard.press("f");
       await page.getByRole("heading", { name: "Why it happened" }).waitFor();

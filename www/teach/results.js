@@ -27,7 +27,7 @@ const LARGEST = 5_000_000;
  * @param {AbortSignal} signal
  * @returns {(items: import("./teach.js").Item[]) => void}
  */
-export function mount({ page, h, icon, byId, counted, download }, root, signal) {
+export function mount({ page, h, icon, byId, counted, download, lacksChallenge }, root, signal) {
   /** The IDs of the playlist's lessons, separated by commas. */
   let listed = "";
   let showsAll = false;
@@ -62,7 +62,7 @@ export function mount({ page, h, icon, byId, counted, download }, root, signal) 
   }
 
   /** @param {Summary} it */
-  function lessonRow({ number, title, mistake, taken, right, solved, certainButWrong }) {
+  function lessonRow({ id, number, title, mistake, taken, right, solved, certainButWrong }) {
     const top = mistake?.[2] ?? 0;
     const part = (/** @type {number} */ count, /** @type {string} */ className, /** @type {string} */ says) => {
       const mark = className === "t-right" ? icon("check", 13) : "";
@@ -81,7 +81,7 @@ export function mount({ page, h, icon, byId, counted, download }, root, signal) 
       h("td", {}, taken > 0 ? bar : "No results yet"),
       cell("Top mistake", textOf(mistake)),
       cell("Certain but wrong", `${certainButWrong}`),
-      cell("Challenge solved", `${solved} of ${taken}`),
+      cell("Challenge solved", solved === 0 && lacksChallenge(id) ? "No challenge" : `${solved} of ${taken}`),
     );
   }
 

@@ -10,6 +10,7 @@
  * @typedef {object} Page
  * @property {() => string} version The query string for static files.
  * @property {() => Entry[]} catalog
+ * @property {() => string | undefined} takeJoining The lesson that the lesson maker is adding to the playlist.
  * @property {(query: string) => string} link The link that opens a query on another device.
  * @property {(query: string, lessons: string) => string[] | string} adopt The items in a link, or what's wrong with it.
  * @property {(link: string, label: string) => string | undefined} qr SVG markup, unless the link is too long.
@@ -46,6 +47,8 @@ const page = /** @type {Page} */ (Reflect.get(window, "terrarium-teach"));
 const STORAGE = `terrarium-playlist ${location.pathname.slice(0, location.pathname.lastIndexOf("/") + 1)}`;
 /** Email and chat apps cut off longer links. */
 const LONGEST_LINK = 8000;
+/** A longer link needs a QR code with less than 8 pixels per module on a 720p projector. */
+const LONGEST_PROJECTED = 520;
 const MOST_ITEMS = 100;
 /** The options that are part of the link. The others apply to the handout. */
 const LINK_OPTIONS = ["challenges", "codes"];
@@ -100,8 +103,11 @@ async function read(path) {
 /** @param {string} name @returns {Promise<any>} */
 const load = async (name) => import(`data:text/javascript,${encodeURIComponent(await read(`teach/${name}`))}`);
 
+/** @param {string} id A lesson's ID in result codes. @returns {boolean} Whether it's known to have no challenge. */
+const lacksChallenge = (id) => [...catalog.values()].find((item) => (item.kind === "own" ? item.detail : item.id) === id)?.hasChallenge === false;
+
 /** What the other files need from this one. */
-export const tools = { page, h, icon, byId, counted, escaped, download, read };
+export const tools = { page, h, icon, byId, counted, escaped, download, read, lacksChallenge };
 /** @typedef {typeof tools} Tools */
 
 /** @type {Draft} */
@@ -284,9 +290,10 @@ function showShare() {
   if (code) byId("qr").innerHTML = code;
   else byId("qr").textContent = link ? "Your own lessons make this link too long for a QR code." : "The QR code appears when you pick a lesson.";
   byId("link").value = link;
-  byId("long").hidden = !link || !!code;
+  byId("long").hidden = link.length <= LONGEST_PROJECTED;
+  const dense = code ? "This QR code may be too dense to scan from a projector. " : "";
   /** @type {Element} */ (byId("long").firstElementChild).textContent =
-    link.length > LONGEST_LINK ? "Chat and email apps will cut off a link this long, so send a file." : "Send the link instead, or a file that opens it.";
+    link.length > LONGEST_LINK ? "Chat and email apps will cut off a link this long, so send a file." : `${dense}Send the link instead, or a file that opens it.`;
 
   const unchecked = list.filter((item) => item.kind === "own" && !item.flag);
   const warning = (/** @type {Item} */ item) => {
@@ -460,6 +467,8 @@ customElements.define(
       showResults = mount(tools, this, this.#shown.signal);
       showCatalog();
       change({});
+      const joining = page.takeJoining();
+      if (joining && !draft.items.includes(joining)) include(joining, true);
     }
 
     disconnectedCallback() {

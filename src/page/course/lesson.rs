@@ -104,6 +104,10 @@ pub(crate) struct Learner {
     hands: [u32; 4],
     /// Whether the presenter is entering those numbers. Afterward, they're shown as bars.
     is_counting: bool,
+    /// Whether the slide with the question after the run shows its answer.
+    shows_answer: bool,
+    /// Whether the lesson is still opening, and will then show its last slide.
+    pub(crate) opens_at_end: bool,
     /// Whether the user prefers reduced motion, which turns a run into a few still pictures.
     pub(crate) still: bool,
     /// Whether the next lesson opens at its run, without a prediction.
@@ -146,6 +150,10 @@ impl Learner {
         } else if skips_prediction {
             (self.wanted, self.reached) = (Some(Step::Run), Step::Run);
             1
+        } else if address.present && asked == Some(Step::Why) && address.other("playlist").is_some() {
+            // The presenter went back from the playlist's next item.
+            (self.wanted, self.opens_at_end) = (asked, true);
+            seed.unwrap_or(1)
         } else if let Some(place) = Place::to_resume(id, asked, seed).filter(|_| !address.present) {
             Place {
                 reached: self.reached,
@@ -398,6 +406,11 @@ impl Learner {
         if !next && self.reading.text(self.step) == Step::Run && desk.previous_step() {
             return;
         }
+        // The question after the run reveals its answer before the slide turns.
+        if self.reading.text(self.step) == Step::Look && self.shows_answer != next {
+            self.shows_answer = next;
+            return;
+        }
         self.is_counting = false;
         let before = self.reading.reason();
         if !self.reading.turn(next, self.step, told.reasons().count()) {
@@ -407,10 +420,15 @@ impl Learner {
             self.reading = Reading::default();
             self.visit(Step::Bet, told, desk);
         } else if self.reading.reason() != before {
-            // Each cause is shown at its moment.
-            let cause = self.reading.reason().and_then(|n| told.presented_causes().get(n));
-            desk.rest_at(cause.map_or(told.moments.end, |cause| cause.at));
+            self.rest_at_reason(told, desk);
         }
+        self.shows_answer = !next && self.reading.text(self.step) == Step::Look;
+    }
+
+    /// Shows the moment of the cause that's on the slide.
+    fn rest_at_reason(&self, told: &ResolvedLesson, desk: &Desk) {
+        let cause = self.reading.reason().and_then(|n| told.presented_causes().get(n));
+        desk.rest_at(cause.map_or(told.moments.end, |cause| cause.at));
     }
 
     fn go_on(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>) {
@@ -426,7 +444,7 @@ impl Learner {
 
     /// Starts the run. A first viewing pauses at the first step, and a replay runs `straight` through.
     fn run(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>, straight: bool) {
-        (self.step, self.seen, self.flipped) = (Step::Run, None, None);
+        (self.step, self.seen, self.flipped, self.shows_answer) = (Step::Run, None, None, false);
         desk.place_bet();
         desk.set_in_task(false);
         match desk.tour().map(|tour| tour.steps[0].key) {
@@ -460,6 +478,13 @@ impl Learner {
             Some(step) if step == self.step && step == Step::Task => self.rest(&told, desk),
             Some(step) if step > Step::SetUp || self.reached > Step::SetUp => self.visit(step, &told, desk),
             _ => {}
+        }
+        if std::mem::take(&mut self.opens_at_end) {
+            let reasons = told.reasons().count();
+            for _ in 0..reasons {
+                self.reading.turn(true, Step::Why, reasons);
+            }
+            self.rest_at_reason(&told, desk);
         }
         self.furthest = self.furthest.max(desk.current_step());
         match self.step {

@@ -16,7 +16,7 @@ use std::cell::{Cell, RefCell};
 use terrarium_course::{
     Class, CodeError, Outline, Path, ResultCode, Results, codes_in, identity, lessons_of_link, modules,
 };
-use terrarium_model::address::Address;
+use terrarium_model::address::{Address, View};
 use terrarium_model::link::ToWorker;
 use terrarium_model::scenarios::SCENARIOS;
 use wasm_bindgen::prelude::*;
@@ -30,6 +30,8 @@ thread_local! {
     static IS_LOADED: Cell<bool> = const { Cell::new(false) };
     /// Each results file's name and text. A code has no name. This works even if the browser blocks storage.
     static COLLECTED: RefCell<Vec<(String, String)>> = const { RefCell::new(Vec::new()) };
+    /// The lesson that joins the playlist when this page opens.
+    static JOINING: Cell<Option<String>> = const { Cell::new(None) };
 }
 
 pub(crate) fn teach(app: &App, ctx: &Context<App>) -> Html {
@@ -39,12 +41,21 @@ pub(crate) fn teach(app: &App, ctx: &Context<App>) -> Html {
     html! { <div class="course teach">{ super::top(app, ctx) }<terrarium-teach /></div> }
 }
 
+/// A callback that opens this page, and adds one of the user's lessons to the playlist.
+pub(super) fn add_to_playlist(ctx: &Context<App>, name: String) -> Callback<MouseEvent> {
+    super::go(ctx, View::Class).reform(move |event| {
+        JOINING.set(Some(name.clone()));
+        event
+    })
+}
+
 /// A function that the element calls with two strings.
 type Call = fn(&Scope<App>, &str, &str) -> JsValue;
 
-const CALLS: [(&str, Call); 13] = [
+const CALLS: [(&str, Call); 14] = [
     ("version", |_, _, _| host::version().into()),
     ("catalog", |_, _, _| catalog().into()),
+    ("takeJoining", |_, _, _| JOINING.take().into()),
     ("link", |_, query, _| playlist::shared_link(&Address::parse(query)).into()),
     ("adopt", |_, query, lessons| adopt(query, lessons)),
     ("qr", |_, link, label| qr::svg(link, label).into()),

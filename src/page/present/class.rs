@@ -126,7 +126,12 @@ impl App {
             _ => return None,
         };
         let to = if next { at + 1 } else { at.saturating_sub(1) };
-        let mut address = playlist::address_of(&self.address, list.items.get(to.wrapping_sub(1)));
+        let item = list.items.get(to.wrapping_sub(1));
+        let mut address = playlist::address_of(&self.address, item);
+        // Going back opens a lesson at its last slide.
+        if !next && item.is_some_and(|item| Scenario::named(item).is_none()) {
+            address.step = Some(Step::Why.word().to_owned());
+        }
         address.rest.extend((to > list.items.len()).then(|| "end".to_owned()));
         Some(address)
     }
@@ -139,7 +144,7 @@ impl App {
             (_, Some(told)) if next => {
                 slide.step == Step::Task || slide.step == Step::Why && slide.reasons == told.reasons().count()
             }
-            (_, Some(_)) => slide.step == Step::SetUp,
+            (_, Some(_)) => slide.step == Step::SetUp && !self.learner.opens_at_end,
             (Phase::Open, None) if !self.desk.is_for_lessons() => self.desk.tour().is_none_or(|tour| match next {
                 true => tour.next_key(now).is_none(),
                 false => now <= tour.start.0 as f64,

@@ -19,9 +19,11 @@ pub(crate) fn slide(app: &App, ctx: &Context<App>) -> Html {
         Step::Run => return present::headline(app),
         Step::SetUp => html! { <>{ heading(&told.title) }{ for told.text.iter().map(|text| paragraph(text)) }</> },
         Step::Bet => {
-            html! { <>{ heading(&told.question) }{ options(ctx, told, step, learner.bet) }{ hands(ctx, told, learner, false) }</> }
+            html! { <>{ heading(&told.question) }{ options(ctx, told, step, learner.bet, false) }{ hands(ctx, told, learner, false) }</> }
         }
-        Step::Look => html! { <>{ heading(&told.look) }{ options(ctx, told, step, learner.seen) }</> },
+        Step::Look => {
+            html! { <>{ heading(&told.look) }{ options(ctx, told, step, learner.seen, learner.shows_answer) }</> }
+        }
         Step::Why | Step::Task => why(ctx, told, learner),
     };
     html! { <header class={classes!("slide", step.word())} aria-live={(!app.speech.muted()).then_some("polite")}>{ text }</header> }
@@ -40,20 +42,24 @@ fn paragraph(text: &str) -> Html {
     html! { <p>{ plain_prose(text) }</p> }
 }
 
-/// Renders the options with their letters, and highlights the marked one.
-fn options(ctx: &Context<App>, told: &ResolvedLesson, step: Step, called: Option<usize>) -> Html {
+/// Renders the options with their letters, and highlights the marked one. `reveals` shows the check's answer.
+fn options(ctx: &Context<App>, told: &ResolvedLesson, step: Step, called: Option<usize>, reveals: bool) -> Html {
     let one = |(shown, n): (usize, usize)| {
         let call = ctx.link().callback(move |_| Msg::Learn(LearnerAction::Call(shown)));
         let is_called = called == Some(n);
+        let is_right = reveals && told.check.answers[n].1;
         let answer = if step == Step::Look { &told.check.answers[n].0 } else { &told.choices[n].answer };
         html! {
-            <button key={n} class={classes!("call", is_called.then_some("on"))} aria-pressed={is_called.to_string()} onclick={call} onmousedown={keep_focus()}>
+            <button key={n} class={classes!("call", is_called.then_some("on"), is_right.then_some("right"))} aria-pressed={is_called.to_string()} onclick={call} onmousedown={keep_focus()}>
                 <kbd>{ letter(shown) }</kbd>
-                <span><b style={long(answer)}>{ plain_prose(answer) }</b>if step == Step::Bet { <small>{ plain_prose(&told.choices[n].reason) }</small> }</span>
+                <span><b style={long(answer)}>{ plain_prose(answer) }</b>if step == Step::Bet { <small>{ plain_prose(&told.choices[n].reason) }</small> }if is_right { <small>{ "✓ Correct answer" }</small> }</span>
             </button>
         }
     };
-    html! { <div class="calls" role="group" aria-label="Answers">{ for told.order(step).into_iter().enumerate().map(one) }</div> }
+    // The reasons share one size, which depends on the longest one and on the number of columns.
+    let longest = told.choices.iter().map(|choice| choice.reason.chars().count()).fold(1, usize::max);
+    let style = format!("--reason-letters: {}", longest * told.choices.len());
+    html! { <div class="calls" {style} role="group" aria-label="Answers">{ for told.order(step).into_iter().enumerate().map(one) }</div> }
 }
 
 /// Keeps a click from taking the focus, so that the space bar still continues.
@@ -125,13 +131,14 @@ fn hands(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner, reveals: 
     html! { <div class="hands" role="group" aria-label="Show of hands" {onkeydown}>{ for told.shown_choices().map(one) }</div> }
 }
 
-/// Renders the result, the correct option, and one reason.
+/// Renders the result, the prediction's question with its correct option, and one reason.
 fn why(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner) -> Html {
     let held = told.shown_choices().find(|(_, choice)| choice.holds);
     let reason = learner.reading.reason().and_then(|n| Some((n + 1, told.reasons().nth(n)?)));
     html! {
         <>
             { heading(&told.result()) }
+            <p class="recalled">{ "Earlier question: " }{ plain_prose(&told.question) }</p>
             if let Some((n, choice)) = held { <p class="held"><kbd>{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
             if let Some((n, text)) = reason { <p class="reason" key={n}><small>{ format!("{n} of {}", told.reasons().count()) }</small><span>{ plain_prose(text) }</span></p> }
             else { { hands(ctx, told, learner, true) } }

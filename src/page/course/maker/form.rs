@@ -5,9 +5,9 @@ use super::{MakerAction, Sheet, guided};
 use crate::app::preferences::Preference;
 use crate::app::{App, Msg, topbar};
 use crate::browser::icons::icon;
-use crate::course::go;
 use crate::course::lesson::panel::plain_prose;
 use crate::course::lesson::stage;
+use crate::course::{go, teach};
 use terrarium_model::address::{Dialog, View};
 use terrarium_model::lesson::{DraftProblem, Field, LEFT_OUT, OptionVariant, Phase, letter};
 use yew::prelude::*;
@@ -104,7 +104,7 @@ fn sheet(app: &App, ctx: &Context<App>) -> Html {
         },
         Sheet::Outcome => html! {
             <>
-                { line(Field::Look, "Question after the run", "What happened to the order?") }
+                { check_question(app, ctx) }
                 { choice(app, ctx, Field::Figure, "Number to highlight", "None", &offers.figures) }
                 { line(Field::Outcome, "Result, as a sentence that follows the number", "order was lost, even though Kafka had acknowledged it") }
                 { choice(app, ctx, Field::Chain, "Show the causes of", "", &offers.chains) }
@@ -118,6 +118,24 @@ fn sheet(app: &App, ctx: &Context<App>) -> Html {
             let left = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Left));
             html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="Lesson source" value={app.maker.shown(None)} oninput={write} onblur={left} /> }
         }
+    }
+}
+
+/// Renders the field for the question after the run, and says where its answers come from.
+fn check_question(app: &App, ctx: &Context<App>) -> Html {
+    let (label, help) = match app.maker.draft.text().contains("\nanswer ") {
+        true => ("Question after the run", "Learners choose from the `answer` lines on the Source tab."),
+        false => (
+            "Question after the run (same answers as the prediction)",
+            "Learners choose from the answers on the Predict tab again, and the same one is right. Ask your prediction \
+             question in the past tense.",
+        ),
+    };
+    html! {
+        <>
+            { field(app, ctx, Field::Look, Kind::Line, label, "What happened to the order?") }
+            <p class="aside field-help">{ plain_prose(help) }</p>
+        </>
     }
 }
 
@@ -261,6 +279,7 @@ fn foot(app: &App, ctx: &Context<App>) -> Html {
         html! { <li><button onclick={lead}>{ plain_prose(&message) }</button></li> }
     };
     let is_checking = checked.as_ref().is_some_and(|checked| !checked.over);
+    let has_passed = wrong.is_empty() && checked.as_ref().is_some_and(|checked| checked.over);
     let state = match &checked {
         _ if !wrong.is_empty() => format!("{} to do", wrong.len()),
         Some(checked) if checked.over => "All checks passed. The lesson is ready.".into(),
@@ -273,6 +292,12 @@ fn foot(app: &App, ctx: &Context<App>) -> Html {
             <p role="status">{ state }</p>
             <button class="btn line" onclick={go(ctx, View::Lesson(app.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
             <button class="btn primary" onclick={ctx.link().callback(|_| Msg::Make(MakerAction::Check))} disabled={is_checking || !made.wrong.is_empty()}>{ "Check" }</button>
+            if has_passed {
+                <div class="to-playlist">
+                    <span>{ "Next, go to the Teach page with this lesson in your playlist." }</span>
+                    <button class="btn primary" onclick={teach::add_to_playlist(ctx, app.maker.name.clone())}>{ "Add to playlist" }</button>
+                </div>
+            }
             if !wrong.is_empty() { <ul aria-label="To do">{ for wrong.iter().map(one) }</ul> }
         </div>
     }

@@ -64,9 +64,11 @@ fn choice(notes: &Notes, ctx: &Context<Notes>, told: &ResolvedLesson, n: usize, 
 fn next(notes: &Notes, told: &ResolvedLesson) -> Html {
     let slide = notes.slide.turn(true, told.reasons().count());
     let is_last = slide == notes.slide || notes.slide.step == Step::Task;
+    let answer = told.check.answers.iter().find(|(_, is_right)| *is_right && notes.slide.step == Step::Look);
     html! {
         <section class="next">
             <h2>{ "Up next" }</h2>
+            if let Some((answer, _)) = answer { <p>{ "This question’s answer (" }{ plain_prose(answer) }{ "), and then:" }</p> }
             if is_last { <p>{ "This is the lesson’s last slide. In a playlist, click Next to continue. Press " }<kbd>{ "F" }</kbd>{ " to return to the lesson." }</p> }
             else { <p class="text">{ plain_prose(&told.text_at(slide)) }</p> }
             if slide.step == Step::Run { <pre>{ notes.desk.lesson_details().commands.join("\n") }</pre> }
