@@ -1,6 +1,7 @@
 //! Maps wall-clock time to simulated time.
 //!
-//! The driver restarts the clock whenever a command skips ahead or the process has stalled.
+//! The driver restarts the clock whenever a command skips ahead or the process has stalled. That way, simulated time
+//! never goes backward, and timeouts don't expire while nothing could run.
 
 use crate::base::{SimDuration, SimTime};
 use std::time::Duration;

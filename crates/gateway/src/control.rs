@@ -1,6 +1,7 @@
 //! A control port connection: reads commands, and writes one JSON line for each, in order.
 //!
 //! The next command is read only after the previous response has been written, which limits the memory per connection.
+//! A connection that starts with an HTTP request is closed, so that web pages can't send commands.
 
 use crate::answer::{Answer, Refusal, answer_line, printed_line};
 use crate::script::{Continuation, MAX_SCRIPT_BYTES};

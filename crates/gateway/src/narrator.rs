@@ -1,6 +1,7 @@
 //! Logs a running gateway's notable events as sentences.
 //!
 //! It skips routine events and limits the lines per second, so heavy traffic doesn't flood the terminal.
+//! The caller decides where the lines go: stderr natively, and the console under Node.js.
 
 use crate::Watcher;
 use crate::base::SimTime;

@@ -289,9 +289,9 @@ mod tests {
     fn hides_open_and_aborted_transactions() {
         let mut session = session(
             "producer p --topic orders --producer-property transactional.id=t\nrun 3s\n\
-             begin p\nsend p value=aborted partition=0\nrun 1s\nabort p\nrun 1s\n\
-             begin p\nsend p value=yes partition=0\nrun 1s\ncommit p\nrun 1s\n\
-             begin p\nsend p value=open partition=0\nrun 1s",
+             begin p\nsend p value=aborted partition=0\nrun until acked(p) = 1 within 30s\nabort p\nrun 1s\n\
+             begin p\nsend p value=yes partition=0\nrun until acked(p) = 2 within 30s\ncommit p\nrun 1s\n\
+             begin p\nsend p value=open partition=0\nrun until acked(p) = 3 within 30s",
         );
         let read = ask(&mut session, json!({ "records": { "topic": "orders" } })).unwrap();
         let values: Vec<_> = read.as_array().unwrap().iter().map(|it| (&it["offset"], &it["value"])).collect();
