@@ -15,7 +15,7 @@ test("presenter notes follow and control a presentation, and keep working withou
       await reads("What if no consumer is running?");
       assert.equal(await notes.locator(".letters .holds b").innerText(), "billing will read it late");
       await notes.getByText("Following the presentation").waitFor();
-      await page.locator(".to-notes").waitFor({ state: "detached" });
+      await page.locator("a.to-notes").waitFor({ state: "detached" });
 
       await page.keyboard.press("PageDown");
       await reads("Alice orders tea now");
