@@ -2,6 +2,7 @@
 // must be drawn and must match a fresh load of the same state. To try another walk, set WALK_SEED.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { becomes, withPage } from "./harness.mjs";
@@ -9,6 +10,8 @@ import { opened, paused, shown } from "./terrarium.mjs";
 
 const SEED = Number(process.env.WALK_SEED ?? 1);
 const MOST_CLICKS = 250;
+const CLICK_TIMEOUT_MS = 180_000;
+const MOST_ZOOM_STEPS = 5;
 // With reduced motion, nothing plays until it's asked to, so every picture is a function of the state.
 // In a window of this height, the guarantees have a dialog.
 const options = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce" };
@@ -224,6 +227,8 @@ const zoomLevel = (page) =>
     return canvas && (canvas.clientWidth / canvas.parentElement.clientWidth).toFixed(2);
   });
 
+const hasDrawer = async (page) => (await button("Close the panel")(page).count()) > 0;
+
 /** Loads the page's address in `fresh`, which is in another browser profile, with a copy of its storage. */
 async function loadFresh(fresh, page) {
   await page.evaluate(() => window.terrarium.save());
@@ -235,11 +240,20 @@ async function loadFresh(fresh, page) {
   // The Records tab is drawn before the engine has answered with the log.
   const log = css("#panel[aria-labelledby=tab-records]", "Segments");
   if ((await log(page).count()) > 0) await log(fresh).waitFor();
-  while ((await zoomLevel(fresh)) !== (await zoomLevel(page))) {
-    await fresh.locator("body").dispatchEvent("keydown", { key: "+" });
-    await shown(fresh);
+  // Neither the zoom nor a drawer that shows its default tab is stored. These events also work behind a dialog.
+  if ((await hasDrawer(page)) && !(await hasDrawer(fresh))) await button("Open the panels")(fresh).dispatchEvent("click");
+  let picture = await drawn(fresh);
+  for (let steps = 0; steps < MOST_ZOOM_STEPS && (await zoomLevel(fresh)) !== (await zoomLevel(page)); steps += 1) {
+    await fresh.locator(".glass canvas").dispatchEvent("wheel", { ctrlKey: true, deltaY: -1 });
+    picture = await drawn(fresh);
   }
-  return drawn(fresh);
+  return picture;
+}
+
+/** Fails if `work` hangs. Playwright's timeouts don't cover code that waits inside the page. */
+function inTime(work) {
+  const signal = AbortSignal.timeout(CLICK_TIMEOUT_MS);
+  return Promise.race([work(), once(signal, "abort").then(() => assert.fail("the click or the fresh load never finished"))]);
 }
 
 /** The moves that a user can make now, each with its targets. */
@@ -287,7 +301,7 @@ async function identity(page) {
     const level = Object.entries(localStorage).filter(([key]) => key.startsWith("terrarium-detail")).sort();
     return [seed, traceHash, time, branches, terminal, level, document.documentElement.dataset.theme];
   });
-  return JSON.stringify([address.search, rest, await zoomLevel(page), await page.locator(".lesson :is([role=timer], [aria-current])").allTextContents()]);
+  return JSON.stringify([address.search, rest, await zoomLevel(page), await hasDrawer(page), await page.locator(".lesson :is([role=timer], [aria-current])").allTextContents()]);
 }
 
 test(`a random walk by clicking always shows what a fresh load shows (seed ${SEED})`, (t) =>
@@ -306,7 +320,7 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
         const target = targets.nth(move.any ? draw(count) : 0);
         path.push(move.name);
         missing.delete(move.name);
-        try {
+        await inTime(async () => {
           await (move.act ? move.act(page, target) : target.click());
           await paused(page);
           await drawn(page);
@@ -314,9 +328,9 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
           const key = await identity(page);
           if (!known.has(key)) known.set(key, await loadFresh(fresh, page));
           await becomes(() => stage(page), known.get(key));
-        } catch (error) {
+        }).catch((error) => {
           throw new Error(`at ${page.url()} after: ${path.join(" > ")}\n${error.message}`, { cause: error });
-        }
+        });
       }
       t.diagnostic(`${path.length} clicks, ${known.size} fresh loads`);
     },

@@ -27,6 +27,11 @@ pub const NO_BROWSER: &str = "install the Debian package chromium, or set CHROME
 /// two-core machine idle.
 const CONCURRENCY: &str = "--test-concurrency=2";
 
+/// Returns the time limit for each test file, so that a test that hangs fails instead of blocking the whole run.
+fn timeout(tier: Tier) -> String {
+    format!("--test-timeout={}", tier.pick(20, 90) * 60_000)
+}
+
 /// Serves the page on a free port and runs the tier's tests against it.
 pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
     if let Some(skipped) = test::node_is_missing(project) {
@@ -49,7 +54,8 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
     let address = server::start(server::listen(0)?, LiveSite::new(site, false))?;
     run(&mut project.build_terrarium())?;
     let mut node = project.command("node");
-    node.args(["--test", CONCURRENCY]).args(tests(project)?).env("TERRARIUM_TIER", tier.pick("default", "full"));
+    node.args(["--test", CONCURRENCY, &timeout(tier)]).args(tests(project)?);
+    node.env("TERRARIUM_TIER", tier.pick("default", "full"));
     node.env("TERRARIUM_URL", address).env("TERRARIUM_BUILT", built);
     node.env("TERRARIUM_BIN", project.terrarium("debug")).env("CHROME_PATH", browser);
     run(&mut node).context("a browser test failed: see the output above")?;
