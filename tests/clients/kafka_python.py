@@ -188,12 +188,24 @@ def through(fault, is_idempotent=False, seconds=1.5):
     check(acknowledged, [message.value for message in read("faulty", 1)])
 
 
+def finish_joining(consumer):
+    """Works around a bug in kafka-python 3.0.12.
+
+    New metadata makes a member rejoin. If `poll` times out meanwhile, the join finishes in the background, and the next
+    `poll` sees no reason to join. The member then never takes its assignment or sends another heartbeat.
+    """
+    coordinator = consumer._coordinator
+    need_rejoin = coordinator.need_rejoin
+    coordinator.need_rejoin = lambda: coordinator.rejoining or need_rejoin()
+
+
 class Member:
     """A group member that commits its offsets explicitly."""
 
     def __init__(self):
         ours = {"group_id": GROUP, "auto_offset_reset": "earliest", "enable_auto_commit": False, "fetch_max_wait_ms": 50}
         self.consumer = KafkaConsumer("ready", bootstrap_servers=SERVERS, **ours)
+        finish_joining(self.consumer)
 
     def poll(self):
         return [message.value for messages in self.consumer.poll(100).values() for message in messages]
