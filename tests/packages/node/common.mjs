@@ -58,7 +58,8 @@ export async function accepts(address) {
     await once(socket, "connect");
     return true;
   } catch (error) {
-    if (error.code === "ECONNREFUSED") return false;
+    // A listener that closes in the middle of the handshake resets the connection.
+    if (["ECONNREFUSED", "ECONNRESET"].includes(error.code)) return false;
     throw error;
   } finally {
     socket.destroy();
