@@ -101,7 +101,7 @@ Usage:
   FILE               A saved session, a link to one, or a script with a cluster, topics, and clients, such as:
                        cluster --brokers 3
                        kafka-topics.sh --create --topic orders --replication-factor 3
-                       producer p --topic orders --rate 20/s --producer-property acks=1
+                       producer p --topic orders --rate 20/s --command-property acks=1
   --never EXPRESSION Condition that must never be true, such as 'lost() > 0', 'lost(orders) > 0',
                      'duplicates(GROUP) > 0', 'failed(PRODUCER) > 0', 'leader(orders-0) = none', or
                      'not laws hold'. You can also give the ID of a guarantee

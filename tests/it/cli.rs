@@ -338,7 +338,7 @@ fn unsupported_features_are_rejected_by_name() {
         ("kafka-share-groups.sh --list", "1:1: `kafka-share-groups.sh` is not built yet"),
         (
             "consumer c --topic t --consumer-property auto.offset.rest=earliest",
-            "1:59: Kafka has no config auto.offset.rest for this client; did you mean auto.offset.reset?",
+            "1:59: Kafka 4.1 has no config auto.offset.rest for this client; did you mean auto.offset.reset?",
         ),
         (
             "producer p --topic t --producer-property key.serializer=org.apache.kafka.common.serialization.LongSerializer",

@@ -25,9 +25,7 @@ pub(crate) fn share(app: &App, ctx: &Context<App>) -> Html {
         let (address, opens) = (
             navigation::address_of_lesson(&text),
             match navigation::is_local() {
-                true => {
-                    "This link works only on your computer. To share it, enter a public address on the Teach page."
-                }
+                true => "This link works only on your computer. To share it, enter a public address on the Teach page.",
                 false => {
                     "Anyone with the link can open this lesson. If you correct it, the new link replaces their copy."
                 }

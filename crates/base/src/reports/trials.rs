@@ -48,15 +48,15 @@ impl Rebalancing {
     /// heartbeat interval, which KIP-848 leaves to the brokers.
     pub fn flags(self, name: &str, timeouts: [SimDuration; 2]) -> String {
         let assignor = match self {
-            Self::Consumer => return "--consumer-property group.protocol=consumer".into(),
+            Self::Consumer => return "--command-property group.protocol=consumer".into(),
             Self::Cooperative => "CooperativeStickyAssignor",
             Self::Eager | Self::Static => "RangeAssignor",
         };
         let [session, heartbeat] = timeouts.map(SimDuration::as_millis);
-        let instance = format!(" --consumer-property group.instance.id={name}");
+        let instance = format!(" --command-property group.instance.id={name}");
         format!(
-            "--consumer-property partition.assignment.strategy=org.apache.kafka.clients.consumer.{assignor} \
-             --consumer-property session.timeout.ms={session} --consumer-property heartbeat.interval.ms={heartbeat}{}",
+            "--command-property partition.assignment.strategy=org.apache.kafka.clients.consumer.{assignor} \
+             --command-property session.timeout.ms={session} --command-property heartbeat.interval.ms={heartbeat}{}",
             if self == Self::Static { &instance } else { "" }
         )
     }
@@ -194,7 +194,5 @@ pub fn trial_cluster(timeouts: [SimDuration; 2]) -> String {
 
 fn member(n: u32, how: Rebalancing) -> String {
     let flags = how.flags(&format!("c{n}"), TIMEOUTS);
-    format!(
-        "consumer c{n} --topic {TOPIC} --group {TRIAL_GROUP} --consumer-property auto.offset.reset=earliest {flags}"
-    )
+    format!("consumer c{n} --topic {TOPIC} --group {TRIAL_GROUP} --command-property auto.offset.reset=earliest {flags}")
 }

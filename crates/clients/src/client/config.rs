@@ -160,7 +160,7 @@ impl CommonClientConfigs {
             return Err(not_built(name, value));
         }
         let near = nearest(name, &names().collect::<Vec<_>>()).map(|near| format!("; did you mean {near}?"));
-        Err(ConfigError(format!("Kafka has no config {name} for this client{}", near.unwrap_or_default())))
+        Err(ConfigError(format!("Kafka 4.1 has no config {name} for this client{}", near.unwrap_or_default())))
     }
 
     /// Sets one of this struct's configs and returns whether `name` was one. Fails if Kafka would reject the value.

@@ -120,6 +120,9 @@ impl StreamsConfig {
             }
             "repartition.purge.interval.ms" => self.purge_interval = millis(0)?,
             "state.cleanup.delay.ms" => self.cleanup_delay = millis(0)?,
+            "group.protocol" if value.eq_ignore_ascii_case("streams") => {
+                return Err(ConfigError(format!("{name}={value} is not built yet: there are no Streams groups")));
+            }
             "num.stream.threads" if value == "1" => {}
             "num.stream.threads" => {
                 return Err(ConfigError(format!("{name}={value} is not built yet: each instance has one thread")));
@@ -146,7 +149,8 @@ impl StreamsConfig {
             }
             _ => match (self.consumer.set(name, value), self.producer.set(name, value)) {
                 (Err(one), Err(other)) => {
-                    let of_client = [one, other].into_iter().find(|error| !error.0.starts_with("Kafka has no config"));
+                    let of_client =
+                        [one, other].into_iter().find(|error| !error.0.starts_with("Kafka 4.1 has no config"));
                     Err(of_client.unwrap_or_else(|| unknown(name)))
                 }
                 _ => Ok(()),

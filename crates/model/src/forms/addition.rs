@@ -121,8 +121,8 @@ impl Draft {
                 topic()?,
                 FormField::new("rate", "--rate", "5/s"),
                 FormField::new("keys", "--keys", "uniform:7"),
-                FormField::choice("acks", "--producer-property acks=", "all", &["all", "1", "0"]),
-                FormField::configs("--producer-property"),
+                FormField::choice("acks", "--command-property acks=", "all", &["all", "1", "0"]),
+                FormField::configs("--command-property"),
             ],
             Addition::Consumer => FormField::consumer("name", &client("c"), topic()?, "", scene),
             Addition::Group => {
@@ -209,8 +209,8 @@ impl FormField {
             topic,
             Self::new("group.id", "--group", group),
             Self::new("processing time per record", "--work", ""),
-            Self::choice("auto.offset.reset", "--consumer-property auto.offset.reset=", "earliest", &RESETS),
-            Self::configs("--consumer-property"),
+            Self::choice("auto.offset.reset", "--command-property auto.offset.reset=", "earliest", &RESETS),
+            Self::configs("--command-property"),
         ]
     }
 }

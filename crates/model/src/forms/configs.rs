@@ -21,14 +21,14 @@ pub enum Owner {
 impl Owner {
     /// Returns the command that sets a config: `kafka-configs.sh`, or a restart for a client.
     pub fn set_line(&self, name: &str, value: &str) -> String {
-        let restart = |what: &str, kind: &str, client: &str| match name.starts_with("--") {
+        let restart = |what: &str, client: &str| match name.starts_with("--") {
             true => format!("restart {what} {client} {name} {}", quoted(value)),
-            false => format!("restart {what} {client} --{kind}-property {}", quoted(&format!("{name}={value}"))),
+            false => format!("restart {what} {client} --command-property {}", quoted(&format!("{name}={value}"))),
         };
         match self {
-            Self::Producer(client) => restart("producer", "producer", client),
-            Self::Consumer(client) => restart("consumer", "consumer", client),
-            Self::Group(group) => restart("group", "consumer", &quoted(group)),
+            Self::Producer(client) => restart("producer", client),
+            Self::Consumer(client) => restart("consumer", client),
+            Self::Group(group) => restart("group", &quoted(group)),
             _ => {
                 // `kafka-configs.sh` needs brackets around a value that contains commas.
                 let given = if value.contains(',') { format!("[{value}]") } else { value.to_owned() };

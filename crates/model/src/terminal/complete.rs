@@ -109,8 +109,10 @@ const ACTIONS: [&str; 10] = [
 /// Flags that select the action's target.
 const NOUNS: [&str; 4] = ["--topic", "--group", "--entity-type", "--entity-name"];
 
-/// Flags that may be given more than once.
-const REPEATED: [&str; 4] = ["--config", "--property", "--producer-property", "--consumer-property"];
+/// Whether a flag may be given more than once.
+fn is_repeatable(flag: &str) -> bool {
+    flag == "--config" || flag.ends_with("-property")
+}
 
 fn after_tool(tool: &str, words: &[&str], word: &str, scene: &Scene, known: &Vocabulary) -> Vec<Completion> {
     let Some(mut help) = known.tools.iter().find(|it| without_ending(&it.name) == tool).cloned() else {
@@ -136,7 +138,7 @@ fn after_tool(tool: &str, words: &[&str], word: &str, scene: &Scene, known: &Voc
     help.flags.retain(|flag| match flag.text.as_str() {
         "--execute" => is_given("--reset-offsets") && !is_given("--execute"),
         name if ACTIONS.contains(&name) => !acts,
-        name => REPEATED.contains(&name) || !is_given(name),
+        name => is_repeatable(name) || !is_given(name),
     });
     // A description that starts with "With --describe: …" lists the actions that a flag applies to.
     let goes_with = |item: &Completion| {
@@ -325,7 +327,7 @@ fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Compl
         return nodes.into_iter().chain(clients.into_iter().filter(|_| !links)).chain(processes).chain(all).collect();
     }
     let named = words.len() > 1 || flags.is_empty();
-    let is_new = |flag: &&Completion| named && (REPEATED.contains(&&*flag.text) || !words.contains(&&*flag.text));
+    let is_new = |flag: &&Completion| named && (is_repeatable(&flag.text) || !words.contains(&&*flag.text));
     flags.iter().filter(is_new).cloned().collect()
 }
 

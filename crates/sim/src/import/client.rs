@@ -7,7 +7,7 @@ use crate::client::{ConsumerConfig, ProducerConfig};
 use crate::sim::{ClusterSpec, NetworkLocation, is_loopback};
 
 /// The prefix of the error that a client returns for an unknown config.
-const UNKNOWN: &str = "Kafka has no config ";
+const UNKNOWN: &str = "Kafka 4.1 has no config ";
 
 /// Reports the problems that a client with these properties would have with the cluster in `spec`.
 pub fn check_client(text: &str, spec: &ClusterSpec) -> Report {

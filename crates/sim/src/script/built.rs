@@ -2,11 +2,18 @@
 //!
 //! Unsupported features are always reported by name, never silently ignored.
 
-use crate::cluster::config_defs::why_unbuilt;
+use crate::cluster::config_defs::{missing_feature, why_unbuilt};
 
 /// Returns the error for a valid tool, flag, or value that isn't implemented.
 pub(super) fn not_yet(what: &str) -> String {
     format!("{what} is not built yet")
+}
+
+/// Returns a notice for a tool that failed, if any of its configs needs a feature that isn't simulated. Kafka's own
+/// error would suggest a typo, or a broker config to enable.
+pub(super) fn missing_features(names: &[String]) -> Option<String> {
+    let notice = |name: &String| Some(format!("{name} isn't simulated. {}\n", missing_feature(name)?));
+    names.iter().filter_map(notice).reduce(|all, next| all + &next)
 }
 
 /// Returns a notice that these configs are stored but have no effect, and why. Returns `None` if `names` is empty.

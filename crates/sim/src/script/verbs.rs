@@ -59,7 +59,7 @@ pub const VERBS: &[Verb] = &[
         &[
             "restart broker 2",
             "restart consumer c1 --work 50ms",
-            "restart producer p1 --producer-property acks=1",
+            "restart producer p1 --command-property acks=1",
             "restart group billing --work 5ms",
         ],
         &[],
@@ -180,7 +180,8 @@ pub const VERBS: &[Verb] = &[
             ("--compression-type", "the codec: none, gzip, snappy, lz4, or zstd"),
             ("--in", "where the producer runs: docker or host"),
             ("--cluster", "the cluster to connect to, if there are two"),
-            ("--producer-property", "a producer config, as name=value"),
+            ("--command-property", "a producer config, as name=value"),
+            ("--producer-property", "the old name of --command-property"),
         ],
     ),
     verb(
@@ -206,7 +207,8 @@ pub const VERBS: &[Verb] = &[
             ("--on-failure", "what to do after a failure: retry (default), skip, forward:TOPIC, or divert:TOPIC"),
             ("--in", "where the consumer runs: docker or host"),
             ("--cluster", "the cluster to connect to, if there are two"),
-            ("--consumer-property", "a consumer config, as name=value"),
+            ("--command-property", "a consumer config, as name=value"),
+            ("--consumer-property", "the old name of --command-property"),
             ("--include", "subscribes to every topic whose name matches this pattern"),
             ("--assign", "reads these partitions instead of subscribing, such as orders-0,orders-1"),
             ("--poison", "the record value that crashes the consumer every time"),

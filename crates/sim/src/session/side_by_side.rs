@@ -72,7 +72,7 @@ impl Observation {
                 (like.topics().map(|it| &**it).collect::<Vec<_>>().join(","), &like.config().application);
             format!(
                 "consumer {name} --topic {topics} --group {} --work {}-{} --assign-cost {} --revoke-cost {} \
-                 --consumer-property auto.offset.reset=earliest {}",
+                 --command-property auto.offset.reset=earliest {}",
                 quoted(group),
                 work.work,
                 work.work + work.work_spread,

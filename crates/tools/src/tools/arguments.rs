@@ -120,6 +120,11 @@ impl Arguments {
         self.all(name).last()
     }
 
+    /// Returns the path given with `--command-config`, or with its `old` name.
+    pub(super) fn command_config(&self, old: &str) -> Option<&str> {
+        self.one("--command-config").or(self.one(old))
+    }
+
     /// Returns the argument's last value as a number.
     pub(super) fn number(&self, name: &str) -> Option<i64> {
         self.one(name)?.parse().ok()
@@ -203,6 +208,11 @@ impl Grammar {
     ) -> Result<Option<&'static str>, Refusal> {
         names.retain(|name| name.starts_with(word));
         names.order();
+        // An abbreviation that was unique before Kafka 4.2 added the `--command-` flags keeps its meaning.
+        let is_older = |name: &&str| !name.starts_with("--command-");
+        if names.iter().copied().filter(is_older).count() == 1 {
+            names.retain(is_older);
+        }
         match names[..] {
             [first, _, ..] if first != word => {
                 Err(self.error(parser, &format!("ambiguous {kind}: {word} could match {}", names.join(", "))))
@@ -261,6 +271,19 @@ impl Grammar {
             return Err(self.error(parser, &format!("argument {}: {why}", argument.called())));
         }
         Ok(value.to_owned())
+    }
+
+    /// Checks that a client's config file isn't given under both its names, in the wording of the verifiable tools.
+    pub(super) fn one_config(&self, arguments: &Arguments, old: &str) -> Result<(), Refusal> {
+        match arguments.has(old) && arguments.has("--command-config") {
+            true => Err(self.invalid(&format!("Options {old} and --command-config are mutually exclusive."))),
+            false => Ok(()),
+        }
+    }
+
+    /// Returns the error for invalid top-level arguments.
+    pub(super) fn invalid(&self, message: &str) -> Refusal {
+        self.error(&self.main, message)
     }
 
     /// Checks that exactly one of these top-level arguments is present.

@@ -13,7 +13,8 @@ use std::sync::Arc;
 const SERVER: Argument = text(&["--bootstrap-server", "-b"], "Brokers to connect to. Optional in the simulator.");
 const CONTROLLER: Argument = text(&["--bootstrap-controller", "-C"], "Controllers to connect to.").unbuilt();
 const CONFIG: Argument =
-    text(&["--config", "-c"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text.");
+    text(&["--command-config", "-c"], "File of admin client configs. Use /dev/stdin with `<<END` for inline text.");
+const OLD_CONFIG: Argument = text(&["--config"], "Old name of --command-config.");
 
 const GRAMMAR: Grammar = Grammar {
     tool: "kafka-cluster",
@@ -31,7 +32,7 @@ const GRAMMAR: Grammar = Grammar {
                      (--bootstrap-server BOOTSTRAP_SERVER |
                      --bootstrap-controller BOOTSTRAP_CONTROLLER)",
             about: "Print the cluster ID.",
-            arguments: &[SERVER, CONTROLLER, CONFIG],
+            arguments: &[SERVER, CONTROLLER, CONFIG, OLD_CONFIG],
             built: true,
         },
         Parser {
@@ -44,6 +45,7 @@ const GRAMMAR: Grammar = Grammar {
                 SERVER,
                 CONTROLLER,
                 CONFIG,
+                OLD_CONFIG,
                 int(&["--id", "-i"], "ID of the broker to unregister.").required(),
             ],
             built: true,
@@ -55,7 +57,13 @@ const GRAMMAR: Grammar = Grammar {
                      (--bootstrap-server BOOTSTRAP_SERVER |
                      --bootstrap-controller BOOTSTRAP_CONTROLLER)",
             about: "List the brokers and their addresses.",
-            arguments: &[SERVER, CONTROLLER, CONFIG, flag(&["--include-fenced-brokers"], "Also list fenced brokers.")],
+            arguments: &[
+                SERVER,
+                CONTROLLER,
+                CONFIG,
+                OLD_CONFIG,
+                flag(&["--include-fenced-brokers"], "Also list fenced brokers."),
+            ],
             built: true,
         },
     ],
@@ -74,7 +82,11 @@ pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, R
 
 impl Program for Cluster {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
-        set_up(config, &self.files.configs(self.arguments.one("--config"))?)
+        if self.arguments.has("--config") && self.arguments.has("--command-config") {
+            let message = "--config and --command-config cannot be specified together.";
+            return Err(Throwable::new("net.sourceforge.argparse4j.inf.ArgumentParserException", message));
+        }
+        set_up(config, &self.files.configs(self.arguments.command_config("--config"))?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {

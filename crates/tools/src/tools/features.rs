@@ -128,6 +128,13 @@ impl Program for Features {
         set_up(config, &self.files.configs(self.arguments.one("--command-config"))?)
     }
 
+    fn ignored_configs(&self) -> Vec<String> {
+        let levels = self.arguments.all("--feature").filter_map(|text| text.split_once('='));
+        let enabled =
+            levels.filter(|(name, level)| matches!(*name, "share.version" | "streams.version") && *level != "0");
+        enabled.filter(|_| self.arguments.command == "upgrade").map(|(name, _)| name.to_owned()).collect()
+    }
+
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {
         match self.arguments.command {
             "describe" => describe(admin, out)?,

@@ -36,6 +36,8 @@ struct GetOffsets {
     files: Files,
 }
 
+const PENDING_UPLOAD: &str = "earliest-pending-upload";
+
 pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
     let options = Options::read(OPTIONS, args).map_err(|why| match why {
         OptionParseError::Refused(thrown) => {
@@ -45,6 +47,11 @@ pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, R
         unbuilt => unreadable(unbuilt),
     })?;
     options.help_or_version_asked(ABOUT).map_or(Ok(()), Err)?;
+    if options.all("time").any(|time| time == PENDING_UPLOAD) {
+        let argument = args.iter().position(|arg| arg.ends_with(PENDING_UPLOAD));
+        let what = format!("tiered storage (`{PENDING_UPLOAD}`)");
+        return Err(Refusal::NotBuilt(super::NotBuilt { argument, what }));
+    }
     if let Ok(Some(servers)) = options.one("bootstrap-server") {
         super::servers::check(servers).map_err(|message| options.usage(message))?;
     }

@@ -2,7 +2,7 @@
 
 use super::files::{Files, command_config, set_up};
 use super::java::{Json, hash_order, hash_order_sized};
-use super::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, switch, unconvertible, valued};
+use super::options::{BOOTSTRAP_SERVER, COMMAND_CONFIG, HELP, Options, Spec, VERSION, switch, unconvertible, valued};
 use super::out::Out;
 use super::topics::unreadable;
 use super::{Program, Refusal};
@@ -12,13 +12,10 @@ use crate::wire::ErrorCode;
 use std::sync::Arc;
 
 const OPTIONS: &[Spec] = &[
-    valued(
-        "admin.config",
-        "<String: config file>",
-        "File of admin client configs. Use /dev/stdin with `<<END` for inline text.",
-    ),
+    valued("admin.config", "<String: config file>", "Old name of --command-config."),
     switch("all-topic-partitions", "Run an election for every eligible partition."),
     BOOTSTRAP_SERVER,
+    COMMAND_CONFIG,
     valued(
         "election-type",
         "<[PREFERRED|UNCLEAN]>",
@@ -49,6 +46,7 @@ struct LeaderElection {
 pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
     let options = Options::read(OPTIONS, args).map_err(unreadable)?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
+    options.invalid("admin.config", &["command-config"])?;
     Ok(Arc::new(LeaderElection { options, files: files.clone() }))
 }
 
@@ -56,7 +54,8 @@ impl Program for LeaderElection {
     fn configure(&self, config: &mut AdminConfig) -> Result<(), Throwable> {
         config.given_default_api_timeout = Some(SimDuration::from_secs(30));
         config.common.request_timeout = SimDuration::from_secs(15);
-        set_up(config, &command_config(&self.options, "admin.config", &self.files)?)
+        let file = self.options.spelling("command-config", "admin.config");
+        set_up(config, &command_config(&self.options, file, &self.files)?)
     }
 
     fn run(&self, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<i32> {

@@ -37,6 +37,7 @@ mod pace;
 mod perf;
 mod producing;
 mod reassign_partitions;
+mod renamed;
 mod servers;
 mod topics;
 mod transactions;

@@ -215,6 +215,19 @@ impl Options {
         }
     }
 
+    /// Checks that two spellings of an option aren't combined, in the wording of the console tools.
+    pub(super) fn not_both(&self, first: &str, second: &str) -> Result<(), ToolOutput> {
+        match self.has(first) && self.has(second) {
+            true => Err(self.usage(&format!("Options --{first} and --{second} cannot be specified together."))),
+            false => Ok(()),
+        }
+    }
+
+    /// Returns the name that a renamed option was given under, or `new` if it's absent.
+    pub(super) fn spelling(&self, new: &'static str, old: &'static str) -> &'static str {
+        if self.has(old) { old } else { new }
+    }
+
     /// Returns `message` followed by the tool's options (`printUsageAndExit`).
     pub(super) fn usage(&self, message: &str) -> ToolOutput {
         usage(self.specs, message)

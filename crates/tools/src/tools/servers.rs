@@ -96,7 +96,7 @@ fn configured<T>(
     for (name, value) in others {
         match set(&mut config, name, value) {
             // Kafka's clients just log an unknown config.
-            Err(error) if error.0.starts_with("Kafka has no config ") => {}
+            Err(error) if error.0.starts_with("Kafka 4.1 has no config ") => {}
             set => set.map_err(refused)?,
         }
     }

@@ -119,6 +119,7 @@ fn tool(invocation: &Invocation, servers: &str, ran: SimDuration, is_beside: boo
     if tool.contains("avro") || args.iter().any(|word| word.contains("io.confluent.")) {
         return Err("Apache's image doesn't have Confluent's Avro tools and classes");
     }
+    let args = invocation.args_before_4_2().ok_or("one of its flags needs Kafka 4.2, and the image is older")?;
     let given = invocation.bootstrap_server().map_or(0..0, |(words, _)| words);
     let mut words: Vec<String> = Vec::new();
     for (_, word) in args.iter().enumerate().filter(|(at, _)| !given.contains(at)) {

@@ -30,7 +30,7 @@ const OTHERWISE: [(&str, &[&str]); 9] = [
 const MORE: [(&str, &str, &str); 4] = [
     ("producer ", "acks=", "acks=1"),
     ("producer ", "acks=", "acks=0"),
-    ("producer ", "delivery.timeout.ms=", "delivery.timeout.ms=8000 --producer-property request.timeout.ms=5000"),
+    ("producer ", "delivery.timeout.ms=", "delivery.timeout.ms=8000 --command-property request.timeout.ms=5000"),
     ("consumer ", "auto.offset.reset=", "auto.offset.reset=earliest"),
 ];
 
@@ -140,7 +140,7 @@ fn changes(lesson: &Lesson) -> Vec<(String, String)> {
     out.extend(intervals.map(|old| (old.to_owned(), "max.poll.interval.ms=600000".to_owned())));
     for (verb, known, more) in MORE {
         let clients = lines().filter(|(_, line)| line.starts_with(verb) && !line.contains(known));
-        out.extend(clients.map(|(_, line)| (line.to_owned(), format!("{line} --{}-property {more}", verb.trim()))));
+        out.extend(clients.map(|(_, line)| (line.to_owned(), format!("{line} --command-property {more}"))));
     }
     for (_, line) in lines().filter(|(n, line)| *n >= act && !line.trim().is_empty() && !line.starts_with('#')) {
         match line.strip_prefix("run ") {

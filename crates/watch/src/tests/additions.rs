@@ -36,8 +36,8 @@ fn a_form_becomes_a_line() {
     draft.fields[2].value = String::new();
     draft.fields[3].value = String::new();
     draft.fields[5].value = " linger.ms=50  batch.size=9 ".into();
-    let expected = "producer p2 --topic orders --producer-property acks=all --producer-property linger.ms=50 \
-                    --producer-property batch.size=9";
+    let expected = "producer p2 --topic orders --command-property acks=all --command-property linger.ms=50 \
+                    --command-property batch.size=9";
     assert_eq!(draft.line(), expected);
     assert_eq!(crate::queries::check_draft(&draft), None);
     draft.fields[5].value = "acks".into();

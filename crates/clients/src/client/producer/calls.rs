@@ -185,7 +185,7 @@ impl Producer {
         let name = &self.name;
         let Some(manager) = self.manager.as_ref().filter(|manager| manager.is_transactional()) else {
             return refuse(format!(
-                "producer {name} has no transactional.id: `--producer-property transactional.id=ID` gives it one"
+                "producer {name} has no transactional.id: `--command-property transactional.id=ID` gives it one"
             ));
         };
         let begins = matches!(call, Call::Transaction(TransactionCall::Begin));

@@ -114,7 +114,7 @@ fn queues_the_calls_of_a_whole_transaction() {
 #[test]
 fn rejects_invalid_calls_with_a_clear_message() {
     let mut lab = Lab::new(&[], &[1]);
-    let words = "producer p has no transactional.id: `--producer-property transactional.id=ID` gives it one";
+    let words = "producer p has no transactional.id: `--command-property transactional.id=ID` gives it one";
     assert_eq!(lab.call(Begin).as_deref(), Some(words));
     let mut lab = Lab::transactional(2, &[]);
     let none = Some("producer p has no transaction open: `begin p` begins one".to_owned());

@@ -13,7 +13,7 @@ pub use built::{
     broker_config_meaning, is_built_for, is_built_for_brokers, is_built_for_topics, is_built_in_mode, is_built_quota,
     topic_config_meaning,
 };
-pub use unbuilt::why_unbuilt;
+pub use unbuilt::{missing_feature, why_unbuilt};
 
 use std::fmt;
 

@@ -12,6 +12,15 @@ struct Unbuilt {
     names: &'static [&'static str],
 }
 
+const TIERED_STORAGE: Unbuilt =
+    Unbuilt { reason: "There is no tiered storage yet.", names: &["remote.*", "log.local.*", "local.retention.*"] };
+const SHARE_GROUPS: Unbuilt = Unbuilt {
+    reason: "There are no share groups yet.",
+    names: &["group.share.*", "share.*", "errors.deadletterqueue.*"],
+};
+const STREAMS_GROUPS: Unbuilt =
+    Unbuilt { reason: "There are no Kafka Streams groups yet.", names: &["group.streams.*", "streams.*"] };
+
 /// Order matters: the first entry that matches a config wins.
 const UNBUILT: &[Unbuilt] = &[
     Unbuilt {
@@ -30,9 +39,9 @@ const UNBUILT: &[Unbuilt] = &[
             "connections.max.reauth.ms",
         ],
     },
-    Unbuilt { reason: "There is no tiered storage yet.", names: &["remote.*", "log.local.*", "local.retention.*"] },
-    Unbuilt { reason: "There are no share groups yet.", names: &["group.share.*", "share.*"] },
-    Unbuilt { reason: "There are no Kafka Streams groups yet.", names: &["group.streams.*", "streams.*"] },
+    TIERED_STORAGE,
+    SHARE_GROUPS,
+    STREAMS_GROUPS,
     Unbuilt { reason: "There are no connection limits yet.", names: &["max.connection*", "connection_creation_rate"] },
     Unbuilt {
         reason: "A simulated broker has no threads, buffers, or sockets to tune.",
@@ -81,7 +90,16 @@ const UNBUILT: &[Unbuilt] = &[
 
 /// Returns the reason that a config has no effect, or `None` if it simply isn't implemented yet.
 pub fn why_unbuilt(name: &str) -> Option<&'static str> {
-    UNBUILT.iter().find(|it| it.names.iter().any(|pattern| fits(pattern, name))).map(|it| it.reason)
+    reason_in(UNBUILT, name)
+}
+
+/// Like [`why_unbuilt`], but only for a config that belongs to a whole Kafka feature that isn't simulated.
+pub fn missing_feature(name: &str) -> Option<&'static str> {
+    reason_in(&[TIERED_STORAGE, SHARE_GROUPS, STREAMS_GROUPS], name)
+}
+
+fn reason_in(families: &[Unbuilt], name: &str) -> Option<&'static str> {
+    families.iter().find(|it| it.names.iter().any(|pattern| fits(pattern, name))).map(|it| it.reason)
 }
 
 fn fits(pattern: &str, name: &str) -> bool {

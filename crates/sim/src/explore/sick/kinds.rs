@@ -187,8 +187,7 @@ fn alter(topic: &str, config: &str) -> String {
 /// 50 proves the fix.
 fn writes_fail(shop: &mut Shop, explanation: String, par: Clue, repair: String) -> IncidentDetails {
     let Shop { topic, producer, .. } = *shop;
-    shop.producer_flags +=
-        " --producer-property request.timeout.ms=10000 --producer-property delivery.timeout.ms=20000";
+    shop.producer_flags += " --command-property request.timeout.ms=10000 --command-property delivery.timeout.ms=20000";
     let (symptom, cured) = (format!("failed({producer}) > 5"), format!("hw({topic}-0) > 50"));
     IncidentDetails { explanation, par: vec![par], repair: vec![repair], symptom, cured }
 }
@@ -272,10 +271,10 @@ fn no_coordinator(shop: &mut Shop) -> IncidentDetails {
 fn open_transaction(shop: &mut Shop) -> IncidentDetails {
     let Shop { topic, other, .. } = *shop;
     shop.broker_configs.extend(["transaction.max.timeout.ms=86400000", "transaction.state.log.num.partitions=1"]);
-    shop.consumer_flags += "--consumer-property isolation.level=read_committed";
+    shop.consumer_flags += "--command-property isolation.level=read_committed";
     shop.after.push(format!(
-        "producer {other} --topic {topic} --producer-property transactional.id={other} \
-         --producer-property transaction.timeout.ms=86400000\nbegin {other}\nrun 5s\n\
+        "producer {other} --topic {topic} --command-property transactional.id={other} \
+         --command-property transaction.timeout.ms=86400000\nbegin {other}\nrun 5s\n\
          send {other} value=correction partition=0\nsend {other} value=correction partition=1\nrun 2s\ncrash producer {other}"
     ));
     let explanation = format!(
@@ -323,7 +322,9 @@ fn hot_key(shop: &mut Shop) -> IncidentDetails {
             format!(r"{topic} +{partition} +\d+ +\d{{3}} +\d\d"),
         ),
         clue(
-            format!("{read} --max-messages 10 --property print.key=true --property print.value=false"),
+            format!(
+                "{read} --max-messages 10 --formatter-property print.key=true --formatter-property print.value=false"
+            ),
             r"(?s)(key-00.*){7}",
         ),
     ];

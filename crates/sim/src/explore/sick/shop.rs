@@ -93,12 +93,12 @@ impl Shop {
         lines.extend(self.before.iter().cloned());
         // With the default of five minutes, clients would take too long to notice a fix.
         lines.push(format!(
-            "producer {producer} --topic {topic} --rate 4/s {producer_flags} --producer-property metadata.max.age.ms=10000"
+            "producer {producer} --topic {topic} --rate 4/s {producer_flags} --command-property metadata.max.age.ms=10000"
         ));
         lines.extend(self.members().iter().map(|name| {
             format!(
-                "consumer {name} --topic {topic} --group {group} --consumer-property auto.offset.reset=earliest \
-                 --consumer-property metadata.max.age.ms=10000 --consumer-property max.poll.records=5 {consumer_flags}"
+                "consumer {name} --topic {topic} --group {group} --command-property auto.offset.reset=earliest \
+                 --command-property metadata.max.age.ms=10000 --command-property max.poll.records=5 {consumer_flags}"
             )
         }));
         lines.push("run 20s".into());

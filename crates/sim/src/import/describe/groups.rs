@@ -359,7 +359,7 @@ fn exists(name: &str, topics: &Topics) -> bool {
 }
 
 fn property(name: &str, value: &str) -> String {
-    flag("consumer-property", &format!("{name}={value}"))
+    flag("command-property", &format!("{name}={value}"))
 }
 
 /// Appends the commands that create the groups, and returns the number of groups and of consumers that they create.

@@ -11,13 +11,14 @@ use crate::script::error::Error;
 use crate::sim::{Command, Restart};
 use crate::tools::ToolInput;
 
-const PRODUCER_FLAGS: [&str; 9] = [
+const PRODUCER_FLAGS: [&str; 10] = [
     "--topic",
     "--rate",
     "--burst",
     "--keys",
     "--value-size",
     "--compression-type",
+    "--command-property",
     "--producer-property",
     "--in",
     "--cluster",

@@ -13,7 +13,7 @@ use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::sim::Command;
 
-const FLAGS: [&str; 20] = [
+const FLAGS: [&str; 21] = [
     "--topic",
     "--include",
     "--assign",
@@ -29,6 +29,7 @@ const FLAGS: [&str; 20] = [
     "--fail-on",
     "--fail-times",
     "--on-failure",
+    "--command-property",
     "--consumer-property",
     "--in",
     "--cluster",

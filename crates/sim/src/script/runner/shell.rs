@@ -3,7 +3,7 @@
 use super::containers::Shutdown;
 use super::{CommandSource, Runner, RunningTool, Wait};
 use crate::base::{Files, HostId};
-use crate::script::built::{kept_only, not_yet};
+use crate::script::built::{kept_only, missing_features, not_yet};
 use crate::script::error::Error;
 use crate::script::output::Origin;
 use crate::script::shell::{Part, Pipeline, Source, Target};
@@ -23,8 +23,8 @@ pub(super) struct Job {
     handed_on: Option<String>,
     /// The line's output so far. The exit status is that of the current or most recent pipeline.
     printed: ToolOutput,
-    /// A notice to print if the running tool succeeds.
-    note: Option<String>,
+    /// The running tool's configs that have no effect. They get a notice when it exits.
+    ignored: Vec<String>,
     /// The Docker command that the line is waiting for, instead of a tool.
     pub(super) shutdown: Option<Shutdown>,
     /// For a subshell, the line that started it.
@@ -137,8 +137,8 @@ pub type ReadOffsets = (usize, usize);
 
 /// The result of starting a tool.
 enum ToolStart {
-    /// The tool is running as `host`. `note` is printed if it succeeds.
-    Runs { host: HostId, note: Option<String> },
+    /// The tool is running as `host`, and sets these configs that have no effect.
+    Runs { host: HostId, ignored: Vec<String> },
     /// The tool exited immediately, because of invalid arguments or a request for help.
     Ended(ToolOutput),
     /// The command was rejected, as the script expected.
@@ -185,9 +185,8 @@ impl Runner {
         if by.origin == Origin::Script && matches!(self.wait, Wait::Tool(awaited) if awaited == host) {
             self.wait = Wait::Nothing;
         }
-        if let Some(note) = job.note.take().filter(|_| output.exit == 0) {
-            output.stderr += &note;
-        }
+        let ignored = std::mem::take(&mut job.ignored);
+        output.stderr.extend(if output.exit == 0 { kept_only(&ignored) } else { missing_features(&ignored) });
         job.ended(output, self.world.files());
         if let Err(error) = self.go_on_with(job, by.clone()) {
             self.cannot_go_on(error, by);
@@ -234,8 +233,8 @@ impl Runner {
                     let typed = matches!(by.origin, Origin::Typed(_)) && input.is_none();
                     let invocation = Invocation { stdin: input, files, typed, ..invocation };
                     match self.start_tool(invocation, CommandSource { text, ..by.clone() })? {
-                        ToolStart::Runs { host, note } => {
-                            job.note = note;
+                        ToolStart::Runs { host, ignored } => {
+                            job.ignored = ignored;
                             self.tools.push_back(RunningTool { host, by, job });
                             return Ok(());
                         }
@@ -256,7 +255,7 @@ impl Runner {
             Ok(Reading::Runs) => {}
             Err(missing) => return self.refused(not_yet(&missing.what), &by).map(|()| ToolStart::Refused),
         }
-        let (origin, note) = (by.origin, kept_only(&invocation.ignored_configs()));
+        let (origin, ignored) = (by.origin, invocation.ignored_configs());
         let Some(applied) = self.change(&Command::Tool(invocation), by)? else { return Ok(ToolStart::Refused) };
         let Applied::Tool(host) = applied else { panic!("expected the tool to start as a host, got {applied:?}") };
         match origin {
@@ -264,6 +263,6 @@ impl Runner {
             Origin::Typed(_) => self.front = None,
             Origin::At => {}
         }
-        Ok(ToolStart::Runs { host, note })
+        Ok(ToolStart::Runs { host, ignored })
     }
 }

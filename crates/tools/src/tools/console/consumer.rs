@@ -16,17 +16,26 @@ use crate::wire::mirror_records;
 
 const OPTIONS: &[Spec] = &[
     BOOTSTRAP_SERVER,
-    valued("command-property", "<String: consumer_prop>", "Same as --consumer-property."),
-    valued("consumer-property", "<String: consumer_prop>", "Consumer config as KEY=VALUE. Can be repeated."),
-    valued("consumer.config", "<String: config file>", "File of consumer configs. --consumer-property overrides it."),
+    valued("command-config", "<String: config file>", "File of consumer configs. --command-property overrides it."),
+    valued("command-property", "<String: consumer_prop>", "Consumer config as KEY=VALUE. Can be repeated."),
+    valued("consumer-property", "<String: consumer_prop>", "Old name of --command-property."),
+    valued("consumer.config", "<String: config file>", "Old name of --command-config."),
     switch("enable-systest-events", "Print a message when the consumer has closed."),
     valued(
         "formatter",
         "<String: class>",
         "Class that prints records: the default formatter, NoOpMessageFormatter, or a MirrorMaker formatter.",
     ),
-    valued("formatter-config", "<String: config file>", "File of formatter settings. --property overrides it."),
-    valued("formatter-property", "<String: prop>", "Same as --property."),
+    valued(
+        "formatter-config",
+        "<String: config file>",
+        "File of formatter settings. --formatter-property overrides it.",
+    ),
+    valued(
+        "formatter-property",
+        "<String: prop>",
+        "Formatter setting, such as print.key=true, print.partition=true, or key.separator=:",
+    ),
     switch("from-beginning", "Start at the earliest record if the group has no committed offset."),
     valued("group", "<String: consumer group id>", "Consumer group to join (default: a new group)."),
     HELP,
@@ -40,11 +49,7 @@ const OPTIONS: &[Spec] = &[
     valued("max-messages", "<Integer: num_messages>", "Exit after this many records."),
     valued("offset", "<String: consume offset>", "Where to start in --partition: an offset, earliest, or latest."),
     valued("partition", "<Integer: partition>", "Read only this partition. Starts at the end unless you set --offset."),
-    valued(
-        "property",
-        "<String: prop>",
-        "Formatter setting, such as print.key=true, print.partition=true, or key.separator=:",
-    ),
+    valued("property", "<String: prop>", "Old name of --formatter-property."),
     switch("skip-message-on-error", "Skip records that can't be printed instead of exiting."),
     valued("timeout-ms", "<Long: timeout_ms>", "Exit if no record arrives for this many milliseconds."),
     valued("topic", "<String: topic>", "Topic to read from."),
@@ -86,8 +91,10 @@ fn read_either(args: &[String], files: &Files, is_avro: bool) -> Result<Box<dyn 
     check_formatter(&options, args)?;
     options.int("partition").map_err(|thrown| died(&thrown))?;
     options.long("timeout-ms").map_err(|thrown| died(&thrown))?;
-    let words = ["consumer-property", "command-property"];
-    let mut properties = merged(&options, files, "consumer.config", &words).map_err(|thrown| died(&thrown))?;
+    options.not_both("consumer.config", "command-config")?;
+    let (file, words) =
+        (options.spelling("command-config", "consumer.config"), ["consumer-property", "command-property"]);
+    let mut properties = merged(&options, files, file, &words).map_err(|thrown| died(&thrown))?;
     set_group(&options, &mut properties)?;
     set_reset(&options, &mut properties)?;
     let mut printing = merged(&options, files, "formatter-config", &["property", "formatter-property"])

@@ -48,7 +48,7 @@ fn get<'a>(properties: &'a Properties, key: &str) -> Option<&'a str> {
 }
 
 /// Loads properties from the file in the `file` option, then overrides them with the repeatable options in `words`.
-fn merged(options: &Options, files: &Files, file: &str, words: &[&str]) -> Result<Properties, Throwable> {
+pub(super) fn merged(options: &Options, files: &Files, file: &str, words: &[&str]) -> Result<Properties, Throwable> {
     let mut found = command_config(options, file, files)?;
     for word in words.iter().flat_map(|name| options.all(name)) {
         let (key, value) = word.split_once('=').unwrap_or((word, ""));

@@ -18,7 +18,8 @@ use std::collections::VecDeque;
 const OPTIONS: &[Spec] = &[
     valued("batch-size", "<Integer: size>", "Maximum batch size in bytes (batch.size)."),
     BOOTSTRAP_SERVER,
-    valued("command-property", "<String: producer_prop>", "Same as --producer-property."),
+    valued("command-config", "<String: config file>", "File of producer configs. --command-property overrides it."),
+    valued("command-property", "<String: producer_prop>", "Producer config as KEY=VALUE. Can be repeated."),
     optional("compression-codec", "One of none, gzip, snappy, lz4, or zstd. Without a value, uses gzip."),
     HELP,
     valued(
@@ -35,15 +36,15 @@ const OPTIONS: &[Spec] = &[
         "<Long: metadata expiration interval>",
         "How often to refresh metadata (metadata.max.age.ms).",
     ),
-    valued("producer-property", "<String: producer_prop>", "Producer config as KEY=VALUE. Can be repeated."),
-    valued("producer.config", "<String: config file>", "File of producer configs. --producer-property overrides it."),
+    valued("producer-property", "<String: producer_prop>", "Old name of --command-property."),
+    valued("producer.config", "<String: config file>", "Old name of --command-config."),
+    valued("property", "<String: prop>", "Old name of --reader-property."),
+    valued("reader-config", "<String: config file>", "File of line reader settings. --reader-property overrides it."),
     valued(
-        "property",
+        "reader-property",
         "<String: prop>",
         "Line reader setting, such as parse.key=true, key.separator=:, or parse.headers=true.",
     ),
-    valued("reader-config", "<String: config file>", "File of line reader settings. --property overrides it."),
-    valued("reader-property", "<String: prop>", "Same as --property."),
     valued(
         "request-required-acks",
         "<String: request required acks>",
@@ -126,6 +127,7 @@ fn read_either(args: &[String], files: &Files, typed: bool, is_avro: bool) -> Re
     let options = read_options(OPTIONS, args)?;
     options.help_or_version(if is_avro { avro::ABOUT_PRODUCER } else { ABOUT }).map_or(Ok(()), Err)?;
     options.required(&["topic"])?;
+    options.not_both("command-config", "producer.config")?;
     if let Some(servers) = options.all("bootstrap-server").next() {
         servers::check(servers).map_err(|message| options.usage(message))?;
     }
@@ -165,7 +167,7 @@ impl ConsoleProducer {
 /// Returns the producer's configs (`ConsoleProducerOptions.producerProps`).
 fn producer_properties(options: &Options, files: &Files) -> Result<Properties, Throwable> {
     let words = ["producer-property", "command-property"];
-    let mut properties = merged(options, files, "producer.config", &words)?;
+    let mut properties = merged(options, files, options.spelling("command-config", "producer.config"), &words)?;
     if let Some(servers) = options.one("bootstrap-server")? {
         put(&mut properties, "bootstrap.servers", servers);
     }

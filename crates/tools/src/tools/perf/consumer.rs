@@ -5,9 +5,9 @@ use crate::base::{Endpoint, SimDuration};
 use crate::client::admin::Throwable;
 use crate::client::{Consumer, ConsumerRecord, Reads};
 use crate::machine::Ctx;
-use crate::tools::console::read_options;
+use crate::tools::console::{merged, read_options};
 use crate::tools::consuming::{Plan, Reader};
-use crate::tools::files::{Files, command_config};
+use crate::tools::files::Files;
 use crate::tools::java::log_time;
 use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, switch, valued};
 use crate::tools::out::Out;
@@ -15,7 +15,9 @@ use crate::tools::{Refusal, ToolOutput, servers};
 
 const OPTIONS: &[Spec] = &[
     BOOTSTRAP_SERVER,
-    valued("consumer.config", "<String: config file>", "File of consumer configs."),
+    valued("command-config", "<String: config file>", "File of consumer configs. --command-property overrides it."),
+    valued("command-property", "<String: consumer_prop>", "Consumer config as KEY=VALUE. Can be repeated."),
+    valued("consumer.config", "<String: config file>", "Old name of --command-config."),
     valued("date-format", "<String: date format>", "Format for timestamps in the output.").unbuilt(),
     valued(
         "fetch-size",
@@ -26,7 +28,9 @@ const OPTIONS: &[Spec] = &[
     valued("group", "<String: gid>", "Consumer group to join (default: a new group)."),
     HELP,
     switch("hide-header", "Don't print the column headers."),
-    valued("messages", "<Long: count>", "Number of records to read."),
+    valued("include", "<String: Java regex (String)>", "Read all topics that match this regular expression.").unbuilt(),
+    valued("messages", "<Long: count>", "Old name of --num-records."),
+    valued("num-records", "<Long: count>", "Number of records to read."),
     switch("print-metrics", "Print the consumer's metrics.").unbuilt(),
     valued(
         "reporting-interval",
@@ -67,13 +71,20 @@ struct Count {
 pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
     let options = read_options(OPTIONS, args)?;
     options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
-    options.required(&["topic", "messages"])?;
+    let count = if options.has("num-records") { "num-records" } else { "messages" };
+    options.required(&["topic", count])?;
+    if options.has("messages") && options.has("num-records") {
+        return Err(options
+            .usage("Exactly one of the following arguments is required: [messages], [num-records]")
+            .into());
+    }
+    options.invalid("consumer.config", &["command-config"])?;
     let head = header(&options);
     let refused = |thrown: Throwable| {
         let stderr = format!("{}\n{}\n", thrown.message(), thrown.stack_trace());
         ToolOutput { stdout: head.clone(), stderr, exit: 1 }
     };
-    let wanted = options.long("messages").map_err(refused)?.and_then(|count| u64::try_from(count).ok());
+    let wanted = options.long(count).map_err(refused)?.and_then(|count| u64::try_from(count).ok());
     let timeout_ms = options.long("timeout").map_err(refused)?.and_then(|ms| u64::try_from(ms).ok());
     Ok(Box::new(ConsumerPerformance {
         options,
@@ -133,7 +144,8 @@ impl Reader for ConsumerPerformance {
     }
 
     fn plan(&self, brokers: &[Endpoint], luck: u64) -> Result<Plan, Throwable> {
-        let mut properties = command_config(&self.options, "consumer.config", &self.files)?;
+        let file = self.options.spelling("command-config", "consumer.config");
+        let mut properties = merged(&self.options, &self.files, file, &["command-property"])?;
         let mut set = |name: &str, value: &str| properties.push((name.to_owned(), value.to_owned()));
         if let Some(servers) = self.options.one("bootstrap-server")? {
             set("bootstrap.servers", servers);

@@ -36,8 +36,15 @@ const GRAMMAR: Grammar = Grammar {
             long(&["--num-records"], "Number of records to send.").required(),
             text(&["--payload-delimiter"], "Separator between the values in --payload-file (default: a newline)."),
             double(&["--throughput"], "Maximum records per second, or -1 for no limit.").required(),
-            texts(&["--producer-props"], "Producer configs as KEY=VALUE pairs."),
-            text(&["--producer.config"], "File of producer configs."),
+            texts(&["--command-property"], "Producer configs as KEY=VALUE pairs."),
+            text(&["--command-config"], "File of producer configs."),
+            texts(&["--producer-props"], "Old name of --command-property."),
+            text(&["--producer.config"], "Old name of --command-config."),
+            long(&["--reporting-interval"], "Milliseconds between progress reports (default: 5000)."),
+            long(&["--warmup-records"], "Number of records to leave out of the steady-state results.").unbuilt(),
+            text(&["--key-distribution"], "How to choose each record's key.").unbuilt(),
+            long(&["--record-key-range"], "Number of distinct keys.").unbuilt(),
+            long(&["--random-seed"], "Seed for the random keys and values.").unbuilt(),
             text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
             flag(&["--print-metrics"], "Print the producer's metrics.").unbuilt(),
             text(&["--transactional-id"], "Send the records in transactions with this ID.").unbuilt(),
@@ -52,7 +59,7 @@ const GRAMMAR: Grammar = Grammar {
     help_exit: 1,
 };
 
-/// The interval between progress reports.
+/// The default interval between progress reports.
 const WINDOW_MS: i64 = 5_000;
 
 /// The maximum number of latency samples to keep.
@@ -84,6 +91,14 @@ pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<
     }
     let arguments = GRAMMAR.read(args)?;
     GRAMMAR.one_of(&arguments, &["--record-size", "--payload-file", "--payload-monotonic"])?;
+    for (new, old) in [("--command-config", "--producer.config"), ("--command-property", "--producer-props")] {
+        if arguments.has(new) && arguments.has(old) {
+            return Err(GRAMMAR.invalid(&format!("{new} and {old} cannot be specified together.")));
+        }
+    }
+    if arguments.number("--reporting-interval").is_some_and(|ms| ms <= 0) {
+        return Err(GRAMMAR.invalid("--reporting-interval should be greater than zero."));
+    }
     let made = ProducerPerformance::new(&arguments, files);
     made.map(|made| Box::new(made) as Box<dyn Writer>).map_err(|thrown| died(&thrown).into())
 }
@@ -91,10 +106,10 @@ pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<
 impl ProducerPerformance {
     fn new(arguments: &Arguments, files: &Files) -> Result<Self, Throwable> {
         let number = |name: &str| arguments.one(name).and_then(|text| text.parse::<i64>().ok());
-        let mut properties = files.configs(arguments.one("--producer.config"))?;
+        let mut properties = files.configs(arguments.command_config("--producer.config"))?;
         properties
             .extend(arguments.one("--bootstrap-server").map(|at| ("bootstrap.servers".to_owned(), at.to_owned())));
-        for word in arguments.all("--producer-props") {
+        for word in arguments.all("--command-property").chain(arguments.all("--producer-props")) {
             let invalid = || Throwable::new(Throwable::ILLEGAL_ARGUMENT, format!("Invalid property: {word}"));
             let (name, value) = word.split_once('=').ok_or_else(invalid)?;
             properties.push((name.to_owned(), value.to_owned()));
@@ -111,7 +126,7 @@ impl ProducerPerformance {
             payload: Payload::new(arguments, files)?,
             pace: Pace::new(arguments.one("--throughput").and_then(|rate| rate.parse().ok()).unwrap_or(-1.0)),
             rng: Rng::stream(0, "payload"),
-            stats: Stats::new(records),
+            stats: Stats::new(records, number("--reporting-interval").unwrap_or(WINDOW_MS)),
         })
     }
 
@@ -231,15 +246,22 @@ impl Window {
 struct Stats {
     all: Window,
     window: Window,
+    window_ms: i64,
     /// Only every nth latency is kept.
     sampling: u64,
     latencies_ms: Vec<i64>,
 }
 
 impl Stats {
-    fn new(records: u64) -> Self {
+    fn new(records: u64, window_ms: i64) -> Self {
         let sampling = records / records.clamp(1, SAMPLES);
-        Self { all: Window::default(), window: Window::default(), sampling: sampling.max(1), latencies_ms: Vec::new() }
+        Self {
+            all: Window::default(),
+            window: Window::default(),
+            window_ms,
+            sampling: sampling.max(1),
+            latencies_ms: Vec::new(),
+        }
     }
 
     fn start(&mut self, now_ms: i64) {
@@ -254,7 +276,7 @@ impl Stats {
         }
         self.all.record(latency_ms, bytes);
         self.window.record(latency_ms, bytes);
-        if now_ms - self.window.start_ms >= WINDOW_MS {
+        if now_ms - self.window.start_ms >= self.window_ms {
             let (Window { count, most_ms, .. }, (records, megabytes, latency)) =
                 (self.window, self.window.rates(now_ms));
             out.line(format_args!(

@@ -45,7 +45,8 @@ const GRAMMAR: Grammar = Grammar {
                 "Where to start without a committed offset (auto.offset.reset, default: earliest).",
             ),
             text(&["--assignment-strategy"], "Assignor class (default: the range assignor)."),
-            text(&["--consumer.config"], "File of consumer configs."),
+            text(&["--command-config"], "File of consumer configs."),
+            text(&["--consumer.config"], "Old name of --command-config."),
             text(&["--bootstrap-server"], "Brokers to connect to. Optional in the simulator."),
         ],
         built: true,
@@ -71,6 +72,7 @@ pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<
         return Err(GRAMMAR.help_alone().into());
     }
     let (arguments, files) = (GRAMMAR.read(args)?, files.clone());
+    GRAMMAR.one_config(&arguments, "--consumer.config")?;
     let (assigned, uncommitted) = (Vec::new(), SortedMap::new());
     Ok(Box::new(VerifiableConsumer { arguments, files, has_begun: false, assigned, uncommitted }))
 }
@@ -93,7 +95,7 @@ impl Reader for VerifiableConsumer {
 
     fn plan(&self, brokers: &[Endpoint], _: u64) -> Result<Plan, Throwable> {
         let one = |name: &str, usual: &str| self.arguments.one(name).unwrap_or(usual).to_owned();
-        let mut all = self.files.configs(self.arguments.one("--consumer.config"))?;
+        let mut all = self.files.configs(self.arguments.command_config("--consumer.config"))?;
         let by_itself = self.arguments.has("--enable-autocommit");
         let mut set = |name: &str, value: String| all.push((name.to_owned(), value));
         set("group.id", one("--group-id", ""));

@@ -32,7 +32,8 @@ const GRAMMAR: Grammar = Grammar {
             int(&["--max-messages"], "Number of records to send, or -1 for no limit (the default)."),
             int(&["--throughput"], "Maximum records per second, or -1 for no limit (the default)."),
             int(&["--acks"], "Acknowledgments to wait for: 0, 1, or -1 for all.").of(&["0", "1", "-1"]),
-            text(&["--producer.config"], "File of producer configs."),
+            text(&["--command-config"], "File of producer configs."),
+            text(&["--producer.config"], "Old name of --command-config."),
             long(&["--message-create-time"], "Timestamp of the first record, in milliseconds since the Unix epoch."),
             int(&["--value-prefix"], "Number to put in front of each value."),
             int(&["--repeating-keys"], "Cycle through this many keys, starting at 0 (default: no keys)."),
@@ -63,7 +64,8 @@ pub(in crate::tools) fn read(args: &[String], files: &Files, typed: bool) -> Res
         return Err(GRAMMAR.help_alone().into());
     }
     let arguments = GRAMMAR.read(args)?;
-    if let Some(path) = arguments.one("--producer.config") {
+    GRAMMAR.one_config(&arguments, "--producer.config")?;
+    if let Some(path) = arguments.command_config("--producer.config") {
         files.read(path).map_err(|thrown| died(&thrown))?;
     }
     let pace = Pace::new(arguments.number("--throughput").unwrap_or(-1) as f64);
@@ -81,7 +83,7 @@ impl Writer for VerifiableProducer {
         // The tool reports every failure instead of retrying.
         let mut all = vec![("acks".to_owned(), one("--acks", "-1")), ("retries".to_owned(), "0".to_owned())];
         all.extend(self.arguments.one("--bootstrap-server").map(|at| ("bootstrap.servers".to_owned(), at.to_owned())));
-        all.extend(self.files.configs(self.arguments.one("--producer.config"))?);
+        all.extend(self.files.configs(self.arguments.command_config("--producer.config"))?);
         Ok((one("--topic", ""), servers::producer_config(&all, brokers)?))
     }
 
