@@ -44,7 +44,7 @@ test("the add dialog validates input as you type, and adds the result", () =>
     await dialog.getByLabel("rate").fill("2/s");
     await dialog.getByLabel("acks").selectOption("1");
     await dialog.getByLabel("configs, as name=value").fill("linger.ms=40 batch.size=2000");
-    await dialog.getByText("--producer-property linger.ms=40 --producer-property batch.size=2000").waitFor();
+    await dialog.getByText("--command-property linger.ms=40 --command-property batch.size=2000").waitFor();
     await dialog.getByRole("button", { name: "Add producer" }).click();
     await dialog.waitFor({ state: "detached" });
     await until(page, (s) => s.scene.producers.some((p) => p.name === "careful"));

@@ -335,14 +335,14 @@ fn an_invalid_script_exits_with_2_and_reports_line_and_column() {
 #[test]
 fn unsupported_features_are_rejected_by_name() {
     for (script, error) in [
-        ("kafka-share-groups.sh --list", "1:1: `kafka-share-groups.sh` is not built yet"),
+        ("kafka-share-groups.sh --list", "1:1: `kafka-share-groups.sh` isn't simulated"),
         (
             "consumer c --topic t --consumer-property auto.offset.rest=earliest",
             "1:59: Kafka 4.1 has no config auto.offset.rest for this client; did you mean auto.offset.reset?",
         ),
         (
             "producer p --topic t --producer-property key.serializer=org.apache.kafka.common.serialization.LongSerializer",
-            "1:57: key.serializer=org.apache.kafka.common.serialization.LongSerializer is not built yet",
+            "1:57: key.serializer=org.apache.kafka.common.serialization.LongSerializer isn't simulated",
         ),
     ] {
         let ran = run(script);

@@ -286,3 +286,77 @@ fn random_lines_never_panic_and_end_where_the_lexer_says() {
         }
     }
 }
+
+#[test]
+fn tools_accept_the_old_and_the_new_flag_names() {
+    for [reader, formatter, producer, consumer, producer_file, consumer_file] in [
+        ["property", "property", "producer-property", "consumer-property", "producer.config", "consumer.config"],
+        [
+            "reader-property",
+            "formatter-property",
+            "command-property",
+            "command-property",
+            "command-config",
+            "command-config",
+        ],
+    ] {
+        let mut session = run(&format!(
+            "{THREE}echo max.request.size=10 > small.properties\necho group.id=filed > group.properties\n\
+             echo k:v | kafka-console-producer.sh --topic t --{reader} parse.key=true --{reader} key.separator=:\n"
+        ));
+        for config in [format!("--{producer} max.request.size=10"), format!("--{producer_file} small.properties")] {
+            let output = typed(&mut session, &format!("echo big | kafka-console-producer.sh --topic t {config}"));
+            assert!(output.contains("RecordTooLargeException"), "{config}: {output}");
+        }
+        for config in [format!("--{consumer} group.id=typed"), format!("--{consumer_file} group.properties")] {
+            let read = "kafka-console-consumer.sh --topic t --from-beginning --max-messages 1";
+            let output = typed(&mut session, &format!("{read} --{formatter} print.key=true {config}"));
+            assert_eq!(output, "k\tv\nProcessed a total of 1 messages\n", "{config}");
+        }
+        assert_eq!(typed(&mut session, "kafka-consumer-groups.sh --list | sort"), "filed\ntyped\n");
+    }
+}
+
+/// The expected errors are those of Kafka 4.4.0's tools.
+#[test]
+fn a_flag_cannot_be_given_under_both_names() {
+    let mut session = run(THREE);
+    let perf = "kafka-producer-perf-test.sh --topic t --num-records 1 --record-size 1 --throughput 1";
+    for (line, expected) in [
+        (
+            "kafka-console-consumer.sh --topic t --consumer.config a --command-config a",
+            "Options --consumer.config and --command-config cannot be specified together.",
+        ),
+        (
+            "kafka-console-producer.sh --topic t --producer.config a --command-config a",
+            "Options --command-config and --producer.config cannot be specified together.",
+        ),
+        (
+            "kafka-consumer-perf-test.sh --topic t --messages 1 --num-records 1",
+            "Exactly one of the following arguments is required: [messages], [num-records]",
+        ),
+        (
+            &format!("{perf} --producer-props acks=1 --command-property acks=1"),
+            "--command-property and --producer-props cannot be specified together.",
+        ),
+    ] {
+        let output = typed(&mut session, line).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(output.contains(expected), "{line}: {output}");
+    }
+}
+
+#[test]
+fn commands_for_missing_features_say_so() {
+    let mut session = run(THREE);
+    for (line, expected) in [
+        ("kafka-topics.sh --create --topic cold --config remote.storage.enable=true", "tiered storage"),
+        ("kafka-configs.sh --alter --topic t --add-config remote.storage.enable=true", "tiered storage"),
+        ("kafka-get-offsets.sh --topic t --time earliest-pending-upload", "tiered storage"),
+        ("kafka-streams-groups.sh --list", "Streams groups"),
+        ("kafka-features.sh upgrade --feature streams.version=1", "Streams groups"),
+        ("streams wc --from t --to o --property group.protocol=streams", "Streams groups"),
+    ] {
+        let output = typed(&mut session, line);
+        assert!(output.contains(expected), "{line}: {output}");
+    }
+}

@@ -127,9 +127,9 @@ fn group(name: &str, topic: &str, members: usize) -> String {
 
 #[test]
 fn every_version_gives_the_same_script_however_it_was_pasted() {
-    let flags = "--topic orders --group billing --consumer-property \
+    let flags = "--topic orders --group billing --command-property \
         partition.assignment.strategy=org.apache.kafka.clients.consumer.RoundRobinAssignor \
-        --consumer-property client.id=app";
+        --command-property client.id=app";
     let expected = format!(
         "> # prod.txt
 cluster --brokers 3 --first-id 0 --controllers 3
@@ -204,7 +204,7 @@ fn unreadable_lines_and_everything_left_out_are_reported() {
 cluster --brokers 4 --controllers 3 --set offsets.topic.num.partitions=1 --set offsets.topic.replication.factor=2
 broker 7
 kafka-topics.sh --create --topic a --replica-assignment 1:2,1:3,3:4,2:3,7:1 --config preallocate=true
-consumer g-1 --topic a --group g --consumer-property client.id=app --consumer-property group.instance.id=pod-0
+consumer g-1 --topic a --group g --command-property client.id=app --command-property group.instance.id=pod-0
 run 15s
 ";
     assert_eq!(imported.script(), expected);
@@ -219,16 +219,16 @@ broker 5000000
 kafka-topics.sh --create --topic orders --partitions 6 --replication-factor 3 --config retention.ms=3600000
 kafka-topics.sh --create --topic=-prices.v1 --partitions 2 --replication-factor 4 --config cleanup.policy=compact,delete
 kafka-consumer-groups.sh --reset-offsets --group archive --topic orders --to-latest --execute
-consumer a1 --topic orders,-prices.v1 --group 'night shift' --consumer-property 'client.id=my app' \
---consumer-property group.instance.id=pod-1
+consumer a1 --topic orders,-prices.v1 --group 'night shift' --command-property 'client.id=my app' \
+--command-property group.instance.id=pod-1
 consumer a2 --topic orders,-prices.v1 --group 'night shift'
-consumer b1 --topic orders --group billing --consumer-property group.protocol=consumer \
---consumer-property group.remote.assignor=range
-consumer d1 --topic orders --group dispatch --consumer-property group.protocol=consumer
+consumer b1 --topic orders --group billing --command-property group.protocol=consumer \
+--command-property group.remote.assignor=range
+consumer d1 --topic orders --group dispatch --command-property group.protocol=consumer
 ";
     let sticky = "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
     let spare =
-        (1..=3).map(|n| format!("consumer c{n} --topic=-prices.v1 --group cache --consumer-property {sticky}\n"));
+        (1..=3).map(|n| format!("consumer c{n} --topic=-prices.v1 --group cache --command-property {sticky}\n"));
     let before = described(&format!("{original}{}run 15s\n", spare.collect::<String>()));
     let imported = read("prod", &before);
     assert_lists(&imported.report.warnings, &[]);
@@ -266,13 +266,13 @@ consumer d1 --topic orders --group dispatch --consumer-property group.protocol=c
     let found = members(imported.script());
     assert_eq!(members(read("prod", &after).script()), found);
     for flags in [
-        "--topic=-prices.v1,orders --group 'night shift' --consumer-property 'client.id=my app' --consumer-property \
+        "--topic=-prices.v1,orders --group 'night shift' --command-property 'client.id=my app' --command-property \
          group.instance.id=pod-1",
-        "--topic=-prices.v1,orders --group 'night shift' --consumer-property client.id=a2",
-        "--topic orders --group billing --consumer-property group.protocol=consumer --consumer-property \
-         group.remote.assignor=range --consumer-property client.id=b1",
-        "--topic orders --group dispatch --consumer-property group.protocol=consumer --consumer-property client.id=d1",
-        &format!("--topic=-prices.v1 --group cache --consumer-property {sticky} --consumer-property client.id=c3"),
+        "--topic=-prices.v1,orders --group 'night shift' --command-property client.id=a2",
+        "--topic orders --group billing --command-property group.protocol=consumer --command-property \
+         group.remote.assignor=range --command-property client.id=b1",
+        "--topic orders --group dispatch --command-property group.protocol=consumer --command-property client.id=d1",
+        &format!("--topic=-prices.v1 --group cache --command-property {sticky} --command-property client.id=c3"),
     ] {
         assert!(found.iter().any(|it| it == flags), "{flags}\n{found:#?}");
     }

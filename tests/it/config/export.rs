@@ -48,6 +48,23 @@ fn the_shell_script_reproduces_the_session() {
 }
 
 #[test]
+fn exported_flags_are_spelled_for_the_image() {
+    let session = run("cluster --brokers 1 --controllers 1
+echo k:v | kafka-console-producer.sh --topic t --reader-property parse.key=true --reader-property=key.separator=:
+kafka-console-consumer.sh --topic t --from-beginning --max-messages 1 --command-property group.id=g
+kafka-consumer-perf-test.sh --topic t --num-records 1 --command-property max.poll.records=1
+");
+    let script = &export(&session, Format::Docker)[0].text;
+    for expected in [
+        "--topic t --property parse.key=true --property=key.separator=:",
+        "--max-messages 1 --consumer-property group.id=g",
+        "# Not exported (one of its flags needs Kafka 4.2, and the image is older): kafka-consumer-perf-test.sh",
+    ] {
+        assert!(script.contains(expected), "{expected}\n{script}");
+    }
+}
+
+#[test]
 fn ignored_shell_commands_are_not_exported() {
     let session = run("cluster --brokers 1 --controllers 1\nwget kafka.invalid/kafka.tgz\necho a > notes.txt\n");
     let script = &export(&session, Format::Docker)[0].text;

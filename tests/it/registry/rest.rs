@@ -239,7 +239,7 @@ fn curl_errors_match_the_real_curl() {
             "curl: (6) Could not resolve host: registry.invalid (only this cluster's hosts are simulated)\n",
         ),
         ("curl -d @none.json localhost:8081", "curl: (26) Failed to open none.json\n"),
-        ("curl --cacert a localhost:8081", "`curl --cacert` is not built yet"),
+        ("curl --cacert a localhost:8081", "`curl --cacert` isn't simulated"),
         (
             "echo '\"int\"' | jq '{schema: tojson}' > s.json; curl -sXPOST --json @s.json localhost:8081/subjects/s/versions",
             r#"{"id":1}"#,

@@ -19,7 +19,7 @@ fn an_invalid_line_gets_an_error_that_explains_the_fix() {
         ("--from in --property commit.intervall.ms=1", "did you mean commit.interval.ms?"),
         ("--from in --property processing.guarantee=exactly_once", "at_least_once, exactly_once_v2"),
         ("--from in --exactly-once --property commit.interval.ms=30000", "transaction.timeout.ms=10000 is less"),
-        ("--from in --property num.stream.threads=2", "is not built"),
+        ("--from in --property num.stream.threads=2", "isn't simulated"),
     ] {
         let error = Script::parse(&format!("streams app {flags}\n")).expect_err(flags).to_string();
         assert!(error.contains(told), "{flags}: {error}");

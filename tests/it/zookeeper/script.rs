@@ -81,7 +81,7 @@ fn invalid_zookeeper_setups_are_rejected() {
         ("cluster --zookeeper 1\ncluster --name B", "two clusters: both must run in KRaft mode"),
         ("cluster\ncluster --name B --zookeeper 1", "two clusters: both must run in KRaft mode"),
         ("show znode(controller)", "Path must start with / character"),
-        ("zookeeper-shell.sh localhost:2181/kafka ls /", "is not built yet"),
+        ("zookeeper-shell.sh localhost:2181/kafka ls /", "isn't simulated"),
     ] {
         let error = Script::parse(script).expect_err(script);
         assert!(error.message.contains(why), "{script}: {error}");

@@ -253,7 +253,7 @@ pub(super) fn check_length(name: &str, value: Option<&str>) -> Result<(), Config
 
 /// Builds the error for a real Kafka config that isn't simulated.
 pub(super) fn not_built(name: &str, value: &str) -> ConfigError {
-    ConfigError(format!("{name}={value} is not built yet"))
+    ConfigError(format!("{name}={value} isn't simulated"))
 }
 
 /// Checks a config such as `key.serializer`. Accepts Kafka's serializers that leave text unchanged, and all of its

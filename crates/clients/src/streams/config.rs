@@ -121,11 +121,13 @@ impl StreamsConfig {
             "repartition.purge.interval.ms" => self.purge_interval = millis(0)?,
             "state.cleanup.delay.ms" => self.cleanup_delay = millis(0)?,
             "group.protocol" if value.eq_ignore_ascii_case("streams") => {
-                return Err(ConfigError(format!("{name}={value} is not built yet: there are no Streams groups")));
+                return Err(ConfigError(format!(
+                    "{name}={value} isn't simulated: the simulator has no Streams groups"
+                )));
             }
             "num.stream.threads" if value == "1" => {}
             "num.stream.threads" => {
-                return Err(ConfigError(format!("{name}={value} is not built yet: each instance has one thread")));
+                return Err(ConfigError(format!("{name}={value} isn't simulated: each instance has one thread")));
             }
             _ => return self.set_of_clients(name, value),
         }

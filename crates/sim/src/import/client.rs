@@ -29,7 +29,7 @@ fn by_themselves(client: &Node, report: &mut Report) {
         let is_of_a_class = name.ends_with("serializer") || name.ends_with(".class") || name.contains("schema");
         match refusal {
             _ if errors.len() < 2 => {}
-            _ if is_of_a_class || refusal.is_some_and(|error| error.contains("not built")) => {
+            _ if is_of_a_class || refusal.is_some_and(|error| error.contains("isn't simulated")) => {
                 report.note(
                     *line,
                     format!("{name} wasn't checked."),
@@ -56,7 +56,7 @@ fn by_themselves(client: &Node, report: &mut Report) {
     for why in [producer.validate().err(), consumer.validate().err().filter(|_| is_consumer)].into_iter().flatten() {
         let line =
             client.settings.iter().find(|setting| why.0.contains(&setting.name)).map_or(1, |setting| setting.line);
-        if !why.0.contains("not built") {
+        if !why.0.contains("isn't simulated") {
             report.warn(line, "These configs conflict.".into(), &why.0, None);
         }
     }

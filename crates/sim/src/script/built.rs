@@ -6,7 +6,7 @@ use crate::cluster::config_defs::{missing_feature, why_unbuilt};
 
 /// Returns the error for a valid tool, flag, or value that isn't implemented.
 pub(super) fn not_yet(what: &str) -> String {
-    format!("{what} is not built yet")
+    format!("{what} isn't simulated")
 }
 
 /// Returns a notice for a tool that failed, if any of its configs needs a feature that isn't simulated. Kafka's own

@@ -208,8 +208,9 @@ impl Grammar {
     ) -> Result<Option<&'static str>, Refusal> {
         names.retain(|name| name.starts_with(word));
         names.order();
-        // An abbreviation that was unique before Kafka 4.2 added the `--command-` flags keeps its meaning.
-        let is_older = |name: &&str| !name.starts_with("--command-");
+        // An abbreviation that was unique in Kafka 4.1 keeps its meaning, although later releases added these flags.
+        let newer = ["--command-", "--random-seed", "--record-key-range", "--reporting-interval"];
+        let is_older = |name: &&str| !newer.iter().any(|start| name.starts_with(start));
         if names.iter().copied().filter(is_older).count() == 1 {
             names.retain(is_older);
         }

@@ -284,7 +284,11 @@ impl Invocation {
             Arguments::Curl => curl::read(&self.args, &files).map(Job::Curls),
             Arguments::Shell => zookeeper_shell::read(&self.args).map(Job::Shell),
             Arguments::Nothing => {
-                Err(Refusal::NotBuilt(NotBuilt { argument: None, what: format!("`{}.sh`", self.tool) }))
+                let what = match &*self.tool {
+                    "kafka-streams-groups" => "the protocol for Streams groups (KIP-1071)".to_owned(),
+                    tool => format!("`{tool}.sh`"),
+                };
+                Err(Refusal::NotBuilt(NotBuilt { argument: None, what }))
             }
         }
     }
@@ -510,7 +514,7 @@ impl Tool {
                 return Some(output.exit);
             }
             Err(Refusal::NotBuilt(missing)) => {
-                out.error_line(format_args!("{} is not built yet", missing.what));
+                out.error_line(format_args!("{} isn't simulated", missing.what));
                 return Some(1);
             }
         };

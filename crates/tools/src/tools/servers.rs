@@ -71,7 +71,7 @@ pub(super) fn for_admin(servers: &str, brokers: &[Endpoint]) -> Result<Vec<Endpo
 
 /// Returns the unsupported config, if that's why a client couldn't be created.
 pub(super) fn not_built(thrown: &Throwable, args: &[String]) -> Option<NotBuilt> {
-    let (what, _) = thrown.message().split_once(" is not built yet")?;
+    let (what, _) = thrown.message().split_once(" isn't simulated")?;
     let name = what.split('=').next().unwrap_or(what);
     Some(NotBuilt { argument: args.iter().position(|arg| arg.contains(name)), what: format!("`{what}`") })
 }

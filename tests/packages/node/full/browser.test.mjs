@@ -53,7 +53,7 @@ test("the live view shows a real consumer, and can crash a broker", async (t) =>
   try {
     await billing.subscribe({ topic: "watched" });
     await billing.run({ eachMessage: async () => {} });
-    await page.getByRole("row", { name: /billing-1 Consumer in billing ?: P0/ }).waitFor();
+    await page.getByRole("row", { name: /billing-1 Consumer in billing ?: watched-0/ }).waitFor();
   } finally {
     await billing.disconnect();
   }
