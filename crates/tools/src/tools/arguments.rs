@@ -274,7 +274,7 @@ impl Grammar {
         Ok(value.to_owned())
     }
 
-    /// Checks that a client's config file isn't given under both its names, in the wording of the verifiable tools.
+    /// Checks that a client's config file isn't given under both names. The error matches the verifiable tools'.
     pub(super) fn one_config(&self, arguments: &Arguments, old: &str) -> Result<(), Refusal> {
         match arguments.has(old) && arguments.has("--command-config") {
             true => Err(self.invalid(&format!("Options {old} and --command-config are mutually exclusive."))),

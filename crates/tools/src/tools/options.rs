@@ -215,7 +215,7 @@ impl Options {
         }
     }
 
-    /// Checks that two spellings of an option aren't combined, in the wording of the console tools.
+    /// Checks that two spellings of an option aren't combined. The error matches the console tools' wording.
     pub(super) fn not_both(&self, first: &str, second: &str) -> Result<(), ToolOutput> {
         match self.has(first) && self.has(second) {
             true => Err(self.usage(&format!("Options --{first} and --{second} cannot be specified together."))),
@@ -223,7 +223,7 @@ impl Options {
         }
     }
 
-    /// Returns the name that a renamed option was given under, or `new` if it's absent.
+    /// Returns the name used for a renamed option, or `new` if the option is absent.
     pub(super) fn spelling(&self, new: &'static str, old: &'static str) -> &'static str {
         if self.has(old) { old } else { new }
     }

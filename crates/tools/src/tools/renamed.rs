@@ -25,7 +25,7 @@ const FLAGS: [(&str, &str, Option<&str>); 16] = [
 ];
 
 impl Invocation {
-    /// Returns the arguments as Kafka 4.1's tool spells them, or `None` if that tool lacks one of the flags.
+    /// Returns the arguments as Kafka 4.1's tool spells them, or `None` if that tool doesn't have one of the flags.
     pub fn args_before_4_2(&self) -> Option<Vec<String>> {
         let respell = |word: &String| {
             let (flag, value) = word.split_at(word.find('=').unwrap_or(word.len()));

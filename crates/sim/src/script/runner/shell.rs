@@ -23,7 +23,7 @@ pub(super) struct Job {
     handed_on: Option<String>,
     /// The line's output so far. The exit status is that of the current or most recent pipeline.
     printed: ToolOutput,
-    /// The running tool's configs that have no effect. They get a notice when it exits.
+    /// The running tool's configs that have no effect. The shell prints a notice about them when it exits.
     ignored: Vec<String>,
     /// The Docker command that the line is waiting for, instead of a tool.
     pub(super) shutdown: Option<Shutdown>,
@@ -137,7 +137,7 @@ pub type ReadOffsets = (usize, usize);
 
 /// The result of starting a tool.
 enum ToolStart {
-    /// The tool is running as `host`, and sets these configs that have no effect.
+    /// The tool is running as `host` and sets these configs, which have no effect.
     Runs { host: HostId, ignored: Vec<String> },
     /// The tool exited immediately, because of invalid arguments or a request for help.
     Ended(ToolOutput),
