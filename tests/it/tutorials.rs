@@ -49,6 +49,11 @@ fn check(session: &mut Session, lines: &[(&str, &str)]) {
     }
 }
 
+/// Undoes the line wrapping and padding in a tool's usage errors.
+fn unwrapped(output: &str) -> String {
+    output.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 fn states(session: &Session) -> Vec<&'static str> {
     session.world().brokers().map(|(host, _)| session.world().host_state(host)).collect()
 }
@@ -240,7 +245,7 @@ fn tools_with_subcommands_accept_abbreviations() {
         ("kafka-topics.sh --lis", "lis is not a recognized option"),
         ("kafka-producer-perf-test.sh --top t --num 3 --record 1 --throughput 0.5", "3 records sent"),
     ] {
-        let output = typed(&mut session, line).split_whitespace().collect::<Vec<_>>().join(" ");
+        let output = unwrapped(&typed(&mut session, line));
         assert!(output.contains(expected), "{line}: {output}");
     }
 }
@@ -340,7 +345,7 @@ fn a_flag_cannot_be_given_under_both_names() {
             "--command-property and --producer-props cannot be specified together.",
         ),
     ] {
-        let output = typed(&mut session, line).split_whitespace().collect::<Vec<_>>().join(" ");
+        let output = unwrapped(&typed(&mut session, line));
         assert!(output.contains(expected), "{line}: {output}");
     }
 }
