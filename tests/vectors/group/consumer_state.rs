@@ -129,6 +129,9 @@ pub(crate) fn record(record: &GroupRecord) -> Option<(&'static str, Value, Value
             let key = json!({"groupId": &*key.group_id, "regularExpression": &*key.regular_expression});
             ("ConsumerGroupRegularExpression", key, value)
         }
+        GroupRecord::Share(..) => {
+            panic!("the vectors have no share groups")
+        }
     };
     Some((kind, key, value.unwrap_or_default()))
 }

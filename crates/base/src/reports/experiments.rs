@@ -8,13 +8,14 @@ use crate::syntax::source::quoted;
 use serde::{Deserialize, Serialize};
 
 /// The names and titles of the built-in questions.
-pub const QUESTIONS: [(&str, &str); 6] = [
+pub const QUESTIONS: [(&str, &str); 7] = [
     ("rolling-deploy", "Rolling deploy"),
     ("consumer-timeouts", "Consumer timeouts"),
     ("zone-outage", "Zone outage"),
     ("producer-durability", "Producer durability"),
     ("broker-roll", "Broker roll"),
     ("scale-out", "Scale out"),
+    ("share-scale-out", "Scale out with a share group"),
 ];
 
 /// What every experiment assumes, in addition to the assumptions in its script.

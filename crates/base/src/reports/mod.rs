@@ -13,6 +13,7 @@ mod losses;
 mod members;
 mod metrics;
 mod search;
+mod shares;
 mod trials;
 
 pub use applications::*;
@@ -25,4 +26,5 @@ pub use losses::*;
 pub use members::*;
 pub use metrics::*;
 pub use search::*;
+pub use shares::*;
 pub use trials::*;

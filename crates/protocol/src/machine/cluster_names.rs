@@ -5,7 +5,7 @@
 //! Kafka topic names can't contain `/`. Machines never see the prefix. It's added to their facts on the way to the
 //! trace, so the checkers and the page can treat both clusters as one namespace.
 
-use super::Fact;
+use super::{Fact, SharePartitionEvent, ShareRecordEvent};
 use crate::base::TopicPartition;
 pub use crate::base::names::split_topic;
 use std::sync::Arc;
@@ -31,6 +31,11 @@ impl Fact {
         self.partitions().into_iter().for_each(|tp| prefix(&mut tp.topic));
         if let Self::Copied { id, to, .. } = self {
             [id, to].into_iter().for_each(prefix);
+        }
+        if let Self::SharePartition { event: SharePartitionEvent::Records { event, .. }, .. } = self
+            && let ShareRecordEvent::DeadLettered { topic } | ShareRecordEvent::DeadLetterFailed { topic, .. } = event
+        {
+            prefix(topic);
         }
     }
 
@@ -62,6 +67,8 @@ impl Fact {
             | Self::MemberEpoch { group, .. }
             | Self::MemberFenced { group, .. }
             | Self::GroupTargeted { group, .. }
+            | Self::ShareAssigned { group, .. }
+            | Self::SharePartition { group, .. }
             | Self::Copied { group, .. } => Some(group),
             Self::TransactionChanged { id, .. }
             | Self::TransactionTimedOut { id }
@@ -98,12 +105,15 @@ impl Fact {
             | Self::LogCleaned { partition, .. }
             | Self::CleaningFailed { partition, .. }
             | Self::SegmentsDeleted { partition, .. }
+            | Self::SharePartition { partition, .. }
+            | Self::ShareStateLoaded { partition, .. }
             | Self::LogStartMoved { partition, .. } => vec![partition],
             Self::PartitionsAssigned { added, owned, .. } => added.iter_mut().chain(owned).collect(),
             Self::PartitionsRevoked { partitions, .. }
             | Self::PartitionsLost { partitions, .. }
             | Self::TransactionChanged { partitions, .. }
             | Self::MemberEpoch { owned: partitions, .. }
+            | Self::ShareAssigned { owned: partitions, .. }
             | Self::LogDirFailed { partitions, .. } => partitions.iter_mut().collect(),
             Self::CommitAcknowledged { offsets, .. }
             | Self::CommitFailed { offsets, .. }

@@ -628,4 +628,24 @@ pub enum Fact {
     Streams(super::StreamsFact),
     ZooKeeper(super::ZooKeeperFact),
     ZkMode(super::ZkModeFact),
+    /// A share consumer applied its assignment. The group coordinator reports a share group's members and assignment
+    /// with the same facts as a consumer group's.
+    ShareAssigned {
+        group: Arc<str>,
+        member: Arc<str>,
+        epoch: i32,
+        owned: Vec<TopicPartition>,
+    },
+    /// A share group's progress in a partition changed.
+    SharePartition {
+        group: Arc<str>,
+        partition: TopicPartition,
+        event: super::SharePartitionEvent,
+    },
+    /// A broker loaded a `__share_group_state` partition that it leads, and is now the share coordinator for it.
+    ShareStateLoaded {
+        partition: TopicPartition,
+        /// The number of share partitions whose state it stores.
+        states: u32,
+    },
 }

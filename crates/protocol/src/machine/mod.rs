@@ -20,6 +20,7 @@ mod mirror_fact;
 mod mutant;
 pub mod reasons;
 mod registry_fact;
+mod share_fact;
 mod streams_fact;
 mod zk_mode_fact;
 mod zookeeper_fact;
@@ -30,6 +31,7 @@ pub use fact::{Assigned, Fact, LogStartMove, PositionFrom, SegmentDeletion, Tran
 pub use mirror_fact::MirrorFact;
 pub use mutant::Mutant;
 pub use registry_fact::RegistryFact;
+pub use share_fact::{SharePartitionEvent, ShareRecordEvent};
 pub use streams_fact::{StreamsFact, TaskProgress};
 pub use zk_mode_fact::ZkModeFact;
 pub use zookeeper_fact::{SessionName, ZooKeeperFact};

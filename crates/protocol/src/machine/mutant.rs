@@ -49,4 +49,12 @@ pub enum Mutant {
     SinkCommitsWhatFailed,
     /// A Streams task starts processing before it has restored its state from the changelog.
     TaskRunsBeforeItIsRestored,
+    /// A leader lets a share group's member acquire records that another member has locked.
+    ShareLeaderIgnoresLocks,
+    /// A new leader reads only a share partition's start offset, and not which later records are finished.
+    ShareLeaderForgetsAcknowledgments,
+    /// A leader makes a record available again even after its last allowed delivery.
+    ShareLeaderIgnoresDeliveryLimit,
+    /// A leader moves a share partition's start offset past the last finished record, like a committed offset.
+    ShareStartSkipsUnfinished,
 }

@@ -28,7 +28,8 @@ use crate::machine::{Ctx, Input};
 use crate::wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use crate::wire::sasl::scram::ClientFirst;
 use crate::wire::{
-    ApiKey, ApiRange, ErrorCode, Message, Request, RequestKind, Response, ResponseKind, StrBytes, negotiate, range_in,
+    ApiKey, ApiRange, ErrorCode, Message, Request, RequestKind, Response, ResponseKind, StrBytes, client_range,
+    negotiate, range_in,
 };
 use login::NextLoginStep;
 use std::cell::RefCell;
@@ -227,7 +228,7 @@ impl<T: Clone> NetworkClient<T> {
         body: impl FnOnce(i16) -> RequestKind,
     ) -> i32 {
         let timeout = limits.timeout.unwrap_or(self.config.request_timeout);
-        let ours = api.valid_versions();
+        let ours = client_range(api);
         let ours = ApiRange { api, min: ours.min, max: limits.version.map_or(ours.max, |most| ours.max.min(most)) };
         let known = self.nodes.get_mut(&node).expect("requests are only sent to ready nodes");
         let Link::Ready { conn, apis } = &known.link else {

@@ -21,7 +21,7 @@ const fn range(api: ApiKey, min: i16, max: i16) -> ApiRange {
 }
 
 /// The ranges that a broker listener advertises, ordered by API key. These are Kafka 4.1's ranges for the APIs that are
-/// implemented, plus APIs that Kafka can disable, which are rejected here.
+/// implemented, plus APIs that Kafka can disable, which are rejected here. The share APIs have Kafka 4.4's ranges.
 ///
 /// Produce is advertised from version 0 even though versions below 3 are rejected. Kafka has done this since 4.0
 /// (KAFKA-18659), because some clients disable compression otherwise.
@@ -85,8 +85,20 @@ pub const BROKER_APIS: &[ApiRange] = &[
     range(ApiKey::ConsumerGroupDescribe, 0, 1),
     range(ApiKey::ListConfigResources, 0, 1),
     range(ApiKey::DescribeTopicPartitions, 0, 0),
+    range(ApiKey::ShareGroupHeartbeat, 1, 1),
+    range(ApiKey::ShareGroupDescribe, 1, 1),
+    range(ApiKey::ShareFetch, 1, 2),
+    range(ApiKey::ShareAcknowledge, 1, 2),
     range(ApiKey::AddRaftVoter, 0, 0),
     range(ApiKey::RemoveRaftVoter, 0, 0),
+    range(ApiKey::InitializeShareGroupState, 0, 0),
+    range(ApiKey::ReadShareGroupState, 0, 0),
+    range(ApiKey::WriteShareGroupState, 0, 1),
+    range(ApiKey::DeleteShareGroupState, 0, 0),
+    range(ApiKey::ReadShareGroupStateSummary, 0, 1),
+    range(ApiKey::DescribeShareGroupOffsets, 0, 1),
+    range(ApiKey::AlterShareGroupOffsets, 0, 0),
+    range(ApiKey::DeleteShareGroupOffsets, 0, 0),
 ];
 
 /// The ranges that a controller listener advertises, ordered by API key. These are Kafka 4.1's ranges for the APIs that
@@ -138,6 +150,7 @@ pub fn zookeeper_broker_apis() -> &'static [ApiRange] {
             | ApiKey::DescribeTopicPartitions
             | ApiKey::AddRaftVoter
             | ApiKey::RemoveRaftVoter => return None,
+            api if is_share_api(api as i16) => return None,
             ApiKey::Produce => 11,
             ApiKey::Fetch => 17,
             ApiKey::ListOffsets => 9,
@@ -161,6 +174,18 @@ pub fn zookeeper_broker_apis() -> &'static [ApiRange] {
 /// Returns the range that a broker advertises for an API, if it supports the API.
 pub fn api_range(api: ApiKey) -> Option<ApiRange> {
     range_in(BROKER_APIS, api)
+}
+
+/// Returns whether an API key belongs to share groups (KIP-932).
+pub fn is_share_api(key: i16) -> bool {
+    matches!(key, 76..=79 | 83..=87 | 90..=92)
+}
+
+/// Returns the versions of an API that the simulation can send.
+pub fn client_range(api: ApiKey) -> ApiRange {
+    let valid = api.valid_versions();
+    let newer = is_share_api(api as i16).then(|| api_range(api)).flatten();
+    newer.unwrap_or(range(api, valid.min, valid.max))
 }
 
 /// Looks up an API's range in a listener's table.

@@ -6,6 +6,7 @@
 use super::codec::{Reader, Structure, WriteOutcome, Writer};
 use super::message::FrameError;
 use super::schema::Direction;
+use super::share;
 use crate::base::SimDuration;
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::messages::{self, ApiKey};
@@ -13,11 +14,12 @@ use kafka_protocol::protocol::{Decodable, Encodable};
 use std::fmt;
 
 macro_rules! bodies {
-    ($(#[$doc:meta])* $kind:ident $direction:ident { $($api:ident($body:ident),)* }) => {
+    ($(#[$doc:meta])* $kind:ident $direction:ident { $($api:ident($body:ident),)* } share { $($own:ident($plain:ident),)* }) => {
         $(#[$doc])*
         #[derive(Clone, PartialEq)]
         pub enum $kind {
             $(#[doc = concat!("Of ", stringify!($api), ".")] $api(messages::$body),)*
+            $(#[doc = concat!("Of ", stringify!($own), ".")] $own(share::$plain),)*
         }
 
         impl $kind {
@@ -25,7 +27,8 @@ macro_rules! bodies {
             pub(super) fn encode(&self, out: &mut BytesMut, version: i16) {
                 let start = out.len();
                 if Writer::message(self.message(), version, self.fields(), Some(out)).fits {
-                    debug_assert_eq!(out[start..], self.written_by_the_crate(version), "{self:?} at version {version}");
+                    let alike = |theirs: BytesMut| out[start..] == theirs;
+                    debug_assert!(self.written_by_the_crate(version).is_none_or(alike), "{self:?} at {version}");
                 }
             }
 
@@ -33,7 +36,8 @@ macro_rules! bodies {
             pub fn size(&self, version: i16) -> usize {
                 let WriteOutcome { size, fits } = Writer::message(self.message(), version, self.fields(), None);
                 if fits {
-                    debug_assert_eq!(size, self.written_by_the_crate(version).len(), "{self:?} at version {version}");
+                    let alike = |theirs: BytesMut| size == theirs.len();
+                    debug_assert!(self.written_by_the_crate(version).is_none_or(alike), "{self:?} at {version}");
                 }
                 size
             }
@@ -60,6 +64,7 @@ macro_rules! bodies {
             pub(super) fn empty(api: ApiKey) -> Result<Self, FrameError> {
                 match api {
                     $(ApiKey::$api => Ok(Self::$api(messages::$body::default())),)*
+                    $(ApiKey::$own => Ok(Self::$own(share::$plain::default())),)*
                     _ => Err(FrameError::Malformed(format!("no machine speaks {api:?}"))),
                 }
             }
@@ -67,6 +72,7 @@ macro_rules! bodies {
             pub(super) fn message(&self) -> (i16, Direction) {
                 let api = match self {
                     $(Self::$api(_) => ApiKey::$api,)*
+                    $(Self::$own(_) => ApiKey::$own,)*
                 };
                 (api as i16, Direction::$direction)
             }
@@ -74,23 +80,27 @@ macro_rules! bodies {
             fn fields(&self) -> &dyn Structure {
                 match self {
                     $(Self::$api(body) => body,)*
+                    $(Self::$own(body) => body,)*
                 }
             }
 
             fn fields_mut(&mut self) -> &mut dyn Structure {
                 match self {
                     $(Self::$api(body) => body,)*
+                    $(Self::$own(body) => body,)*
                 }
             }
 
-            /// Encodes the body with the `kafka-protocol` crate, as a cross-check in debug builds.
-            fn written_by_the_crate(&self, version: i16) -> BytesMut {
+            /// Encodes the body with the `kafka-protocol` crate, as a cross-check in debug builds. Returns `None`
+            /// for the share APIs, which don't use the crate's types.
+            fn written_by_the_crate(&self, version: i16) -> Option<BytesMut> {
                 let mut out = BytesMut::new();
                 match self {
                     $(Self::$api(body) => body.encode(&mut out, version),)*
+                    $(Self::$own(_) => return None,)*
                 }
                 .expect("machines only set fields that exist at the version");
-                out
+                Some(out)
             }
 
             /// Decodes a body with the `kafka-protocol` crate, or returns `None` if the crate rejects it. The crate is
@@ -110,6 +120,8 @@ macro_rules! bodies {
                 match self {
                     $(Self::$api(body) if cfg!(debug_assertions) => body.fmt(f),)*
                     $(Self::$api(_) => f.write_str(stringify!($body)),)*
+                    $(Self::$own(body) if cfg!(debug_assertions) => body.fmt(f),)*
+                    $(Self::$own(_) => f.write_str(stringify!($plain)),)*
                 }
             }
         }
@@ -198,6 +210,20 @@ bodies! {
         DescribeUserScramCredentials(DescribeUserScramCredentialsRequest),
         AlterUserScramCredentials(AlterUserScramCredentialsRequest),
     }
+    share {
+        ShareGroupHeartbeat(ShareGroupHeartbeatRequest),
+        ShareGroupDescribe(ShareGroupDescribeRequest),
+        ShareFetch(ShareFetchRequest),
+        ShareAcknowledge(ShareAcknowledgeRequest),
+        InitializeShareGroupState(StateRequest),
+        ReadShareGroupState(StateRequest),
+        WriteShareGroupState(StateRequest),
+        DeleteShareGroupState(StateRequest),
+        ReadShareGroupStateSummary(StateRequest),
+        DescribeShareGroupOffsets(DescribeShareGroupOffsetsRequest),
+        AlterShareGroupOffsets(ChangeOffsetsRequest),
+        DeleteShareGroupOffsets(ChangeOffsetsRequest),
+    }
 }
 
 bodies! {
@@ -275,6 +301,20 @@ bodies! {
         AlterClientQuotas(AlterClientQuotasResponse),
         DescribeUserScramCredentials(DescribeUserScramCredentialsResponse),
         AlterUserScramCredentials(AlterUserScramCredentialsResponse),
+    }
+    share {
+        ShareGroupHeartbeat(ShareGroupHeartbeatResponse),
+        ShareGroupDescribe(ShareGroupDescribeResponse),
+        ShareFetch(ShareFetchResponse),
+        ShareAcknowledge(ShareAcknowledgeResponse),
+        InitializeShareGroupState(StateResponse),
+        ReadShareGroupState(StateResponse),
+        WriteShareGroupState(StateResponse),
+        DeleteShareGroupState(StateResponse),
+        ReadShareGroupStateSummary(StateResponse),
+        DescribeShareGroupOffsets(DescribeShareGroupOffsetsResponse),
+        AlterShareGroupOffsets(ChangeOffsetsResponse),
+        DeleteShareGroupOffsets(ChangeOffsetsResponse),
     }
 }
 

@@ -7,7 +7,7 @@
 //! version that Kafka 3.9 sends. Like all other messages, they're encoded using their definitions in `schema.txt`.
 
 use super::codec::{Item, Structure, Writer};
-use super::fields::fields;
+use super::fields::{fields, plain_structures};
 use super::schema::{Direction, REQUEST_HEADER, RESPONSE_HEADER};
 use bytes::{BufMut, Bytes, BytesMut};
 use kafka_protocol::messages::{RequestHeader, ResponseHeader};
@@ -26,21 +26,7 @@ const FIRST_KEY: i16 = 4;
 /// The request and response header versions for flexible bodies.
 pub(super) const HEADER_VERSIONS: (i16, i16) = (2, 1);
 
-macro_rules! structures {
-    ($($(#[$doc:meta])* $name:ident { $($field:ident: $kind:ty),* $(,)? })*) => {$(
-        $(#[$doc])*
-        #[derive(Clone, Debug, Default, PartialEq, Eq)]
-        pub struct $name {
-            $(pub $field: $kind,)*
-        }
-
-        impl Structure for $name {
-            fields! { $($field),* }
-        }
-    )*};
-}
-
-structures! {
+plain_structures! {
     /// Tells each partition's replicas which broker is the leader.
     LeaderAndIsrRequest {
         controller_id: i32,

@@ -32,7 +32,22 @@ macro_rules! fields {
     };
 }
 
-pub(super) use fields;
+/// Defines the structs of messages that the `kafka-protocol` crate doesn't have.
+macro_rules! plain_structures {
+    ($($(#[$doc:meta])* $name:ident { $($field:ident: $kind:ty),* $(,)? })*) => {$(
+        $(#[$doc])*
+        #[derive(Clone, Debug, Default, PartialEq, Eq)]
+        pub struct $name {
+            $(pub $field: $kind,)*
+        }
+
+        impl Structure for $name {
+            fields! { $($field),* }
+        }
+    )*};
+}
+
+pub(super) use {fields, plain_structures};
 
 macro_rules! structures {
     ($($module:ident { $($name:ident { $($field:ident),* })* })*) => {

@@ -6,6 +6,7 @@
 use super::StrBytes;
 use super::group_records::*;
 use super::record_codec::{CoordinatorMessage, RecordError};
+use super::share_records::{ShareGroupKey, ShareGroupValue};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 /// The version that Kafka 4.1 writes for a classic group.
@@ -47,11 +48,13 @@ pub enum GroupRecord {
     ),
     /// The topics that a regular expression matches.
     ConsumerGroupRegularExpression(ConsumerGroupRegularExpressionKey, Option<ConsumerGroupRegularExpressionValue>),
+    /// A part of a share group's membership (KIP-932).
+    Share(ShareGroupKey, ShareGroupValue),
 }
 
-/// Evaluates the same expression on the key and value of any record type.
+/// Evaluates the same expression on the key and value of any record type, or `$share` for a share group's.
 macro_rules! of_any_kind {
-    ($record:expr, $key:ident, $value:ident => $then:expr) => {
+    ($record:expr, $key:ident, $value:ident => $then:expr, $share:expr) => {
         match $record {
             GroupRecord::OffsetCommit($key, $value) => $then,
             GroupRecord::GroupMetadata($key, $value) => $then,
@@ -62,6 +65,7 @@ macro_rules! of_any_kind {
             GroupRecord::ConsumerGroupTargetAssignmentMember($key, $value) => $then,
             GroupRecord::ConsumerGroupCurrentMemberAssignment($key, $value) => $then,
             GroupRecord::ConsumerGroupRegularExpression($key, $value) => $then,
+            GroupRecord::Share($key, $value) => $share,
         }
     };
 }
@@ -72,7 +76,7 @@ impl GroupRecord {
     /// # Panics
     /// Panics if a string is too long. See [`GroupRecord::fits`].
     pub fn key(&self) -> Bytes {
-        of_any_kind!(self, key, _value => encode_key(key))
+        of_any_kind!(self, key, _value => encode_key(key), _value.encode_key(key))
     }
 
     /// Returns the ID of the group that the record belongs to.
@@ -87,11 +91,12 @@ impl GroupRecord {
             Self::ConsumerGroupTargetAssignmentMember(key, _) => &key.group_id,
             Self::ConsumerGroupCurrentMemberAssignment(key, _) => &key.group_id,
             Self::ConsumerGroupRegularExpression(key, _) => &key.group_id,
+            Self::Share(key, _) => &key.group_id,
         }
     }
 
     pub fn is_tombstone(&self) -> bool {
-        of_any_kind!(self, _key, value => value.is_none())
+        of_any_kind!(self, _key, value => value.is_none(), value.is_tombstone())
     }
 
     /// Encodes the value at the version that Kafka 4.1 writes. Returns `None` for a tombstone.
@@ -113,7 +118,7 @@ impl GroupRecord {
     /// # Panics
     /// Panics if a string is too long. See [`GroupRecord::fits`].
     pub fn value_at(&self, version: i16) -> Option<Bytes> {
-        of_any_kind!(self, _key, value => value.as_ref().map(|value| encode_value(value, version)))
+        of_any_kind!(self, _key, value => value.as_ref().map(|value| encode_value(value, version)), value.encode())
     }
 
     /// Returns whether every string with a 16-bit length prefix is at most 32,767 bytes.
@@ -138,6 +143,7 @@ impl GroupRecord {
             Self::ConsumerGroupTargetAssignmentMember(key, _) => short(&key.group_id) && short(&key.member_id),
             Self::ConsumerGroupCurrentMemberAssignment(key, _) => short(&key.group_id) && short(&key.member_id),
             Self::ConsumerGroupRegularExpression(key, _) => short(&key.group_id) && short(&key.regular_expression),
+            Self::Share(key, _) => short(&key.group_id) && short(&key.member_id),
             _ => short(self.group()),
         }
     }
@@ -154,7 +160,7 @@ impl GroupRecord {
             ($($variant:ident $key:ident),+) => {
                 match kind {
                     $($key::API_KEY => Ok(Self::$variant(decode(input, 0)?, decode_value(value)?)),)+
-                    other => Err(RecordError::ApiKey(other)),
+                    other => ShareGroupValue::decode(other, input, value).map(|(key, value)| Self::Share(key, value)),
                 }
             };
         }

@@ -39,6 +39,8 @@ mod record_codec;
 pub mod records;
 pub mod sasl;
 mod schema;
+pub mod share;
+pub mod share_records;
 mod transaction_log;
 #[rustfmt::skip]
 pub mod transaction_records;
@@ -48,7 +50,7 @@ pub mod zookeeper;
 pub use self::ErrorHandling as Treatment;
 pub use api::{
     ApiRange, BROKER_APIS, CONTROLLER_APIS, all_apis, api_key_name, api_name, api_range, api_versions,
-    api_versions_refusal, negotiate, range_in, zookeeper_broker_apis,
+    api_versions_refusal, client_range, is_share_api, negotiate, range_in, zookeeper_broker_apis,
 };
 pub use bodies::{RequestKind, ResponseKind};
 pub use codec::MAX_STRING_BYTES;

@@ -1,7 +1,8 @@
 //! Parses Kafka's own message definitions (`schema.txt`), which drive the codec and the inspector.
 //!
 //! The file lists the fields, types, and version ranges of every message, and of every key and value in
-//! `__consumer_offsets`.
+//! `__consumer_offsets` and `__share_group_state`. A field with the versions `none` isn't Kafka's: it's a placeholder
+//! that lets similar messages use one struct (`share.rs`).
 
 use std::ops::{Deref, RangeInclusive};
 use std::sync::OnceLock;
@@ -111,7 +112,7 @@ pub(super) enum Kind {
 #[derive(Debug)]
 pub(super) struct Schema {
     pub(super) fields: Fields,
-    /// The versions that Kafka 4.1 supports.
+    /// The versions that Kafka 4.1 supports, or Kafka 4.4 for share groups.
     pub(super) valid: Versions,
     /// The versions that use the flexible encoding (KIP-482).
     pub(super) flexible: Versions,

@@ -347,6 +347,16 @@ impl Broker {
         self.transactions.partitions().into_iter().filter_map(|partition| self.transactions.shard(partition).ok())
     }
 
+    /// Returns the share groups that this broker coordinates.
+    pub fn share_groups(&self) -> Vec<crate::base::reports::ShareGroupInfo> {
+        Vec::new()
+    }
+
+    /// Returns each share group's progress in the partitions that this broker leads.
+    pub fn share_partitions(&self) -> Vec<crate::base::reports::SharePartitionInfo> {
+        Vec::new()
+    }
+
     /// Returns the number of incremental fetch sessions.
     pub fn fetch_sessions(&self) -> usize {
         self.sessions.len()

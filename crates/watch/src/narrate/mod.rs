@@ -188,6 +188,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         | Fact::CommitAcknowledged { .. }
         | Fact::CommitFailed { .. } => return member_text(fact, who),
         Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
+        Fact::ShareAssigned { .. } | Fact::SharePartition { .. } | Fact::ShareStateLoaded { .. } => return None,
         Fact::Registry(fact) => registry::registry_text(fact, who),
         Fact::ZooKeeper(fact) => zookeeper::zookeeper_text(fact, who),
         Fact::ZkMode(fact) => zookeeper::zk_mode_text(fact, who),

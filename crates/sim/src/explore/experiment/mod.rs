@@ -14,6 +14,7 @@ const SCRIPTS: [&str; QUESTIONS.len()] = [
     include_str!("producer-durability.terra"),
     include_str!("broker-roll.terra"),
     include_str!("scale-out.terra"),
+    include_str!("share-scale-out.terra"),
 ];
 
 const MAX_RUNS: usize = 1_000;

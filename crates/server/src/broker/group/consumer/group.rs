@@ -239,7 +239,7 @@ impl ConsumerGroup {
             GroupRecord::ConsumerGroupRegularExpression(key, value) => {
                 self.resolve(&key.regular_expression, value.as_ref());
             }
-            GroupRecord::OffsetCommit(..) | GroupRecord::GroupMetadata(..) => {}
+            GroupRecord::OffsetCommit(..) | GroupRecord::GroupMetadata(..) | GroupRecord::Share(..) => {}
         }
         true
     }
