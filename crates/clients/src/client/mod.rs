@@ -24,7 +24,7 @@ pub use avro::{AVRO_DESERIALIZER, AvroConfig};
 pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, GroupProtocol,
-    OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, compile_pattern,
+    OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, compile_pattern,
 };
 #[deprecated(note = "renamed to `PlannedCrash`")]
 pub type Death = PlannedCrash;

@@ -4,6 +4,7 @@ use super::ZooKeeperQuery;
 use super::ast::Node;
 use super::error::Position;
 use super::expression::{Comparison, Expression, ExpressionKind, Query, Value};
+use super::shares::ShareQuery;
 use crate::base::reports::{NEVER, Unit};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition, natural_order};
 use crate::sim::REGISTRY;
@@ -330,6 +331,12 @@ impl<'a> Evaluator<'a> {
             },
             Query::Revoked(group) => count(self.world.revoked(group)),
             Query::Skipped(group) => count(self.world.skipped(group)),
+            Query::Share(query, group, tp) => {
+                query.value(self.world, group, tp.as_ref()).unwrap_or_else(|missing| self.miss(at, missing))
+            }
+            Query::Lag(group, tp) if !self.world.share_progress(group).is_empty() => {
+                ShareQuery::Lag.value(self.world, group, tp.as_ref()).unwrap_or(Value::None)
+            }
             Query::Lag(group, tp) => self.group(group, at, |world, info| lag(world, info, tp.as_ref())),
             Query::Committed(group, tp) => {
                 self.group(group, at, |world, info| committed(world, info, tp).map_or(Value::None, Value::Number))
@@ -490,7 +497,7 @@ fn no_group(world: &World, name: &str) -> String {
 }
 
 /// Compares partitions without their cluster prefix, because the group already determines the cluster.
-fn is_same(world: &World, own: &TopicPartition, named: &TopicPartition) -> bool {
+pub(super) fn is_same(world: &World, own: &TopicPartition, named: &TopicPartition) -> bool {
     world.split_partition(own).1 == world.split_partition(named).1
 }
 

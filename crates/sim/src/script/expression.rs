@@ -198,6 +198,8 @@ pub enum Query {
     Rebalancing(String),
     /// `metric(name)`: one of the run's totals.
     Metric(Measure),
+    /// A query about a share group, or about one of its partitions.
+    Share(super::shares::ShareQuery, String, Option<TopicPartition>),
 }
 
 /// The value of an expression.

@@ -13,7 +13,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
 }
 
 /// Every function. `tp` is a partition such as `orders-0`.
-pub const FUNCTIONS: [Function; 66] = [
+pub const FUNCTIONS: [Function; 72] = [
     function("leader", "tp", "the broker ID of the partition's leader"),
     function("isr", "tp", "the brokers in the partition's in-sync replica set (ISR)"),
     function("elr", "tp", "the partition's eligible leader replicas, which can lead despite being outside the ISR"),
@@ -53,6 +53,12 @@ pub const FUNCTIONS: [Function; 66] = [
     function("revoked", "group", "the number of partitions revoked since the group's newest consumer started"),
     function("rebalancing", "group", "the number of the group's consumers that are still joining or rebalancing"),
     function("coordinator", "group", "the broker ID of the group's coordinator"),
+    function("start-offset", "group, tp", "the offset before which the share group is finished with every record"),
+    function("acquired", "group[, tp]", "the number of records that the share group's members have locked now"),
+    function("accepted", "group[, tp]", "the number of records the share group has accepted"),
+    function("archived", "group[, tp]", "the number of records the share group rejected or delivered too many times"),
+    function("redelivered", "group[, tp]", "the number of the share group's deliveries after each record's first"),
+    function("deliveries", "group, tp, offset", "the record's delivery count in the share group"),
     function("versions", "subject", "the number of versions of the subject in the schema registry"),
     function("mirror-lag", "topic", "the number of the topic's records that haven't been mirrored yet"),
     function("mirror-duplicates", "group", "the number of records the group processed in both clusters"),

@@ -35,6 +35,7 @@ mod jq;
 mod output;
 mod programs;
 mod runner;
+mod shares;
 mod shell;
 mod streams;
 mod tools;
@@ -64,6 +65,7 @@ pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn};
 pub type Chosen = NodeChoice;
 #[deprecated(note = "renamed to `ReadOffsets`")]
 pub type Seen = ReadOffsets;
+pub use shares::ShareQuery;
 pub use shell::Pipeline;
 pub use source::{Continuation, MAX_SCRIPT_BYTES, goes_on, quoted, text_of_file};
 pub use verbs::{VERBS, Verb};

@@ -190,11 +190,14 @@ pub const VERBS: &[Verb] = &[
         &[
             "consumer c1 --topic orders --group billing --work 20ms",
             "consumer c --count 6 --topic orders --group billing",
+            "consumer w1 --topic jobs --group workers --share",
         ],
         &[
             ("--topic", "the topics to subscribe to, separated by commas"),
             ("--group", "the consumer group to join"),
             ("--work", "the processing time per record, such as 20ms, or a range such as 5ms-50ms"),
+            ("--share", "joins a share group instead of a consumer group"),
+            ("--renew", "how often a share consumer renews its locks while it works, such as 10s"),
             ("--count", "starts this many consumers, from NAME-1 to NAME-N, and replaces {n} with each one's number"),
             ("--assign-cost", "how long the rebalance listener blocks for each assigned partition"),
             ("--revoke-cost", "how long the rebalance listener blocks for each revoked partition"),
@@ -204,7 +207,10 @@ pub const VERBS: &[Verb] = &[
             ("--hand-off", "queues records for a worker thread and keeps polling"),
             ("--fail-on", "the record value that makes processing fail"),
             ("--fail-times", "the number of attempts that fail (default: all)"),
-            ("--on-failure", "what to do after a failure: retry (default), skip, forward:TOPIC, or divert:TOPIC"),
+            (
+                "--on-failure",
+                "what to do after a failure: retry (default), skip, forward:TOPIC, or divert:TOPIC; with --share, also release (default) or reject",
+            ),
             ("--in", "where the consumer runs: docker or host"),
             ("--cluster", "the cluster to connect to, if there are two"),
             ("--command-property", "a consumer config, as name=value"),
@@ -214,6 +220,7 @@ pub const VERBS: &[Verb] = &[
             ("--poison", "the record value that crashes the consumer every time"),
             ("--dies", "crashes once, around the commit of the Nth record: before-commit:N or after-commit:N"),
             ("--no-hand-off", "undoes --hand-off in a restart"),
+            ("--no-share", "undoes --share in a restart"),
         ],
     ),
     verb(
@@ -323,7 +330,7 @@ pub const VERBS: &[Verb] = &[
     verb("poll", "makes a manual consumer poll once", &["poll c1", "poll c1 5s"], &[]),
     verb(
         "commit",
-        "commits a consumer's offsets or a producer's transaction",
+        "commits a consumer's offsets or acknowledgments, or a producer's transaction",
         &["commit c1", "commit c1 async", "commit p1"],
         &[],
     ),

@@ -34,7 +34,8 @@ pub struct GroupInfo {
     pub gathers: bool,
     /// Sorted by member ID.
     pub members: Vec<MemberInfo>,
-    /// Each partition's committed offset, counting only commits that are durable in the log.
+    /// Each partition's committed offset, counting only commits that are durable in the log. For a share group, each
+    /// partition's start offset.
     pub committed: Vec<(TopicPartition, i64)>,
 }
 
@@ -99,9 +100,10 @@ impl World {
             (TopicPartition::new(topic.as_str(), partition), offset)
         };
         let committed = shard.committed_offsets(&id).map(offset).collect();
-        let mut info = match shard.consumer_group(&id) {
-            Some(known) => self.consumer_group((cluster, shard), known, committed, lists_members),
-            None => classic_group(shard, shard.group(&id)?, committed, lists_members),
+        let mut info = match (shard.consumer_group(&id), shard.group(&id)) {
+            (Some(known), _) => self.consumer_group((cluster, shard), known, committed, lists_members),
+            (None, Some(known)) => classic_group(shard, known, committed, lists_members),
+            (None, None) => self.share_group(group)?,
         };
         if let prefix @ Some(_) = self.prefix(cluster) {
             let targets = |target: &mut (i32, Vec<TopicPartition>)| {
@@ -158,13 +160,17 @@ impl World {
 
     /// Returns every group that a running broker coordinates, sorted by ID.
     pub fn groups(&self) -> Vec<GroupInfo> {
-        let shards =
-            |cluster| self.servers_of(cluster).filter_map(|(_, server)| server.broker()).flat_map(Broker::group_shards);
+        let brokers = |cluster| self.servers_of(cluster).filter_map(|(_, server)| server.broker());
         let of = |shard: &GroupShard| {
             let classic = shard.groups().map(|group| group.group_id().to_string());
             classic.chain(shard.consumer_groups().map(|group| group.group_id().to_string())).collect::<Vec<_>>()
         };
-        let ids = |cluster| shards(cluster).flat_map(of).map(move |id| qualified(self.prefix(cluster), &id));
+        let all = |broker: &Broker| {
+            let mut ids: Vec<String> = broker.group_shards().flat_map(of).collect();
+            ids.extend(broker.share_groups().iter().map(|group| group.id.to_string()));
+            ids
+        };
+        let ids = |cluster| brokers(cluster).flat_map(all).map(move |id| qualified(self.prefix(cluster), &id));
         let ids: SortedSet<Arc<str>> = self.clusters().flat_map(ids).collect();
         ids.iter().filter_map(|id| self.group(id)).collect()
     }

@@ -441,13 +441,15 @@ impl World {
 
     /// Returns the number of records before a group's committed offsets that it never processed.
     pub fn unprocessed(&self, group: &str) -> u64 {
-        self.law_state().unprocessed(&self.trace_name(group))
+        let of_shares: u64 = self.share_progress(group).iter().map(|(_, it)| it.unprocessed()).sum();
+        self.law_state().unprocessed(&self.trace_name(group)) + of_shares
     }
 
     /// Returns how many of the unprocessed records were skipped because of `auto.offset.reset`, a seek, or a manually
     /// set offset.
     pub fn skipped(&self, group: &str) -> u64 {
-        self.law_state().skipped(&self.trace_name(group))
+        let of_shares: u64 = self.share_progress(group).iter().map(|(_, it)| it.skipped()).sum();
+        self.law_state().skipped(&self.trace_name(group)) + of_shares
     }
 
     /// Explains why a group reprocessed records or never processed them.

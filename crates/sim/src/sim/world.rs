@@ -10,6 +10,7 @@ use super::nodes::node_setups;
 use super::permission::Permission;
 use super::requests::Requests;
 use super::scheduler::Scheduler;
+use super::shares::Shares;
 use super::spec::{ClusterSpec, NetworkProfile};
 use super::told::ReportedMetadata;
 use super::trace::{Packet, TraceEvent, TraceKind};
@@ -78,6 +79,7 @@ pub struct World {
     effects: Vec<Effect>,
     measurements: Vec<Measurement>,
     pub(super) meter: Meter,
+    pub(super) shares: Shares,
 }
 
 /// An item in the scheduler.
@@ -125,6 +127,7 @@ impl World {
             effects: Vec::new(),
             measurements: Vec::new(),
             meter: Meter::default(),
+            shares: Shares::new(),
         };
         world.start_ensemble();
         let first_host = world.hosts.len() as u32;
@@ -411,6 +414,7 @@ impl World {
             fact.qualify(prefix);
         }
         self.meter_fact(host, &fact);
+        self.share_fact(&fact);
         let event = self.emit(Some(host), cause, TraceKind::Fact(fact));
         let mut laws = self.laws.take().expect(LAWS);
         if let Some(TraceEvent { kind: TraceKind::Fact(fact), .. }) = self.trace.last() {

@@ -4,11 +4,13 @@
 //! the order in which an application processes, commits, and crashes, so that order is configurable.
 
 use super::hand_off::WorkerThread;
+use super::share::Lock;
 use super::{Consumer, ConsumerConfig, OffsetReset, OnFailure};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::client::config::ConfigError;
 use crate::machine::{Ctx, Fact, Measurement};
 use crate::wire::records::Record;
+use crate::wire::share::AcknowledgeType;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -131,6 +133,8 @@ pub(super) struct PolledRecord {
     pub(super) timestamp_ms: i64,
     pub(super) poison: bool,
     pub(super) record: Option<Arc<Record>>,
+    /// `None` outside a share group.
+    pub(super) lock: Option<Lock>,
 }
 
 impl PolledRecord {
@@ -196,7 +200,7 @@ enum ApplicationActivity {
     Polling(Option<SimTime>),
     /// Processing the first record in hand if `on_record` is set, and otherwise busy with something else.
     Working { until: SimTime, on_record: bool },
-    /// In `commitSync`.
+    /// In `commitSync`, or waiting for a tool to acknowledge the records that it took.
     Committing,
     /// Waiting for the acknowledgment of the first record in hand, which it has forwarded.
     Forwarding,
@@ -262,6 +266,11 @@ impl Application {
         self.in_hand.len() + self.worker.queue.len()
     }
 
+    /// Returns those records, starting with the current one.
+    pub(super) fn unfinished(&self) -> impl Iterator<Item = &PolledRecord> {
+        self.worker.queue.iter().chain(&self.in_hand)
+    }
+
     /// Puts a record back and sleeps until the next attempt.
     pub(super) fn retry_at(&mut self, record: PolledRecord, until: SimTime) {
         self.in_hand.push_front(record);
@@ -314,6 +323,10 @@ impl Consumer {
             }
             Call::Commit { .. } if self.membership.is_none() => {
                 return Err(format!("cannot commit: consumer {} is not in a group", self.name));
+            }
+            Call::Seek(..) | Call::Pause(_) | Call::Resume(_) if self.is_share() => {
+                let name = &self.name;
+                return Err(format!("cannot seek or pause a partition of {name}: a share consumer has no position"));
             }
             Call::Seek(tp, _) | Call::Pause(tp) | Call::Resume(tp) if self.subscription.get(tp).is_none() => {
                 // `SubscriptionState.assignedState`
@@ -375,6 +388,20 @@ impl Consumer {
         self.taken.as_mut().map(|taken| std::mem::take(&mut taken.records)).unwrap_or_default()
     }
 
+    /// Acknowledges the records that a share consumer's [`Consumer::take_records`] returned, in order, and then polls
+    /// again or closes. Any records beyond `kinds` stay acquired until it closes.
+    pub fn acknowledge_taken(&mut self, kinds: &[AcknowledgeType], closes: bool, ctx: &mut Ctx<'_>) {
+        for (record, kind) in std::mem::take(&mut self.application.in_hand).iter().zip(kinds) {
+            self.report_processed(record, 1, ctx);
+            self.acknowledge(record, *kind);
+        }
+        self.go_on(ctx);
+        if closes {
+            self.begin_closing(ctx);
+        }
+        self.drive(ctx);
+    }
+
     /// Returns whether the application is waiting for a commit.
     pub fn commits(&self) -> bool {
         self.application.doing == ApplicationActivity::Committing
@@ -397,7 +424,7 @@ impl Consumer {
         };
         taken.records.extend(records.iter().filter_map(read));
         self.delivered -= rest.len() as u64;
-        for unread in rest.iter().rev() {
+        for unread in rest.iter().rev().filter(|it| it.lock.is_none()) {
             let position =
                 self.subscription.get_mut(&unread.partition).expect("a polled record's partition is assigned");
             (position.offset, position.offset_epoch) = (Some(unread.offset), None);
@@ -468,6 +495,9 @@ impl Consumer {
                 ApplicationActivity::Working { until, on_record } => {
                     if until > ctx.now() {
                         self.wake(until);
+                        if on_record {
+                            self.renew_locks(ctx);
+                        }
                         return false;
                     }
                     if on_record {
@@ -483,6 +513,7 @@ impl Consumer {
                         return false;
                     }
                     let record = self.application.in_hand.pop_front().expect("the forwarded record is in hand");
+                    self.acknowledge(&record, AcknowledgeType::Accept);
                     self.move_past(record, ctx);
                 }
                 ApplicationActivity::Idle => match self.application.calls.pop_front() {
@@ -564,6 +595,7 @@ impl Consumer {
         }
         self.application.owes_commit = true;
         match self.config.application.commits {
+            _ if self.is_share() && self.taken.is_some() => self.application.doing = ApplicationActivity::Committing,
             Commits::First => self.commit_and_wait(self.positions_to_commit(), ctx),
             _ => self.go_on(ctx),
         }
@@ -579,6 +611,7 @@ impl Consumer {
         if self.fails_on(&record) {
             return self.catch(record, ctx);
         }
+        self.acknowledge(&record, AcknowledgeType::Accept);
         let (mut records, mut last_offset) = (1, record.offset);
         let config = &self.config.application;
         if config.work + config.work_spread == SimDuration::ZERO
@@ -591,6 +624,7 @@ impl Consumer {
             };
             while let Some(next) = self.application.in_hand.pop_front_if(|next| is_next(next, last_offset)) {
                 next.measure(ctx);
+                self.acknowledge(&next, AcknowledgeType::Accept);
                 (records, last_offset) = (records + 1, last_offset + 1);
             }
         }
@@ -625,7 +659,10 @@ impl Consumer {
             return self.die("the process dies before it commits".into(), ctx);
         }
         self.application.doing = ApplicationActivity::Committing;
-        self.commit_sync(offsets, ctx);
+        match self.is_share() {
+            true => self.commit_acknowledgments(ctx),
+            false => self.commit_sync(offsets, ctx),
+        }
     }
 
     /// Resumes the application after `commitSync` returns.

@@ -1,6 +1,6 @@
 //! The settings for starting a consumer, or the changes to apply when restarting it.
 
-use super::{Commits, Consumer, ConsumerConfig, GroupProtocol, OnClose, OnFailure, PlannedCrash, Reads};
+use super::{Commits, Consumer, ConsumerConfig, GroupProtocol, OnClose, OnFailure, PlannedCrash, Reads, ShareConfig};
 use crate::base::{Endpoint, SimDuration};
 use crate::client::ConfigError;
 use serde::{Deserialize, Serialize};
@@ -43,6 +43,10 @@ pub struct ConsumerChanges {
     pub assign_cost: Option<SimDuration>,
     /// The rebalance listener's time for each revoked partition.
     pub revoke_cost: Option<SimDuration>,
+    /// Whether its group is a share group.
+    pub share: Option<bool>,
+    /// How often a share consumer renews its locks while it's working.
+    pub renew: Option<SimDuration>,
 }
 
 impl ConsumerChanges {
@@ -52,6 +56,13 @@ impl ConsumerChanges {
     /// Fails if the result is invalid, with Kafka's message where Kafka has one.
     pub fn config(&self, before: &ConsumerConfig) -> Result<ConsumerConfig, ConfigError> {
         let mut config = before.clone();
+        if let Some(enabled) = self.share.filter(|enabled| *enabled != before.share.enabled) {
+            config.switch_share(enabled);
+        }
+        if config.share.enabled {
+            ShareConfig::check_properties(&self.properties)?;
+        }
+        config.share.renew = self.renew.or(config.share.renew);
         if let Some((name, value)) = self.properties.iter().find(|(name, _)| name == "group.protocol") {
             config.set(name, value)?;
             if config.group_protocol != before.group_protocol {
@@ -79,6 +90,14 @@ impl ConsumerChanges {
         application.hands_off = self.hands_off.unwrap_or(application.hands_off);
         application.fail_on = self.fail_on.clone().or(application.fail_on.take());
         application.fail_times = self.fail_times.or(application.fail_times);
+        let had_choice = before.share.enabled && before.application.fail_on.is_some();
+        if config.share.enabled
+            && !had_choice
+            && application.fail_on.is_some()
+            && application.on_failure == OnFailure::Retry
+        {
+            application.on_failure = OnFailure::Release;
+        }
         application.on_failure = self.on_failure.as_ref().unwrap_or(&application.on_failure).clone();
         config.common.is_in_docker = self.is_in_docker.or(config.common.is_in_docker);
         config.common.cluster = self.cluster.clone().or(config.common.cluster);
@@ -89,11 +108,15 @@ impl ConsumerChanges {
     /// Returns what the consumer will read after these changes, or `None` if that was never specified.
     ///
     /// # Errors
-    /// Fails if it subscribes to a pattern without a group.
+    /// Fails if it subscribes to a pattern without a group, or if a share consumer doesn't name its topics.
     pub fn reads(&self, before: Option<&Reads>, config: &ConsumerConfig) -> Result<Option<Reads>, ConfigError> {
         let in_group = config.group_id.is_some();
         match self.reads.as_ref().or(before).cloned() {
             Some(Reads::All(topics)) if in_group => Ok(Some(Reads::Topics(topics))),
+            Some(Reads::Pattern(_) | Reads::BrokerPattern(_) | Reads::Partitions(_)) if config.share.enabled => {
+                let text = "cannot use `--include` or `--assign` with `--share`: a share consumer needs `--topic`";
+                Err(ConfigError(text.into()))
+            }
             Some(Reads::Pattern(_)) if !in_group => {
                 Err(ConfigError("missing `--group`: `--include` subscribes to a pattern, which needs a group".into()))
             }

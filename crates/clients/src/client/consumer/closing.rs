@@ -1,7 +1,8 @@
 //! Closes the consumer (`close()`).
 //!
 //! The steps run in this order: commit the positions if auto-commit is enabled, revoke the partitions, leave the
-//! group, close the fetch sessions, and close the connections.
+//! group, close the fetch sessions, and close the connections. Instead of the commit, a share consumer closes its share
+//! sessions, with its last acknowledgments.
 
 use super::{Consumer, ConsumerRequestContext};
 use crate::base::{SimDuration, SimTime};
@@ -45,6 +46,7 @@ impl Consumer {
     pub(super) fn begin_closing(&mut self, ctx: &mut Ctx<'_>) {
         let until = ctx.now() + CLOSE_TIMEOUT;
         self.closing = Some(Closing { stage: Stage::Committing, until, sessions: 0 });
+        self.close_share();
         let offsets = self.positions_to_commit();
         if self.config.commits_by_itself() && !offsets.is_empty() {
             self.commit_sync(offsets, ctx);
@@ -59,7 +61,12 @@ impl Consumer {
         }
         match stage {
             Stage::Committing => {
-                if self.membership.is_some() && !late {
+                if self.is_share() && !late {
+                    self.drive_share_sessions(ctx);
+                    if self.has_share_sessions() {
+                        return;
+                    }
+                } else if self.membership.is_some() && !late {
                     self.drive_commits(ctx);
                     if self.commits.is_waited_for() || self.commits.is_any_pending() {
                         return;

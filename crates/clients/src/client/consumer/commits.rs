@@ -114,7 +114,10 @@ impl Consumer {
     }
 
     pub(super) fn commit_async(&mut self, offsets: Offsets, ctx: &mut Ctx<'_>) {
-        self.commit(Commit::Async, offsets, ctx);
+        match self.is_share() {
+            true => self.commit_acknowledgments(ctx),
+            false => self.commit(Commit::Async, offsets, ctx),
+        }
     }
 
     /// Commits before partitions are revoked, retrying after retriable errors. Returns `true` when it's finished.

@@ -1,5 +1,6 @@
 //! Consumer configs, with Kafka's names, defaults, limits, and error messages (`ConsumerConfig`).
 
+use super::ShareConfig;
 use super::application::{ApplicationConfig, Commits};
 use crate::base::SimDuration;
 use crate::client::assignor::{Assignor, RebalanceProtocol};
@@ -60,6 +61,7 @@ pub struct ConsumerConfig {
     pub client_rack: String,
     /// The simulated application's settings. These aren't Kafka configs.
     pub application: ApplicationConfig,
+    pub share: ShareConfig,
 }
 
 /// The values of `group.protocol`.
@@ -131,6 +133,7 @@ impl Default for ConsumerConfig {
             default_api_timeout: SimDuration::from_secs(60),
             client_rack: String::new(),
             application: ApplicationConfig::default(),
+            share: ShareConfig::default(),
         }
     }
 }
@@ -156,6 +159,7 @@ impl ConsumerConfig {
             "check.crcs" => self.check_crcs = boolean(name, value)?,
             "exclude.internal.topics" => self.exclude_internal_topics = boolean(name, value)?,
             "allow.auto.create.topics" => self.allow_auto_create_topics = boolean(name, value)?,
+            "share.acknowledgement.mode" | "share.acquire.mode" => self.share.set(name, value)?,
             "client.rack" => self.client_rack = value.into(),
             _ => return self.set_of_group(name, value),
         }
@@ -203,7 +207,7 @@ impl ConsumerConfig {
     /// Returns whether auto-commit is enabled. In a group, it's enabled by default unless the application commits.
     pub fn commits_by_itself(&self) -> bool {
         let unless_set = self.application.commits == Commits::Never;
-        self.group_id.is_some() && self.enable_auto_commit.unwrap_or(unless_set)
+        self.group_id.is_some() && !self.share.enabled && self.enable_auto_commit.unwrap_or(unless_set)
     }
 
     /// Returns the assignors in order of preference.
@@ -234,6 +238,7 @@ impl ConsumerConfig {
             }
             _ => {}
         }
+        self.validate_share()?;
         self.validate_protocol()?;
         let is_classic = self.group_protocol == GroupProtocol::Classic;
         if self.group_id.is_some() && is_classic && self.heartbeat_interval >= self.session_timeout {
@@ -309,13 +314,10 @@ const OWN: OwnConfigs = OwnConfigs {
         "receive.buffer.bytes",
         "session.timeout.ms",
         "share.acknowledgement.mode",
+        "share.acquire.mode",
         "value.deserializer",
     ],
-    defaults: &[
-        ("receive.buffer.bytes", "65536"),
-        ("share.acknowledgement.mode", "implicit"),
-        ("internal.leave.group.on.close", "true"),
-    ],
+    defaults: &[("receive.buffer.bytes", "65536"), ("internal.leave.group.on.close", "true")],
     codec: "Deserializer",
 };
 

@@ -169,7 +169,7 @@ impl Consumer {
     pub(super) fn enter_epoch(&mut self, epoch: i32, ctx: &mut Ctx<'_>) {
         let member = self.consumer_member();
         let joins = member.state == MemberState::Joining;
-        if std::mem::replace(&mut member.epoch, epoch) == epoch {
+        if std::mem::replace(&mut member.epoch, epoch) == epoch || self.is_share() {
             return;
         }
         let owned = self.subscription.assigned().into_iter().collect();
@@ -263,7 +263,7 @@ impl Consumer {
         };
         let owned = self.subscription.assigned();
         let revoked: Vec<TopicPartition> = owned.difference(&partitions).cloned().collect();
-        if !revoked.is_empty() {
+        if !revoked.is_empty() && !self.is_share() {
             self.tell_revoked(revoked, ctx);
         }
         let added = partitions.difference(&owned).cloned().collect();

@@ -7,6 +7,7 @@ use super::{Consumer, ConsumerConfig};
 use crate::base::{Endpoint, SimDuration};
 use crate::client::{AvroConfig, CommonClientConfigs, Producer, ProducerConfig, ProducerRecord};
 use crate::machine::{Ctx, Fact};
+use crate::wire::share::AcknowledgeType;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +26,10 @@ pub enum OnFailure {
     Forward(String),
     /// Like `Forward`, but also sends every later record with the same key there, until the process exits.
     Divert(String),
+    /// In a share group, gives the record back for another delivery, and continues with the next one.
+    Release,
+    /// In a share group, tells the broker not to deliver the record again, and continues with the next one.
+    Reject,
 }
 
 /// What an application remembers about its failures.
@@ -40,7 +45,7 @@ pub(super) struct Failures {
 impl Failures {
     pub(super) fn new(name: &str, config: &ConsumerConfig, bootstrap: &[Endpoint]) -> Self {
         let producer = match &config.application.on_failure {
-            OnFailure::Retry | OnFailure::Skip => None,
+            OnFailure::Retry | OnFailure::Skip | OnFailure::Release | OnFailure::Reject => None,
             OnFailure::Forward(topic) | OnFailure::Divert(topic) => {
                 let common = CommonClientConfigs { avro: AvroConfig::default(), ..config.common.clone() };
                 let config = ProducerConfig { common, ..ProducerConfig::default() };
@@ -72,13 +77,21 @@ impl Consumer {
         ctx.fact(Fact::ClientError { message: record.failure() });
         match self.config.application.on_failure {
             OnFailure::Retry => self.application.retry_at(record, ctx.now() + BACKOFF),
-            OnFailure::Skip => self.move_past(record, ctx),
+            OnFailure::Skip => self.give_up_on(record, AcknowledgeType::Accept, ctx),
+            OnFailure::Release => self.give_up_on(record, AcknowledgeType::Release, ctx),
+            OnFailure::Reject => self.give_up_on(record, AcknowledgeType::Reject, ctx),
             OnFailure::Forward(_) => self.forward(record, ctx),
             OnFailure::Divert(_) => {
                 self.failures.diverted_keys.extend(record.record.as_ref().and_then(|it| it.key.clone()));
                 self.forward(record, ctx);
             }
         }
+    }
+
+    /// Continues with the next record. A share consumer acknowledges this one first.
+    fn give_up_on(&mut self, record: PolledRecord, kind: AcknowledgeType, ctx: &mut Ctx<'_>) {
+        self.acknowledge(&record, kind);
+        self.move_past(record, ctx);
     }
 
     /// Sends a record's key, value, and headers to the other topic, and starts waiting for the acknowledgment.

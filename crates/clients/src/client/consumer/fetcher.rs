@@ -27,7 +27,7 @@ const LAST_WITH_TOPIC_NAME: i16 = 12;
 
 /// The minimum time for one iteration of the application's loop. A fetch that immediately comes back empty is repeated
 /// with no backoff, but simulated time still has to advance.
-const ROUND: SimDuration = SimDuration::from_millis(1);
+pub(super) const ROUND: SimDuration = SimDuration::from_millis(1);
 
 /// The state of fetching from one broker.
 #[derive(Clone, Copy, Debug)]
@@ -74,11 +74,7 @@ impl Consumer {
                 topic_id: position.topic_id,
             });
             let topic_id = position.topic_id;
-            let in_hand = |Buffered { offset, epoch, timestamp_ms, poison, record }: Buffered| {
-                let partition = tp.clone();
-                PolledRecord { partition, topic_id, offset, epoch, timestamp_ms, poison, record }
-            };
-            records.extend(taken.into_iter().map(in_hand));
+            records.extend(taken.into_iter().map(|record| record.polled(tp.clone(), topic_id)));
         }
         // Return the records before the bad one first. The next poll will hit it again.
         if let Some((message, fact)) = thrown.filter(|_| records.is_empty()) {
@@ -479,7 +475,7 @@ fn fetch_position(offset: i64, position: &Position, metadata: &Metadata) -> Stri
 }
 
 /// Decodes a batch's records, including their contents, starting at offset `from`.
-fn read(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, from: i64) -> Option<Vec<Buffered>> {
+pub(super) fn read(header: &BatchHeader, bytes: &Bytes, poison: Option<&str>, from: i64) -> Option<Vec<Buffered>> {
     let wanted = records::decode(bytes).ok()?.into_iter().filter(|(offset, _)| *offset >= from);
     let buffered = |(offset, record): (i64, Record)| {
         let poison = poison.is_some_and(|poison| record.value.as_deref() == Some(poison.as_bytes()));

@@ -1,4 +1,4 @@
-//! Sends heartbeats for the consumer group protocol (`ConsumerHeartbeatRequestManager`).
+//! Sends heartbeats for the consumer and share group protocols (`AbstractHeartbeatRequestManager`).
 //!
 //! A member uses heartbeats to join, stay in, and leave the group, and to receive its assignment. A heartbeat only
 //! includes the fields that have changed since the last successful one.
@@ -11,6 +11,7 @@ use crate::machine::reasons::POLL_TIMEOUT;
 use crate::machine::{Ctx, Fact};
 use crate::wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use crate::wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
+use crate::wire::share::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 use crate::wire::{ApiKey, ErrorCode, RequestKind, StrBytes, TopicName};
 use std::sync::Arc;
 
@@ -24,6 +25,9 @@ const LEAVE_FOR_A_WHILE: i32 = -2;
 
 const NOT_SUPPORTED: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on \
                              the consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";
+
+const NO_SHARE_GROUPS: &str = "The cluster does not support the share group protocol. To use share groups, the cluster \
+                               must have the share group protocol enabled.";
 
 /// The fields that the member has already sent to the coordinator.
 #[derive(Clone, Debug, Default)]
@@ -96,10 +100,32 @@ impl Consumer {
         member.heartbeat.in_flight = true;
         member.heartbeat.due = now + member.heartbeat.interval;
         member.acknowledged();
-        self.net.send(node, ApiKey::ConsumerGroupHeartbeat, Some(ConsumerRequestContext::GroupHeartbeat), ctx, |_| {
-            RequestKind::ConsumerGroupHeartbeat(request)
-        });
+        self.send_either_heartbeat(node, request, ConsumerRequestContext::GroupHeartbeat, ctx);
         self.again = true;
+    }
+
+    /// Sends a heartbeat. A share group's heartbeat has some of the same fields.
+    fn send_either_heartbeat(
+        &mut self,
+        node: i32,
+        request: ConsumerGroupHeartbeatRequest,
+        tied: ConsumerRequestContext,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let request = match self.is_share() {
+            true => RequestKind::ShareGroupHeartbeat(ShareGroupHeartbeatRequest {
+                group_id: request.group_id.0,
+                member_id: request.member_id,
+                member_epoch: request.member_epoch,
+                rack_id: request.rack_id,
+                subscribed_topic_names: request
+                    .subscribed_topic_names
+                    .map(|all| all.into_iter().map(|it| it.0).collect()),
+            }),
+            false => RequestKind::ConsumerGroupHeartbeat(request),
+        };
+        let api = if self.is_share() { ApiKey::ShareGroupHeartbeat } else { ApiKey::ConsumerGroupHeartbeat };
+        self.net.send(node, api, Some(tied), ctx, |_| request);
     }
 
     /// Returns the subscription: topic names, or a regular expression for the coordinator to resolve.
@@ -152,10 +178,24 @@ impl Consumer {
         request
     }
 
+    pub(super) fn share_heartbeat_answered(&mut self, answer: &ShareGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
+        use crate::wire::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
+        let mut same = ConsumerGroupHeartbeatResponse::default();
+        (same.error_code, same.error_message) = (answer.error_code, answer.error_message.clone());
+        (same.member_epoch, same.heartbeat_interval_ms) = (answer.member_epoch, answer.heartbeat_interval_ms);
+        same.assignment = answer.assignment.as_ref().map(|assignment| {
+            let topics = assignment.topic_partitions.iter();
+            let topics = topics
+                .map(|it| TopicPartitions::default().with_topic_id(it.topic_id).with_partitions(it.partitions.clone()));
+            Assignment::default().with_topic_partitions(topics.collect())
+        });
+        self.group_heartbeat_answered(&same, ctx);
+    }
+
     pub(super) fn group_heartbeat_answered(&mut self, answer: &ConsumerGroupHeartbeatResponse, ctx: &mut Ctx<'_>) {
         let error = ErrorCode(answer.error_code);
         if !error.is_ok() {
-            return self.group_heartbeat_refused(error, answer, ctx);
+            return self.group_heartbeat_refused(error, answer.error_message.as_deref(), ctx);
         }
         let interval = SimDuration::from_millis(answer.heartbeat_interval_ms.max(0) as u64);
         let now = ctx.now();
@@ -181,15 +221,10 @@ impl Consumer {
     }
 
     /// Handles an error response (`onErrorResponse`).
-    fn group_heartbeat_refused(
-        &mut self,
-        error: ErrorCode,
-        answer: &ConsumerGroupHeartbeatResponse,
-        ctx: &mut Ctx<'_>,
-    ) {
+    pub(super) fn group_heartbeat_refused(&mut self, error: ErrorCode, message: Option<&str>, ctx: &mut Ctx<'_>) {
         self.heartbeat_has_failed(ctx);
         self.again = true;
-        let said = answer.error_message.as_ref().map_or(error.message(), |message| &**message);
+        let said = message.unwrap_or(error.message());
         match error {
             ErrorCode::NOT_COORDINATOR | ErrorCode::COORDINATOR_NOT_AVAILABLE => {
                 self.mark_coordinator_unknown(ctx);
@@ -203,6 +238,7 @@ impl Consumer {
             error => {
                 let message = match error {
                     ErrorCode::GROUP_AUTHORIZATION_FAILED => self.fatal_message(error, ""),
+                    ErrorCode::UNSUPPORTED_VERSION if self.is_share() => NO_SHARE_GROUPS.into(),
                     ErrorCode::UNSUPPORTED_VERSION => NOT_SUPPORTED.into(),
                     ErrorCode::INVALID_REGULAR_EXPRESSION => {
                         format!("Invalid RE2J SubscriptionPattern provided in the call to subscribe. {said}")
@@ -269,9 +305,7 @@ impl Consumer {
         let is_static = self.member().instance.is_some();
         let request = self.say(false, topics, regex);
         let request = request.with_member_epoch(if is_static { LEAVE_FOR_A_WHILE } else { LEAVE });
-        self.net.send(node, ApiKey::ConsumerGroupHeartbeat, Some(ConsumerRequestContext::Leave), ctx, |_| {
-            RequestKind::ConsumerGroupHeartbeat(request)
-        });
+        self.send_either_heartbeat(node, request, ConsumerRequestContext::Leave, ctx);
         self.leaving += 1;
         if !is_static {
             let (group, member) = (self.member().group.clone(), self.member().owner());

@@ -6,11 +6,14 @@
 //! | Rebalance | all members rejoin | each heartbeat advances one member |
 //! | Version | the group's generation | the member's own epoch |
 //!
+//! A share group's member is a KIP-848 member with its own heartbeat API. It doesn't own its partitions, so it has
+//! nothing to revoke.
+//!
 //! Other modules should call the methods here, and match on [`Protocol`] only for features that exist in just one
 //! protocol.
 
 use super::classic_member::{ClassicMember, Generation};
-use super::consumer_member::ConsumerMember;
+use super::consumer_member::{ConsumerMember, MemberState};
 use super::coordinator::Coordinator;
 use super::{Consumer, ConsumerConfig, RebalanceStep};
 use crate::base::{SimTime, SortedSet, TopicPartition};
@@ -46,8 +49,10 @@ impl Membership {
             coordinator: Coordinator::default(),
             polled_at: SimTime::ZERO,
             protocol: match config.group_protocol {
-                GroupProtocol::Classic => Protocol::Classic(Box::new(ClassicMember::new(config))),
-                GroupProtocol::Consumer => Protocol::Consumer(Box::default()),
+                GroupProtocol::Classic if !config.share.enabled => {
+                    Protocol::Classic(Box::new(ClassicMember::new(config)))
+                }
+                _ => Protocol::Consumer(Box::default()),
             },
         })
     }
@@ -158,7 +163,13 @@ impl Consumer {
     pub(super) fn stay_in_group(&mut self, ctx: &mut Ctx<'_>) {
         match self.membership.as_ref().map(|member| &member.protocol) {
             Some(Protocol::Classic(_)) => self.heartbeat(ctx),
-            Some(Protocol::Consumer(_)) => self.group_heartbeat(ctx),
+            Some(Protocol::Consumer(member)) => {
+                // A share consumer has no rebalance listener to wait for.
+                if self.is_share() && matches!(member.state, MemberState::Reconciling | MemberState::Fenced) {
+                    self.reconcile(ctx);
+                }
+                self.group_heartbeat(ctx);
+            }
             None => {}
         }
     }
@@ -209,6 +220,9 @@ impl Consumer {
     pub(super) fn tell_assigned(&mut self, added: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
         self.call_listener(self.config.application.assign_cost * added.len() as u64, ctx);
         let owned = self.subscription.assigned().into_iter().collect();
+        if self.is_share() {
+            return self.tell_share_assignment(owned, ctx);
+        }
         let member = self.member();
         let (group, generation) = (member.group.clone(), member.generation().id);
         ctx.fact(Fact::PartitionsAssigned { group, member: member.owner(), generation, added, owned });
@@ -221,6 +235,9 @@ impl Consumer {
     }
 
     pub(super) fn tell_lost(&mut self, partitions: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
+        if self.is_share() {
+            return self.tell_share_assignment(Vec::new(), ctx);
+        }
         self.call_listener(self.config.application.revoke_cost * partitions.len() as u64, ctx);
         let member = self.member();
         ctx.fact(Fact::PartitionsLost { group: member.group.clone(), member: member.owner(), partitions });
@@ -237,7 +254,7 @@ impl Consumer {
             Protocol::Classic(member) => member.generation.is_none() || member.is_rebalancing(),
             Protocol::Consumer(member) => member.generation().is_none(),
         };
-        match is_lost {
+        match is_lost || self.is_share() {
             true => self.tell_lost(dropped, ctx),
             false => self.tell_revoked(dropped, ctx),
         }

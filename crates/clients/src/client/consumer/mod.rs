@@ -5,6 +5,8 @@
 //! from the leaders or the nearest replicas (`fetcher`). After a leader change, it validates its position before
 //! fetching (`validation`, KIP-320).
 //!
+//! A member of a share group acquires and acknowledges records instead (`share`).
+//!
 //! Everything except heartbeats happens inside `poll`, which the application (`application`) calls once it has
 //! processed its records. A simulated application polls in an endless loop, so `poll` is modeled as a state rather than
 //! a duration: anything that arrives while the application is in that state is handled immediately.
@@ -30,6 +32,7 @@ mod membership;
 mod refused_commits;
 mod resets;
 mod sequence;
+mod share;
 mod subscription;
 mod unsent;
 mod validation;
@@ -39,6 +42,7 @@ pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
 pub use driven::RebalanceStep;
 pub use failures::OnFailure;
+pub use share::ShareConfig;
 pub use subscription::{Reads, compile_pattern};
 
 use super::avro::Codec;
@@ -86,6 +90,7 @@ pub struct Consumer {
     sessions: SortedMap<i32, FetchSession<TopicPartition, FetchFrom>>,
     membership: Option<Membership>,
     commits: commits::Commits,
+    share: share::Share,
     application: Application,
     failures: failures::Failures,
     /// `None` unless it reads Avro.
@@ -139,8 +144,12 @@ enum ConsumerRequestContext {
     Heartbeat {
         generation: Generation,
     },
-    /// ConsumerGroupHeartbeat.
+    /// ConsumerGroupHeartbeat or ShareGroupHeartbeat.
     GroupHeartbeat,
+    /// ShareFetch or ShareAcknowledge, in the share session with this index.
+    Share {
+        session: usize,
+    },
     Leave,
     Commit {
         why: Commit,
@@ -176,6 +185,7 @@ impl Consumer {
             sessions: SortedMap::new(),
             membership: Membership::new(&config),
             commits: commits::Commits::default(),
+            share: share::Share::default(),
             application: Application::new(&config.application),
             failures,
             own_assignor: None,
@@ -242,7 +252,7 @@ impl Consumer {
         let since = self.watchful_member()?.polled_at;
         let until = since + self.config.max_poll_interval;
         let done = self.application.done_at(self.config.application.work)?;
-        (done > until).then_some(Countdown { since, until })
+        (done > until && self.config.share.renew.is_none()).then_some(Countdown { since, until })
     }
 
     /// Returns whether its group is rebalancing, as far as it knows.
@@ -253,7 +263,9 @@ impl Consumer {
     /// Returns whether it has joined its group, finished rebalancing, and found its position in every partition.
     pub fn is_settled(&self, now: SimTime) -> bool {
         let is_member = self.membership().is_some() && !self.is_rebalancing();
-        is_member && self.application.listener_until <= now && self.subscription.has_all_positions()
+        is_member
+            && self.application.listener_until <= now
+            && (self.is_share() || self.subscription.has_all_positions())
     }
 
     /// Returns the number of records that its polls have returned.
@@ -412,6 +424,13 @@ impl Consumer {
             (ConsumerRequestContext::GroupHeartbeat, ResponseKind::ConsumerGroupHeartbeat(body)) => {
                 self.group_heartbeat_answered(body, ctx);
             }
+            (ConsumerRequestContext::GroupHeartbeat, ResponseKind::ShareGroupHeartbeat(body)) => {
+                self.share_heartbeat_answered(body, ctx);
+            }
+            (
+                ConsumerRequestContext::Share { session },
+                ResponseKind::ShareFetch(body) | ResponseKind::ShareAcknowledge(body),
+            ) => self.share_answered(session, body, ctx),
             (ConsumerRequestContext::Leave, _) => self.leaving = self.leaving.saturating_sub(1),
             (ConsumerRequestContext::Commit { why, generation, offsets }, ResponseKind::OffsetCommit(body)) => {
                 self.commit_answered((why, &generation, &offsets), body, ctx);
@@ -437,7 +456,11 @@ impl Consumer {
             // There's no need to mark the coordinator unknown here, because the failed connection already reveals that.
             ConsumerRequestContext::Join { .. } | ConsumerRequestContext::Sync { .. } => self.join_unanswered(error),
             ConsumerRequestContext::Heartbeat { .. } => self.heartbeat_failed(ctx),
+            ConsumerRequestContext::GroupHeartbeat if self.is_share() && error == ErrorCode::UNSUPPORTED_VERSION => {
+                self.group_heartbeat_refused(error, None, ctx);
+            }
             ConsumerRequestContext::GroupHeartbeat => self.group_heartbeat_unanswered(ctx),
+            ConsumerRequestContext::Share { session } => self.share_request_failed(session, error, ctx),
             ConsumerRequestContext::Leave => self.leaving = self.leaving.saturating_sub(1),
             ConsumerRequestContext::Commit { why, offsets, .. } => self.commit_unanswered(why, &offsets, error, ctx),
             ConsumerRequestContext::Committed { .. } => self.committed_unanswered(ctx),
@@ -527,7 +550,9 @@ impl Consumer {
         if self.application.is_polling() || self.reads_beside_its_application() {
             self.send_unsent(ctx);
         }
-        if self.membership.is_some() {
+        if self.is_share() {
+            self.drive_share_commit(ctx);
+        } else if self.membership.is_some() {
             self.drive_commits(ctx);
         }
         if self.work(ctx) {
@@ -548,6 +573,9 @@ impl Consumer {
         if self.is_closing() {
             self.again = true;
             return;
+        }
+        if self.is_share() {
+            return self.poll_share(ctx);
         }
         if self.is_in_listener(ctx) {
             return;

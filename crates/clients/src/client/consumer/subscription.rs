@@ -1,5 +1,6 @@
 //! A consumer's subscription, and its position in each partition (`SubscriptionState`).
 
+use super::application::PolledRecord;
 use super::{ConsumerConfig, OffsetReset};
 use crate::base::{SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::client::metadata::Metadata;
@@ -47,6 +48,13 @@ pub(super) struct Buffered {
     pub(super) poison: bool,
     /// The contents, if the application reads them.
     pub(super) record: Option<Arc<Record>>,
+}
+
+impl Buffered {
+    pub(super) fn polled(self, partition: TopicPartition, topic_id: Uuid) -> PolledRecord {
+        let Self { offset, epoch, timestamp_ms, poison, record } = self;
+        PolledRecord { partition, topic_id, offset, epoch, timestamp_ms, poison, record, lock: None }
+    }
 }
 
 /// A consumer's state for one partition.

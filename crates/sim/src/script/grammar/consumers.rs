@@ -13,7 +13,7 @@ use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
 use crate::sim::Command;
 
-const FLAGS: [&str; 21] = [
+const FLAGS: [&str; 24] = [
     "--topic",
     "--include",
     "--assign",
@@ -35,6 +35,9 @@ const FLAGS: [&str; 21] = [
     "--cluster",
     "--assign-cost",
     "--revoke-cost",
+    "--share",
+    "--no-share",
+    "--renew",
 ];
 
 /// The default timeout for `poll`.
@@ -123,6 +126,10 @@ impl ConsumerFlags {
             "--hand-off" | "--no-hand-off" => {
                 flag.no_value().and_then(|()| flags::once(&mut changes.hands_off, name.text == "--hand-off", &name))
             }
+            "--share" | "--no-share" => {
+                flag.no_value().and_then(|()| flags::once(&mut changes.share, name.text == "--share", &name))
+            }
+            "--renew" => flags::once(&mut changes.renew, parse_duration(&flag.value(cursor, "a duration")?)?, &name),
             "--fail-on" => flags::once(&mut changes.fail_on, flag.value(cursor, "a record value")?.text, &name),
             "--fail-times" => {
                 let times = flags::number(&flag.value(cursor, "a number of attempts")?, 0, i64::MAX)?;
@@ -144,7 +151,7 @@ impl ConsumerFlags {
 const COMMITS: &str = "`sync`, `async`, `each`, `first`, or `never`";
 const DEATH: &str = "`before-commit:N` or `after-commit:N`";
 const ON_CLOSE: &str = "`finish` or `drop`";
-const ON_FAILURE: &str = "`retry`, `skip`, `forward:TOPIC`, or `divert:TOPIC`";
+const ON_FAILURE: &str = "`retry`, `skip`, `forward:TOPIC`, `divert:TOPIC`, `release`, or `reject`";
 
 /// Parses a duration such as `20ms`, or a range such as `5ms-50ms`.
 fn duration_range(word: &Word) -> Result<(SimDuration, SimDuration), Error> {
@@ -160,6 +167,8 @@ fn on_failure(word: &Word) -> Result<OnFailure, Error> {
     match (word.text.as_str(), word.text.split_once(':').filter(|(_, topic)| !topic.is_empty())) {
         ("retry", _) => Ok(OnFailure::Retry),
         ("skip", _) => Ok(OnFailure::Skip),
+        ("release", _) => Ok(OnFailure::Release),
+        ("reject", _) => Ok(OnFailure::Reject),
         (_, Some(("forward", topic))) => Ok(OnFailure::Forward(topic.into())),
         (_, Some(("divert", topic))) => Ok(OnFailure::Divert(topic.into())),
         (other, _) => Err(word.error(format!("unknown `--on-failure` mode `{other}`: expected {ON_FAILURE}"))),

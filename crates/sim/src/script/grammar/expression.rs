@@ -12,6 +12,7 @@ use crate::script::cursor::{Cursor, Token};
 use crate::script::error::{Error, Position, nearest};
 use crate::script::expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 use crate::script::functions;
+use crate::script::shares::ShareQuery;
 use crate::script::streams::StreamsQuery;
 use crate::sim::REGISTRY;
 use crate::wire::{ApiKey, all_apis, api_name};
@@ -308,12 +309,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "rows" => Query::Rows(argument(cursor, "a table name")?.0),
         "lines" => Query::Lines(argument(cursor, "a file name")?.0),
         "record" => {
-            let tp = partition(cursor)?;
-            cursor.expect_sign(",", "and an offset after the partition")?;
-            let (offset, at) = argument(cursor, "an offset")?;
-            let offset = offset
-                .parse()
-                .map_err(|_| Error::new(at, format!("invalid offset `{offset}`: expected a whole number")))?;
+            let (tp, offset) = (partition(cursor)?, offset(cursor)?);
             Query::Record(tp, offset)
         }
         "acked" => Query::Acked(argument(cursor, "a producer name")?.0),
@@ -352,6 +348,9 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
             cursor.expect_sign(",", "and a partition after the group")?;
             Query::Committed(group, partition(cursor)?)
         }
+        "start-offset" | "acquired" | "accepted" | "archived" | "redelivered" | "deliveries" => {
+            share_query(cursor, name)?
+        }
         "assigned" => Query::Assigned(argument(cursor, "a consumer name")?.0),
         "topics" => Query::Topics(argument(cursor, "a client name")?.0),
         "members" => Query::Members(group(cursor)?),
@@ -377,6 +376,31 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "children" => Query::ZooKeeper(ZooKeeperQuery::Children(path(cursor)?)),
         other => Query::Streams(streams_query(cursor, other, at)?),
     })
+}
+
+fn share_query(cursor: &mut Cursor<'_>, name: &str) -> Result<Query, Error> {
+    let group = group(cursor)?;
+    let needs_partition = matches!(name, "start-offset" | "deliveries");
+    if needs_partition {
+        cursor.expect_sign(",", "and a partition after the group")?;
+    }
+    let tp = if needs_partition || cursor.take_sign(",") { Some(partition(cursor)?) } else { None };
+    let query = match name {
+        "start-offset" => ShareQuery::StartOffset,
+        "acquired" => ShareQuery::Acquired,
+        "accepted" => ShareQuery::Accepted,
+        "archived" => ShareQuery::Archived,
+        "redelivered" => ShareQuery::Redelivered,
+        _ => ShareQuery::Deliveries(offset(cursor)?),
+    };
+    Ok(Query::Share(query, group, tp))
+}
+
+/// Parses the offset that follows a partition.
+fn offset(cursor: &mut Cursor<'_>) -> Result<i64, Error> {
+    cursor.expect_sign(",", "and an offset after the partition")?;
+    let (offset, at) = argument(cursor, "an offset")?;
+    offset.parse().map_err(|_| Error::new(at, format!("invalid offset `{offset}`: expected a whole number")))
 }
 
 fn streams_query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<StreamsQuery, Error> {

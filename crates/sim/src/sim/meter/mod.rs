@@ -235,7 +235,8 @@ impl World {
 
     fn sample(&mut self, to: SimTime) {
         let (at, laws) = (self.meter.next_tick, self.law_state());
-        let gauges = self.meter.gauges.unwrap_or_else(|| (laws.backlog(), laws.unowned(at).partitions));
+        let gauges =
+            self.meter.gauges.unwrap_or_else(|| (laws.backlog() + self.share_backlog(), laws.unowned(at).partitions));
         let meter = &mut self.meter;
         // Nothing changes before `to`, so the ticks up to the end of the interval are identical.
         let ends = at.0.checked_next_multiple_of(meter.step()).unwrap_or(u64::MAX);
@@ -250,8 +251,8 @@ impl World {
 
     pub(super) fn meter_fact(&mut self, host: HostId, fact: &Fact) {
         let now = self.now();
-        let is_evicted =
-            matches!(fact, Fact::PartitionsLost { .. }) && self.consumer_on(host).is_some_and(|it| !it.is_closing());
+        let is_lost = matches!(fact, Fact::PartitionsLost { .. } | Fact::ShareAssigned { epoch: -1, .. });
+        let is_evicted = is_lost && self.consumer_on(host).is_some_and(|it| !it.is_closing());
         let meter = &mut self.meter;
         match fact {
             Fact::MetadataCommitted { .. } => return,
@@ -317,7 +318,10 @@ impl World {
             }
             Measure::Lost => laws.lost().saturating_sub(counter),
             Measure::Duplicates => laws.group_totals().0.saturating_sub(counter),
-            Measure::Skipped => laws.group_totals().1.saturating_sub(counter),
+            Measure::Skipped => {
+                let of_shares: u64 = self.shares.iter().map(|(_, it)| it.unprocessed()).sum();
+                (laws.group_totals().1 + of_shares).saturating_sub(counter)
+            }
             Measure::UnownedMax => laws.unowned(now).longest.0,
             Measure::UnownedTotal => laws.unowned(now).total.0,
             Measure::UnderReplicatedTime => counter + self.meter.unhealthy_for(0, now),

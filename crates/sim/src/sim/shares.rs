@@ -1,0 +1,277 @@
+//! Read-only views of share groups, and counts of what happened to their records.
+//!
+//! The counts come from facts, so they outlive a leader's copy of the state. They're part of the world, but nothing in
+//! them reaches the trace.
+
+use super::{GroupInfo, World};
+use crate::base::reports::{AcknowledgeType, ArchiveCause, SharePartitionInfo};
+use crate::base::{OrdMap, TopicPartition};
+use crate::broker::Broker;
+use crate::machine::{Fact, SharePartitionEvent, ShareRecordEvent, qualified};
+use std::sync::Arc;
+
+/// The group that every `kafka-console-share-consumer.sh` joins by default. It's abandoned when the tool exits.
+const CONSOLE_GROUP: &str = "console-share-consumer";
+
+/// A set of offsets, as sorted half-open ranges that don't touch.
+#[derive(Clone, Debug, Default)]
+struct Offsets(Vec<(i64, i64)>);
+
+impl Offsets {
+    /// Adds or removes the offsets from `from` up to `to`.
+    fn set(&mut self, (from, to): (i64, i64), is_in: bool) {
+        if from >= to {
+            return;
+        }
+        let first = self.0.partition_point(|range| range.1 < from);
+        let after = self.0.partition_point(|range| range.0 <= to);
+        let (start, end) = match self.0.get(first..after) {
+            Some(touched @ [range, ..]) => (range.0.min(from), touched[touched.len() - 1].1.max(to)),
+            _ => (from, to),
+        };
+        let kept = if is_in { [(start, end), (0, 0)] } else { [(start, from), (to, end)] };
+        self.0.drain(first..after);
+        kept.into_iter().rev().filter(|range| range.0 < range.1).for_each(|range| self.0.insert(first, range));
+    }
+
+    /// Counts the offsets from `from` up to `to`.
+    fn count(&self, (from, to): (i64, i64)) -> u64 {
+        let ranges = self.0[self.0.partition_point(|range| range.1 <= from)..].iter().take_while(|range| range.0 < to);
+        ranges.map(|range| (range.1.min(to) - range.0.max(from)).max(0) as u64).sum()
+    }
+
+    /// Counts the offsets that are also in `other`.
+    fn count_shared(&self, other: &Self) -> u64 {
+        self.0.iter().map(|range| other.count(*range)).sum()
+    }
+
+    fn len(&self) -> u64 {
+        self.count((0, i64::MAX))
+    }
+}
+
+/// What a share group has done with a partition's records since its offsets were last reset.
+#[derive(Clone, Debug, Default)]
+pub struct ShareProgress {
+    /// `None` until a leader applies `share.auto.offset.reset`.
+    start_offset: Option<i64>,
+    skipped: u64,
+    redelivered: u64,
+    /// The records that reached each delivery count, starting with 1.
+    deliveries: Vec<Offsets>,
+    accepted: Offsets,
+    archived: Offsets,
+    /// The offsets that won't be delivered again, including gaps and everything before the start offset.
+    finished: Offsets,
+    processed: Offsets,
+    /// Whether a simulated consumer received records. The simulation can't tell what real clients process.
+    is_observed: bool,
+}
+
+impl ShareProgress {
+    /// Returns the offset before which the group is finished with every record.
+    pub fn start_offset(&self) -> Option<i64> {
+        self.start_offset
+    }
+
+    pub fn accepted(&self) -> u64 {
+        self.accepted.len()
+    }
+
+    /// Returns the number of records that were rejected or reached the delivery limit.
+    pub fn archived(&self) -> u64 {
+        self.archived.len()
+    }
+
+    /// Returns the number of deliveries after a record's first.
+    pub fn redelivered(&self) -> u64 {
+        self.redelivered
+    }
+
+    /// Returns a record's highest delivery count.
+    pub fn deliveries(&self, offset: i64) -> u64 {
+        let span = (offset, offset.saturating_add(1));
+        self.deliveries.iter().rposition(|it| it.count(span) > 0).map_or(0, |index| index as u64 + 1)
+    }
+
+    /// Returns the number of records that the group started after, because of `share.auto.offset.reset`.
+    pub(super) fn skipped(&self) -> u64 {
+        if self.is_observed { self.skipped } else { 0 }
+    }
+
+    /// Returns the number of records that were skipped, accepted, or archived without being processed.
+    pub(super) fn unprocessed(&self) -> u64 {
+        let of = |it: &Offsets| it.len() - it.count_shared(&self.processed);
+        if self.is_observed { self.skipped + of(&self.accepted) + of(&self.archived) } else { 0 }
+    }
+
+    fn start_at(&mut self, offset: i64) {
+        if offset >= 0 {
+            self.start_offset = self.start_offset.max(Some(offset));
+            self.finished.set((0, offset), true);
+        }
+    }
+
+    fn observe(&mut self, span: (i64, i64), delivery_count: i16, event: &ShareRecordEvent) {
+        let (accepted, archived, finished) = match event {
+            ShareRecordEvent::Acquired { .. } => {
+                let count = delivery_count.max(1) as usize;
+                self.deliveries.resize(self.deliveries.len().max(count), Offsets::default());
+                self.redelivered += self.deliveries[0].count(span);
+                self.deliveries[0].set(span, true);
+                self.deliveries[count - 1].set(span, true);
+                (false, false, false)
+            }
+            ShareRecordEvent::RolledBack { .. } => (false, false, false),
+            ShareRecordEvent::Acknowledged { kind: AcknowledgeType::Accept, .. } => (true, false, true),
+            ShareRecordEvent::Archived { cause } => {
+                (false, matches!(cause, ArchiveCause::Rejected | ArchiveCause::DeliveryLimit), true)
+            }
+            ShareRecordEvent::Delivered { .. } => return self.is_observed = true,
+            _ => return,
+        };
+        self.accepted.set(span, accepted);
+        self.archived.set(span, archived);
+        self.finished.set(span, finished);
+    }
+}
+
+/// Each share group's progress, by its name and partition in the trace.
+pub(super) type Shares = OrdMap<(Arc<str>, TopicPartition), Arc<ShareProgress>>;
+
+impl World {
+    /// Updates the share groups' progress.
+    pub(super) fn share_fact(&mut self, fact: &Fact) {
+        let (key, event) = match fact {
+            Fact::SharePartition { group, partition, event } => ((group.clone(), partition.clone()), event),
+            Fact::Processed { group, partition, first_offset, last_offset, .. } if !self.shares.is_empty() => {
+                if let Some(progress) = self.shares.get_mut(&(group.clone(), partition.clone())) {
+                    Arc::make_mut(progress).processed.set((*first_offset, last_offset + 1), true);
+                }
+                return;
+            }
+            Fact::TopicDeleted { topic } => return self.shares.retain(|(_, tp), _| tp.topic != *topic),
+            _ => return,
+        };
+        if matches!(event, SharePartitionEvent::Initialized { .. } | SharePartitionEvent::Deleted) {
+            self.shares.remove(&key);
+        }
+        let log_start =
+            |world: &Self| Some(world.replica(world.partition(&key.1)?.leader?, &key.1)?.log_start_offset());
+        let skipped = match event {
+            SharePartitionEvent::Loaded { start_offset, is_reset: true, .. } => {
+                log_start(self).map(|oldest| (start_offset - oldest).max(0) as u64)
+            }
+            SharePartitionEvent::Initialized { .. } | SharePartitionEvent::Loaded { .. } => None,
+            _ if self.shares.contains_key(&key) => None,
+            _ => return,
+        };
+        let progress = Arc::make_mut(self.shares.entry(key).or_default());
+        progress.skipped = skipped.unwrap_or(progress.skipped);
+        match event {
+            SharePartitionEvent::Initialized { start_offset: offset, .. }
+            | SharePartitionEvent::Loaded { start_offset: offset, .. }
+            | SharePartitionEvent::StartMoved { to: offset, .. } => progress.start_at(*offset),
+            SharePartitionEvent::Records { first_offset, last_offset, delivery_count, event, .. } => {
+                progress.observe((*first_offset, last_offset + 1), *delivery_count, event);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns a share group's progress in each of its partitions.
+    pub fn share_progress(&self, group: &str) -> Vec<(&TopicPartition, &ShareProgress)> {
+        let group = self.trace_name(group);
+        self.shares.iter().filter(|(key, _)| key.0 == group).map(|((_, tp), it)| (tp, &**it)).collect()
+    }
+
+    /// Returns the number of a partition's committed records that a share group isn't finished with.
+    pub fn share_lag(&self, tp: &TopicPartition, progress: &ShareProgress) -> Option<u64> {
+        let (start, end) = (progress.start_offset?, self.law_state().committed_end(tp).unwrap_or(0));
+        Some((end - start).max(0) as u64 - progress.finished.count((start, end)))
+    }
+
+    /// Returns the number of committed records that share groups have yet to process. As for consumer groups, a record
+    /// stops counting when it's processed, even if the broker doesn't know that yet.
+    pub(super) fn share_backlog(&self) -> u64 {
+        let of = |((_, tp), it): (&(Arc<str>, TopicPartition), &Arc<ShareProgress>)| {
+            let unacknowledged = it.processed.len() - it.processed.count_shared(&it.finished);
+            Some(self.share_lag(tp, it)?.saturating_sub(unacknowledged))
+        };
+        self.shares.iter().filter(|((group, _), _)| !group.ends_with(CONSOLE_GROUP)).filter_map(of).sum()
+    }
+
+    /// Returns the state of every share partition that a running leader has loaded, with names as in the trace.
+    pub fn share_partitions(&self) -> Vec<SharePartitionInfo> {
+        let mut all = Vec::new();
+        for (host, server) in self.servers().filter(|(host, _)| self.is_running(*host)) {
+            let prefix = self.prefix(self.cluster_of(host));
+            for mut info in server.broker().map(Broker::share_partitions).unwrap_or_default() {
+                (info.group, info.partition.topic) =
+                    (qualified(prefix, &info.group), qualified(prefix, &info.partition.topic));
+                // A deposed leader may not know yet.
+                if self.partition(&info.partition).is_some_and(|it| it.leader == Some(server.id())) {
+                    all.push(info);
+                }
+            }
+        }
+        all
+    }
+
+    /// Returns a share group's state in a partition, if the leader has loaded it.
+    pub fn share_partition(&self, group: &str, tp: &TopicPartition) -> Option<SharePartitionInfo> {
+        let (group, topic) = (self.trace_name(group), self.trace_name(&tp.topic));
+        let tp = TopicPartition::new(topic, tp.partition);
+        self.share_partitions().into_iter().find(|it| it.group == group && it.partition == tp)
+    }
+
+    /// Returns whether a group is a share group.
+    pub fn is_share_group(&self, group: &str) -> bool {
+        !self.share_progress(group).is_empty() || self.share_group(group).is_some()
+    }
+
+    /// Returns a share group as its coordinator sees it, without the cluster's prefix. The start offsets take the place
+    /// of committed offsets.
+    pub(super) fn share_group(&self, group: &str) -> Option<GroupInfo> {
+        let own = self.split_name(group).1;
+        let info = self.broker(self.coordinator(group)?)?.share_groups().into_iter().find(|it| *it.id == *own)?;
+        let start = |(tp, it): (&TopicPartition, &ShareProgress)| {
+            Some((self.split_partition(tp).1.into_owned(), it.start_offset?))
+        };
+        Some(GroupInfo {
+            id: info.id,
+            state: if info.members.is_empty() { "Empty" } else { "Stable" },
+            generation: info.epoch,
+            is_of_consumers: true,
+            protocol: (!info.members.is_empty()).then(|| "simple".into()),
+            leader: None,
+            rebalance: None,
+            gathers: false,
+            members: info.members,
+            committed: self.share_progress(group).into_iter().filter_map(start).collect(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Offsets;
+
+    #[test]
+    fn offsets_match_a_plain_set() {
+        let (mut offsets, mut plain, mut seed) = (Offsets::default(), [false; 40], 1_u64);
+        let mut below = |limit: u64| {
+            seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            ((seed >> 33) % limit) as usize
+        };
+        for _ in 0..2_000 {
+            let (from, length, is_in) = (below(34), below(6), below(2) == 0);
+            offsets.set((from as i64, (from + length) as i64), is_in);
+            plain[from..from + length].fill(is_in);
+            let (from, to) = (below(20), 20 + below(20));
+            let expected = plain[from..to].iter().filter(|it| **it).count();
+            assert_eq!(offsets.count((from as i64, to as i64)), expected as u64);
+            assert!(offsets.0.windows(2).all(|pair| pair[0].1 < pair[1].0), "{offsets:?}");
+        }
+    }
+}
