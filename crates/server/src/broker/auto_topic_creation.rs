@@ -11,6 +11,7 @@ use crate::network::controller_channel::{ActiveController, ChannelEvent};
 use crate::network::{ControllerChannel, Pending, envelope};
 use crate::wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use crate::wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
+use crate::wire::share::SHARE_STATE_TOPIC;
 use crate::wire::{ApiKey, ErrorCode, Request, RequestKind, ResponseKind, StrBytes, TopicName, api_range};
 use std::sync::Arc;
 
@@ -86,21 +87,28 @@ impl Broker {
     /// The controller rejects the topic if there are fewer brokers than its replication factor. Groups or transactions
     /// are then unavailable.
     pub(super) fn create_coordinators_topic(&mut self, name: &'static str, serving: &mut Serving<'_, '_>) {
+        let topic = match name {
+            TRANSACTIONS_TOPIC => self.transactions_topic(),
+            SHARE_STATE_TOPIC => self.share_state_topic(),
+            _ => self.offsets_topic(),
+        };
+        self.create_own_topic(name, topic, serving.ctx);
+    }
+
+    /// Requests a topic that the broker itself needs.
+    pub(super) fn create_own_topic(&mut self, name: &str, topic: CreatableTopic, ctx: &Ctx<'_>) {
         if !self.auto_topics.in_flight.insert(name.into()) {
             return;
         }
-        let topic = match name {
-            TRANSACTIONS_TOPIC => self.transactions_topic(),
-            _ => self.offsets_topic(),
-        };
+        self.polled = None;
         let request = CreateTopicsRequest::default()
             .with_timeout_ms(self.config.request_timeout.as_millis() as i32)
-            .with_topics(vec![topic.with_name(TopicName(StrBytes::from_static_str(name)))]);
+            .with_topics(vec![topic.with_name(TopicName(super::str_bytes(name)))]);
         // There's no client principal to forward, so the request doesn't need an Envelope.
         let body = RequestKind::CreateTopics(request);
         match self.zookeeper {
             Some(_) => self.create_in_zookeeper(body),
-            None => self.auto_topics.channel.enqueue(vec![name.into()], ApiKey::CreateTopics, body, serving.ctx.now()),
+            None => self.auto_topics.channel.enqueue(vec![name.into()], ApiKey::CreateTopics, body, ctx.now()),
         }
     }
 
@@ -167,7 +175,7 @@ impl Broker {
 }
 
 /// Builds a coordinator's internal topic, without its name.
-fn topic_with(
+pub(super) fn topic_with(
     partitions: i32,
     replication_factor: i16,
     configs: impl IntoIterator<Item = (&'static str, String)>,

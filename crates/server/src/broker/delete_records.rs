@@ -108,6 +108,16 @@ impl Broker {
         if is_internal(&tp.topic) {
             return Err(ErrorCode::INVALID_TOPIC_EXCEPTION);
         }
+        self.advance_log_start(tp, offset, serving)
+    }
+
+    /// Like `delete_records_before`, but for any topic.
+    pub(super) fn advance_log_start(
+        &mut self,
+        tp: &TopicPartition,
+        offset: i64,
+        serving: &mut Serving<'_, '_>,
+    ) -> Result<i64, ErrorCode> {
         let partition = self.led_partition(tp)?;
         if !partition.config.log.deletes {
             return Err(ErrorCode::POLICY_VIOLATION);

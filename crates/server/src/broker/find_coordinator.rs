@@ -1,6 +1,7 @@
-//! Handles FindCoordinator for groups and transactional IDs.
+//! Handles FindCoordinator for groups, transactional IDs, and share partitions.
 //!
-//! The first lookup creates the coordinator's topic: `__consumer_offsets` or `__transaction_state`.
+//! The first lookup creates the coordinator's topic: `__consumer_offsets`, `__transaction_state`, or
+//! `__share_group_state`.
 
 use super::coordinators::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use super::{Broker, Served, Serving};
@@ -10,6 +11,7 @@ use crate::network::Pending;
 use crate::wire::acl::AclOperation;
 use crate::wire::messages::find_coordinator_response::Coordinator;
 use crate::wire::messages::{FindCoordinatorRequest, FindCoordinatorResponse};
+use crate::wire::share::SHARE_STATE_TOPIC;
 use crate::wire::{BrokerId, ErrorCode, ResponseKind, StrBytes};
 
 /// The first version that can look up multiple keys.
@@ -22,10 +24,6 @@ const FIRST_WITH_SHARE_GROUPS: i16 = 6;
 const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 const SHARE: i8 = 2;
-
-/// The error message for share groups. It's sent with a non-retriable error, because Kafka's
-/// `COORDINATOR_NOT_AVAILABLE` would make clients retry until they time out.
-const NO_SHARE_GROUPS: &str = "Share groups are not built yet: no broker coordinates them.";
 
 /// Returns `true` if a key has the form `group:topicId:partition` (`SharePartitionKey`).
 fn is_share_key(key: &str) -> bool {
@@ -99,8 +97,10 @@ impl Broker {
         let (topic, partition) = match kind {
             GROUP => (OFFSETS_TOPIC, self.partition_of_group(key)),
             TRANSACTION => (TRANSACTIONS_TOPIC, self.partition_of_transaction(key)),
-            SHARE if pending.version >= FIRST_WITH_SHARE_GROUPS && is_share_key(key) => {
-                return Err((ErrorCode::UNSUPPORTED_VERSION, Some(NO_SHARE_GROUPS)));
+            SHARE if pending.version >= FIRST_WITH_SHARE_GROUPS && is_share_key(key) && self.zookeeper.is_none() => {
+                let allowed = self.authorize(pending.conn, AclOperation::ClusterAction, Resource::Cluster);
+                allowed.map_err(|error| (error, None))?;
+                (SHARE_STATE_TOPIC, self.partition_of_share_key(key))
             }
             SHARE => return Err((ErrorCode::INVALID_REQUEST, None)),
             _ => return Err((ErrorCode::INVALID_REQUEST, Some(ErrorCode::INVALID_REQUEST.message()))),

@@ -65,6 +65,7 @@ impl GroupEvent {
                     .map(|(topic, index, offset)| (TopicPartition::new(&**topic, *index), *offset))
                     .collect(),
             },
+            Self::Share(_) => unreachable!("the broker acts on a state change instead of reporting it"),
             Self::Emptied { group, generation } => Fact::GroupEmpty { group: text(&group), generation },
             Self::Removed { group, member_id, why } => {
                 Fact::MemberRemoved { group: text(&group), member: text(&member_id), reason: why.frozen().into() }

@@ -3,7 +3,9 @@
 //! A request that covers several groups is split up here, and the results are merged into one response.
 
 use super::coordinators::{OFFSETS_TOPIC, PendingCoordinatorRequest, request_of, token};
-use super::group::{GroupResponse, GroupShard, RequestContext, RequestToken, Turn, consumer, coordinator_partition};
+use super::group::{
+    GroupResponse, GroupShard, RequestContext, RequestToken, Turn, consumer, coordinator_partition, share,
+};
 use super::switched_off::GROUP_OPERATIONS;
 use super::{Broker, Served, Serving, txn_offset_commit};
 use crate::base::{SortedMap, TopicPartition};
@@ -96,6 +98,7 @@ impl Broker {
             RequestKind::Heartbeat(body) => (&body.group_id, PartialGroupResponse::Whole),
             RequestKind::LeaveGroup(body) => (&body.group_id, PartialGroupResponse::Whole),
             RequestKind::ConsumerGroupHeartbeat(body) => (&body.group_id, PartialGroupResponse::Whole),
+            RequestKind::ShareGroupHeartbeat(body) => (&GroupId(body.group_id.clone()), PartialGroupResponse::Whole),
             other => unreachable!("expected a single-group request, found {other:?}"),
         };
         let partition = self.partition_of_group(group);
@@ -375,6 +378,7 @@ impl Broker {
             (GroupResponse::Heartbeat(answer), _) => ResponseKind::Heartbeat(answer),
             (GroupResponse::Leave(answer), _) => ResponseKind::LeaveGroup(answer),
             (GroupResponse::ConsumerHeartbeat(answer), _) => ResponseKind::ConsumerGroupHeartbeat(answer),
+            (GroupResponse::ShareHeartbeat(answer), _) => ResponseKind::ShareGroupHeartbeat(answer),
             (GroupResponse::OffsetCommit(answer), PartialGroupResponse::OffsetCommit(unknown)) => {
                 tell_commit(&request.body, &answer, serving);
                 answer_of_commit(&request, with_unknown(unknown, answer))
@@ -421,6 +425,7 @@ fn give(shard: &mut GroupShard, turn: &mut Turn<'_>, context: &RequestContext, r
         RequestKind::Heartbeat(body) => shard.heartbeat(turn, context, body),
         RequestKind::LeaveGroup(body) => shard.leave_group(turn, context, body),
         RequestKind::ConsumerGroupHeartbeat(body) => shard.consumer_group_heartbeat(turn, context, body),
+        RequestKind::ShareGroupHeartbeat(body) => shard.share_group_heartbeat(turn, context, body),
         other => unreachable!("expected a single-group request, found {other:?}"),
     }
 }
@@ -457,6 +462,7 @@ pub(super) fn refused_by(request: &RequestKind, version: i16, error: ErrorCode) 
         RequestKind::Heartbeat(_) => ResponseKind::Heartbeat(HeartbeatResponse::default().with_error_code(code)),
         RequestKind::LeaveGroup(_) => ResponseKind::LeaveGroup(LeaveGroupResponse::default().with_error_code(code)),
         RequestKind::ConsumerGroupHeartbeat(_) => ResponseKind::ConsumerGroupHeartbeat(consumer::refusal(error, None)),
+        RequestKind::ShareGroupHeartbeat(_) => ResponseKind::ShareGroupHeartbeat(share::refusal(error, None)),
         other => unreachable!("expected a single-group request, found {other:?}"),
     }
 }

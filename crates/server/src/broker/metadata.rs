@@ -16,7 +16,7 @@ use crate::wire::messages::{MetadataRequest, MetadataResponse};
 use crate::wire::{BrokerId, ErrorCode, Request, ResponseKind, TopicName};
 use std::sync::Arc;
 
-const INTERNAL_TOPICS: [&str; 2] = ["__consumer_offsets", "__transaction_state"];
+const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 pub(super) fn is_internal(topic: &str) -> bool {
     INTERNAL_TOPICS.contains(&topic)

@@ -8,7 +8,8 @@
 //! heartbeats (`lifecycle`), leads partitions (`partition`, `isr`), follows other leaders (`fetcher`), and forwards
 //! cluster changes to the active controller (`forwarding`). When it leads a partition of `__consumer_offsets` or
 //! `__transaction_state`, it coordinates that partition's groups or transactions (`coordinators`). In ZooKeeper mode,
-//! the controller pushes changes to the broker instead (`zookeeper_mode`, `controller_requests`).
+//! the controller pushes changes to the broker instead (`zookeeper_mode`, `controller_requests`). Share groups are in
+//! `share`.
 //!
 //! Each API has its own file, named after the Kafka API. A handler reads the request, updates state, and either returns
 //! a response body or parks the request. A frame that isn't a valid request closes its connection and affects nothing
@@ -58,6 +59,7 @@ mod purgatory;
 mod rate;
 mod replication_quota;
 mod retention;
+mod share;
 mod switched_off;
 mod tasks;
 pub mod transaction;
@@ -83,7 +85,7 @@ use crate::network::controller_channel::ActiveController;
 use crate::network::{HungUp, Pending, SocketServer, is_forwarded};
 use crate::quorum::Replica;
 use crate::storage::{Disk, LogId};
-use crate::wire::{BROKER_APIS, Request, RequestKind, ResponseKind, StrBytes};
+use crate::wire::{BROKER_APIS, Request, RequestKind, ResponseKind, StrBytes, is_share_api};
 use alter_replica_log_dirs::LogDirs;
 use auto_topic_creation::AutoTopicCreation;
 use controller_requests::UNKNOWN_BROKER_EPOCH;
@@ -141,6 +143,7 @@ pub struct Broker {
     log_dirs: LogDirs,
     coordinators: Coordinators<group::GroupShard>,
     transactions: Coordinators<TransactionShard>,
+    shares: share::Shares,
     markers: MarkerSender,
     verifications: Verifications,
     tasks: tasks::Tasks,
@@ -249,6 +252,7 @@ impl Broker {
             log_dirs,
             coordinators: Coordinators::default(),
             transactions: Coordinators::default(),
+            shares: share::Shares::new(setup.id, config.request_timeout),
             markers: MarkerSender::new(setup.id, config.request_timeout),
             verifications: Verifications::new(config.request_timeout),
             sessions: FetchSessions::new(config.fetch_session_slots),
@@ -347,16 +351,6 @@ impl Broker {
         self.transactions.partitions().into_iter().filter_map(|partition| self.transactions.shard(partition).ok())
     }
 
-    /// Returns the share groups that this broker coordinates.
-    pub fn share_groups(&self) -> Vec<crate::base::reports::ShareGroupInfo> {
-        Vec::new()
-    }
-
-    /// Returns each share group's progress in the partitions that this broker leads.
-    pub fn share_partitions(&self) -> Vec<crate::base::reports::SharePartitionInfo> {
-        Vec::new()
-    }
-
     /// Returns the number of incremental fetch sessions.
     pub fn fetch_sessions(&self) -> usize {
         self.sessions.len()
@@ -373,6 +367,7 @@ impl Broker {
             || self.log_dirs.owns(conn)
             || self.markers.peers.owns(conn)
             || self.verifications.peers.owns(conn)
+            || self.shares.owns(conn)
             || self.fetchers.owner(conn).is_some()
     }
 
@@ -398,6 +393,7 @@ impl Broker {
                 }
                 self.markers_input(Input::Woken, serving);
                 self.verifications_input(Input::Woken, serving);
+                self.share_calls_input(&Input::Woken, serving);
                 self.run_tasks(serving);
                 self.run_cleaner(serving);
                 self.copy_logs(serving);
@@ -437,6 +433,10 @@ impl Broker {
             self.verifications_input(input, serving);
             return false;
         }
+        if self.shares.owns(conn) {
+            self.share_calls_input(&input, serving);
+            return false;
+        }
         self.polled = None;
         if self.lifecycle.owns(conn) {
             let events = self.lifecycle.handle(input, serving.ctx);
@@ -466,6 +466,7 @@ impl Broker {
     /// Sends any pending outbound requests.
     fn poll(&mut self, serving: &mut Serving<'_, '_>) -> bool {
         self.handle_failed_dirs(serving);
+        self.run_shares(serving);
         let is_due = |polled: &Polled| polled.deadline.is_some_and(|at| at <= serving.ctx.now());
         let may_stop = match self.polled_for(serving.leader) {
             Some(polled) if !is_due(polled) => false,
@@ -538,6 +539,7 @@ impl Broker {
         self.log_dirs.close(serving.ctx);
         self.markers.peers.close(serving.ctx);
         self.verifications.peers.close(serving.ctx);
+        self.shares.calls.close(serving.ctx);
         for source in self.fetchers.sources().collect::<Vec<_>>() {
             self.fetchers.remove(source).expect("the fetcher exists").close(serving.ctx);
         }
@@ -555,6 +557,7 @@ impl Broker {
         deadline = earlier(deadline, self.coordinators_deadline());
         deadline = earlier(deadline, self.markers.peers.next_deadline());
         deadline = earlier(deadline, self.verifications.next_deadline());
+        deadline = earlier(deadline, self.shares.next_deadline());
         deadline = earlier(deadline, self.fetchers.next_deadline());
         deadline = earlier(deadline, self.cleaner.next_deadline());
         deadline = earlier(deadline, self.log_dirs.next_piece());
@@ -590,6 +593,7 @@ impl Broker {
     fn forget(&mut self, conn: ConnId) {
         self.purgatory.forget(conn);
         self.logins.forget(conn);
+        self.shares.disconnected(conn);
     }
 
     fn serve(&mut self, conn: ConnId, request: &Arc<Request>, serving: &mut Serving<'_, '_>) {
@@ -633,7 +637,7 @@ impl Broker {
             RequestKind::OffsetDelete(body) => self.offset_delete(&pending, request, body, serving),
             RequestKind::DescribeGroups(body) => self.describe_groups(&pending, body),
             RequestKind::ListGroups(body) => self.list_groups(&pending, body),
-            RequestKind::DeleteGroups(body) => self.delete_groups(&pending, request, body, serving),
+            RequestKind::DeleteGroups(_) => self.start_share_admin(&pending, request, serving),
             RequestKind::DescribeCluster(body) => self.describe_cluster(&pending, body),
             RequestKind::DescribeConfigs(_) | RequestKind::AlterPartition(_) | RequestKind::AllocateProducerIds(_)
                 if self.zookeeper.is_some() =>
@@ -656,6 +660,7 @@ impl Broker {
             RequestKind::AlterConfigs(_) | RequestKind::IncrementalAlterConfigs(_) => {
                 self.alter_configs(pending.clone(), request, serving)
             }
+            _ if is_share_api(request.api as i16) => self.serve_share(&pending, request, serving),
             body if is_forwarded(body) => self.forward(pending.clone(), request, serving),
             body => Served::Now(switched_off::refused(body, self.server.user(conn))),
         };
@@ -676,6 +681,7 @@ impl Broker {
             Served::Hangup(reason) => {
                 self.server.hang_up(pending.conn, reason, serving.ctx);
                 self.purgatory.forget(pending.conn);
+                self.shares.disconnected(pending.conn);
             }
         }
     }
@@ -721,6 +727,7 @@ impl Broker {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from, to });
             self.touch(tp, to);
             self.coordinated_partition_moved(tp);
+            self.shares.high_watermark_moved(tp, to);
         }
     }
 
@@ -745,6 +752,7 @@ impl Broker {
             serving.ctx.fact(Fact::HighWatermark { partition: tp.clone(), from, to });
             self.touch(tp, to);
             self.coordinated_partition_moved(tp);
+            self.shares.high_watermark_moved(tp, to);
         }
     }
 }

@@ -121,6 +121,7 @@ impl Broker {
         }
         if delta.features {
             self.tell_transactions_version(serving);
+            self.share_version_changed(serving);
         }
         if !delta.leaves_replicas {
             self.apply_partitions(delta, serving);

@@ -241,7 +241,7 @@ impl Controller {
         }
     }
 
-    /// Checks that a group's session timeouts and heartbeat intervals are within the broker's limits.
+    /// Checks that a group's configs are within the broker's limits.
     fn check_group_bounds(&self, configs: &ConfigMap) -> Result<(), String> {
         let number = |name: &str| {
             let set = self.settings.static_configs.get(name).map(|value| value.to_string());
@@ -250,7 +250,16 @@ impl Controller {
         };
         for (name, value) in configs {
             let Some((kind, rest)) = name.split_once('.') else { continue };
+            if &**name == "errors.deadletterqueue.topic.name" && value.trim().starts_with("__") {
+                return Err("DLQ topic name must not start with '__'".into());
+            }
             let Ok(value) = value.trim().parse::<i64>() else { continue };
+            let bound = |end: &str| number(&format!("group.share.{end}.{rest}")).filter(|_| kind == "share");
+            if let Some((min, max)) =
+                bound("min").zip(bound("max")).filter(|(min, max)| !(*min..=*max).contains(&value))
+            {
+                return Err(format!("{name} must be in the range {min} to {max} inclusive."));
+            }
             for (end, beyond) in [("min", "greater than or equal to"), ("max", "less than or equal to")] {
                 let bound_name = format!("group.{kind}.{end}.{rest}");
                 let out = |bound| if end == "min" { value < bound } else { value > bound };

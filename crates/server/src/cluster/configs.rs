@@ -98,7 +98,7 @@ impl ConfigControl {
 impl Controller {
     /// Returns this node's effective configs for a topic with the overrides in `set`, sorted by name.
     pub fn effective_topic_configs(&self, set: &ConfigMap) -> Vec<EffectiveConfig> {
-        let shown = config_defs::topic_configs().iter().filter(|key| !key.name.starts_with("internal."));
+        let shown = config_defs::topic_configs().iter().filter(|key| key.is_listed(set));
         shown.map(|key| self.effective_topic_config(key, set)).collect()
     }
 

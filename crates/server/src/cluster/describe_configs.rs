@@ -24,8 +24,18 @@ const BROKER_SYNONYMS: [&[&str]; 3] = [
     &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
 ];
 
-/// Broker configs that are only listed when they're set (`ConfigDef.defineInternal`).
-const INTERNAL: [&str; 20] = [
+/// Broker configs that are only listed when they're set (`ConfigDef.defineInternal`), starting with those that are
+/// newer than Kafka 4.1.
+const INTERNAL: [&str; 29] = [
+    "errors.deadletterqueue.auto.create.topics.enable",
+    "errors.deadletterqueue.topic.name.prefix",
+    "group.share.assignment.interval.ms",
+    "group.share.max.assignment.interval.ms",
+    "group.share.min.assignment.interval.ms",
+    "group.share.max.delivery.count.limit",
+    "group.share.min.delivery.count.limit",
+    "group.share.max.partition.max.record.locks",
+    "group.share.min.partition.max.record.locks",
     "controller.performance.always.log.threshold.ms",
     "controller.performance.sample.period.ms",
     "group.consumer.regex.refresh.interval.ms",
@@ -46,18 +56,6 @@ const INTERNAL: [&str; 20] = [
     "unclean.leader.election.interval.ms",
     "unstable.api.versions.enable",
     "unstable.feature.versions.enable",
-];
-
-/// Maps each group config to the broker config that supplies its default.
-const GROUP_DEFAULTS: [(&str, &str); 8] = [
-    ("consumer.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms"),
-    ("consumer.session.timeout.ms", "group.consumer.session.timeout.ms"),
-    ("share.heartbeat.interval.ms", "group.share.heartbeat.interval.ms"),
-    ("share.record.lock.duration.ms", "group.share.record.lock.duration.ms"),
-    ("share.session.timeout.ms", "group.share.session.timeout.ms"),
-    ("streams.heartbeat.interval.ms", "group.streams.heartbeat.interval.ms"),
-    ("streams.num.standby.replicas", "group.streams.num.standby.replicas"),
-    ("streams.session.timeout.ms", "group.streams.session.timeout.ms"),
 ];
 
 /// The documentation for a config that has no effect, unless `why_unbuilt` has a more specific reason. Kafka's
@@ -158,19 +156,19 @@ impl Controller {
             let is_built = is_built_for_topics(key.name);
             DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only: false, is_built }
         };
-        let shown = config_defs::topic_configs().iter().filter(|key| !key.name.starts_with("internal."));
+        let shown = config_defs::topic_configs().iter().filter(|key| key.is_listed(set));
         shown.map(|key| describe(key, self.effective_topic_config(key, set).value)).collect()
     }
 
     fn describe_group(&self, set: &ConfigMap) -> Vec<DescribedConfig> {
         let describe = |key: &config_defs::ConfigKey| {
-            let behind = GROUP_DEFAULTS.iter().find(|(name, _)| *name == key.name).map(|(_, broker)| *broker);
-            let default = behind.and_then(|name| self.effective_broker_config(name));
+            let behind = config_defs::broker_config(&format!("group.{}", key.name));
+            let default = behind.and_then(|behind| self.effective_broker_config(behind.name));
             let value = set.get(key.name).cloned().or(default).or_else(|| key.default.map(Arc::from));
             let value = value.map(|value| printed(key.kind, &value));
             let source = if set.contains_key(key.name) { ConfigSource::Group } else { ConfigSource::Default };
             let synonyms = vec![Synonym::own(key.name, (source, value.clone()))];
-            let (read_only, is_built) = (false, key.name.starts_with("consumer."));
+            let (read_only, is_built) = (false, config_defs::is_built_for(ResourceType::Group, key.name));
             DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only, is_built }
         };
         config_defs::group_configs().iter().map(describe).collect()

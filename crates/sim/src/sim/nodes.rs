@@ -195,9 +195,15 @@ fn node_setup(spec: &ClusterSpec, seed: u64, id: i32, own: &[(String, String)]) 
         "offsets.topic.replication.factor",
         "transaction.state.log.replication.factor",
         "transaction.state.log.min.isr",
+        "share.coordinator.state.topic.replication.factor",
+        "share.coordinator.state.topic.min.isr",
     ];
     let small = one.map(|name| (name.to_owned(), "1".to_owned()));
-    let shipped = if spec.brokers.len() < SMALLEST_WITH_DEFAULTS { &small[..] } else { &[] };
+    let shipped = if spec.brokers.len() < SMALLEST_WITH_DEFAULTS {
+        &small[..if spec.zookeeper_servers().is_empty() { 5 } else { 3 }]
+    } else {
+        &[]
+    };
     let set = shipped.iter().chain(&spec.configs).chain(own);
     let file: ConfigMap = set.map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect();
     let voters = spec.voters();

@@ -22,7 +22,7 @@ impl Shard for GroupShard {
     type PartialResponse = PartialGroupResponse;
 
     fn begin(broker: &Broker, _leader_epoch: i32) -> Self {
-        let mut shard = Self::new(broker.config.group.clone());
+        let mut shard = Self::new(broker.config.group.clone()).with_file(broker.file.clone());
         let image = ClusterImage::new(&broker.metadata, broker.metadata_offset());
         shard.cluster_changed(image, [].into_iter(), true);
         shard
@@ -86,7 +86,7 @@ impl Shard for GroupShard {
         let consumer_groups = self.consumer_groups().map(|group| group.group_id().clone());
         let groups: Vec<_> = self.groups().map(|group| group.group_id().clone()).chain(consumer_groups).collect();
         let offsets = groups.iter().map(|group| self.offsets(group).count() as u32).sum();
-        Fact::CoordinatorLoaded { partition, groups: groups.len() as u32, offsets }
+        Fact::CoordinatorLoaded { partition, groups: (groups.len() + self.share_groups().len()) as u32, offsets }
     }
 
     fn all(broker: &Broker) -> &Coordinators<Self> {
@@ -101,8 +101,11 @@ impl Shard for GroupShard {
         broker.group_answered(request, answer, serving);
     }
 
-    fn told(_broker: &mut Broker, _partition: i32, event: GroupEvent, serving: &mut Serving<'_, '_>) {
-        serving.ctx.fact(event.into_fact());
+    fn told(broker: &mut Broker, _partition: i32, event: GroupEvent, serving: &mut Serving<'_, '_>) {
+        match event {
+            GroupEvent::Share(change) => broker.shares.logged(*change),
+            event => serving.ctx.fact(event.into_fact()),
+        }
     }
 }
 

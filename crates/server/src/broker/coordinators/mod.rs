@@ -42,7 +42,7 @@ pub(super) const TRANSACTIONS_TOPIC: &str = TransactionShard::TOPIC;
 
 /// The fixed cost of loading a coordinator, on top of reading its log. It models the handoff between two threads, which
 /// took tens of milliseconds on a real cluster on a busy machine.
-const LOAD_DELAY: SimDuration = SimDuration::from_millis(5);
+pub(super) const LOAD_DELAY: SimDuration = SimDuration::from_millis(5);
 
 /// A request that is waiting for one or more coordinators.
 #[derive(Clone, Debug)]
@@ -243,6 +243,7 @@ impl Broker {
         leader_epoch: i32,
         serving: &mut Serving<'_, '_>,
     ) {
+        self.share_partition_led(tp, leader_epoch, serving);
         match &*tp.topic {
             OFFSETS_TOPIC => self.begin_to_coordinate::<GroupShard>(tp, leader_epoch, serving),
             TRANSACTIONS_TOPIC => self.begin_to_coordinate::<TransactionShard>(tp, leader_epoch, serving),
@@ -252,6 +253,7 @@ impl Broker {
 
     /// Unloads a partition's coordinator when this broker loses leadership or no longer has a replica.
     pub(super) fn coordinated_partition_lost(&mut self, tp: &TopicPartition, serving: &mut Serving<'_, '_>) {
+        self.share_partition_lost(tp, serving);
         match &*tp.topic {
             OFFSETS_TOPIC => self.cease_to_coordinate::<GroupShard>(tp, serving),
             TRANSACTIONS_TOPIC => self.cease_to_coordinate::<TransactionShard>(tp, serving),

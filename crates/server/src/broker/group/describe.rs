@@ -23,6 +23,9 @@ const CLASSIC: StrBytes = StrBytes::from_static_str("classic");
 /// The group type of a consumer group, which is also its members' protocol type.
 const CONSUMER: StrBytes = StrBytes::from_static_str("consumer");
 
+/// The group type of a share group, which is also its protocol type.
+const SHARE: StrBytes = StrBytes::from_static_str("share");
+
 /// The first DescribeGroups version that returns an error for an unknown group (KIP-1043).
 const FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND: i16 = 6;
 
@@ -32,7 +35,7 @@ impl GroupShard {
         let describe = |group_id: &GroupId| match self.timeline.committed().group(group_id) {
             Some(group) => described(self.timeline.group(group)),
             None => {
-                let is_other = self.timeline.committed().consumer_group(group_id).is_some();
+                let is_other = self.timeline.committed().has_group(group_id);
                 not_found(api_version, group_id, if is_other { "is not a classic group" } else { "not found" })
             }
         };
@@ -57,7 +60,11 @@ impl GroupShard {
                 .with_group_state(StrBytes::from_static_str(group.state().name()))
                 .with_group_type(CONSUMER)
         });
-        let mut groups: Vec<ListedGroup> = classic.chain(consumer).filter(passes).collect();
+        let share = known.share_groups().map(|group| {
+            let listed = ListedGroup::default().with_group_id(GroupId(group.id.clone()));
+            listed.with_protocol_type(SHARE).with_group_state(group.state()).with_group_type(SHARE)
+        });
+        let mut groups: Vec<ListedGroup> = classic.chain(consumer).chain(share).filter(passes).collect();
         groups.order_by_key(|group| group.group_id.0.clone());
         groups
     }
@@ -76,6 +83,9 @@ impl GroupShard {
 
     fn delete_group(&self, group_id: &GroupId, records: &mut Vec<GroupRecord>) -> Result<(), ErrorCode> {
         let known = self.timeline.now();
+        if let Some(group) = known.share_group(group_id) {
+            return self.share_tombstones(group).map(|tombstones| records.extend(tombstones));
+        }
         let (is_empty, tombstones) = match known.consumer_group(group_id) {
             Some(group) => (group.members().len() == 0, group.tombstones()),
             None => {

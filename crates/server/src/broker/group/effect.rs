@@ -34,6 +34,7 @@ pub enum GroupResponse {
     Heartbeat(HeartbeatResponse),
     Leave(LeaveGroupResponse),
     ConsumerHeartbeat(ConsumerGroupHeartbeatResponse),
+    ShareHeartbeat(crate::wire::share::ShareGroupHeartbeatResponse),
     OffsetCommit(OffsetCommitResponse),
     /// The result for one group in an OffsetFetch.
     OffsetFetch(OffsetFetchResponseGroup),
@@ -121,4 +122,6 @@ pub enum GroupEvent {
     },
     /// A member was removed from the group.
     Removed { group: StrBytes, member_id: StrBytes, why: Removal },
+    /// A change to a share group's state is in the log, or has failed. The broker takes it to the share coordinators.
+    Share(Box<super::share::StateChange>),
 }

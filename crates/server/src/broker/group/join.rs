@@ -94,6 +94,7 @@ impl GroupShard {
         let error = match request {
             _ if request.group_id.is_empty() => ErrorCode::INVALID_GROUP_ID,
             _ if !timeouts.contains(&request.session_timeout_ms) => ErrorCode::INVALID_SESSION_TIMEOUT,
+            _ if self.timeline.now().share_group(&request.group_id).is_some() => ErrorCode::INCONSISTENT_GROUP_PROTOCOL,
             _ => {
                 let joining = JoinAttempt { parked, context, request, protocols: protocols(&request.protocols) };
                 return self.join_classic_group(turn, &joining);

@@ -6,8 +6,8 @@
 //! with its members and assignments, a record for each committed offset, and tombstones. The next leader loads the
 //! partition and continues in the same generation.
 //!
-//! There are two group types. In a classic group, a member computes the assignment. In a consumer group, the
-//! coordinator does ([`consumer`]).
+//! There are three group types. In a classic group, a member computes the assignment. In a consumer group
+//! ([`consumer`]) or a share group ([`share`]), the coordinator does.
 //!
 //! # Classic group rebalances
 //!
@@ -90,6 +90,7 @@ mod offsets;
 mod partition;
 mod rebalance;
 mod shard;
+pub mod share;
 mod subscription;
 mod sync;
 #[cfg(test)]

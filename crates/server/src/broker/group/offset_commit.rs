@@ -110,6 +110,7 @@ impl GroupShard {
         }
         let group = match self.timeline.now().group(&request.group_id) {
             Some(group) => group,
+            None if self.timeline.now().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
             None if request.generation_id_or_member_epoch < 0 => self.simple_group(turn, &request.group_id),
             None if context.api_version >= FIRST_VERSION_WITH_GROUP_ID_NOT_FOUND => {
                 return Err(ErrorCode::GROUP_ID_NOT_FOUND);
@@ -139,6 +140,7 @@ impl GroupShard {
         }
         let group = match self.timeline.now().group(&request.group_id) {
             Some(group) => group,
+            None if self.timeline.now().has_group(&request.group_id) => return Err(ErrorCode::GROUP_ID_NOT_FOUND),
             None if generation < 0 => self.simple_group(turn, &request.group_id),
             None => return Err(ErrorCode::ILLEGAL_GENERATION),
         };

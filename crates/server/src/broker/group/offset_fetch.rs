@@ -38,6 +38,10 @@ fn answer(known: &GroupSnapshot, request: &OffsetFetchRequestGroup, stable: bool
     {
         return OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone()).with_error_code(error.0);
     }
+    if known.share_group(&request.group_id).is_some() {
+        let refused = OffsetFetchResponseGroup::default().with_group_id(request.group_id.clone());
+        return refused.with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0);
+    }
     let group_exists = known.has_group(&request.group_id);
     let offsets = known.offsets.of_group(&request.group_id).filter(|_| group_exists);
     let mut topics: Vec<OffsetFetchResponseTopics> = match &request.topics {

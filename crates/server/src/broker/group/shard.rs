@@ -11,13 +11,17 @@ use super::timers::{TimerKey, TimerTask, Timers};
 use super::writes::{Completion, Replay, Writes};
 use super::{join, sync};
 use crate::base::{Countdown, OrdMap, OrdSet, SimTime};
+use crate::cluster::ConfigMap;
 use crate::wire::messages::{JoinGroupResponse, SyncGroupResponse};
 use crate::wire::{ErrorCode, GroupRecord, StrBytes};
+use std::sync::Arc;
 
 /// The coordinator for the groups in one partition of `__consumer_offsets`.
 #[derive(Clone, Debug)]
 pub struct GroupShard {
     pub(super) config: GroupConfig,
+    /// The broker's static configs, which have the settings for share groups.
+    pub(super) file: Arc<ConfigMap>,
     pub(super) timeline: Timeline,
     pub(super) writes: Writes,
     pub(super) timers: Timers,
@@ -38,6 +42,7 @@ impl GroupShard {
     pub fn new(config: GroupConfig) -> Self {
         Self {
             config,
+            file: Arc::default(),
             timeline: Timeline::default(),
             writes: Writes::default(),
             timers: Timers::default(),
@@ -47,6 +52,10 @@ impl GroupShard {
             topic_hashes: TopicHashes::default(),
             topics_known_until: OrdMap::new(),
         }
+    }
+
+    pub(in crate::broker) fn with_file(self, file: Arc<ConfigMap>) -> Self {
+        Self { file, ..self }
     }
 
     /// Replays the partition's next record during loading.
@@ -94,6 +103,7 @@ impl GroupShard {
         }
         let groups: Vec<_> = self.timeline.now().consumer_groups().cloned().collect();
         groups.iter().for_each(|group| self.watch_members(turn, group));
+        self.watch_share_members(turn);
         self.schedule_expiration(turn);
         loaded
     }
@@ -130,6 +140,7 @@ impl GroupShard {
                 TimerKey::Sync(group) => self.expire_sync(turn, &group, task),
                 TimerKey::Session(group, member) => {
                     self.expire_member(turn, &group, &member, task, Removal::SessionExpired);
+                    self.expire_share_member(turn, &group, &member);
                 }
                 TimerKey::Revocation(group, member) => {
                     self.expire_member(turn, &group, &member, task, Removal::DidNotRevoke);
@@ -141,6 +152,7 @@ impl GroupShard {
                     self.expire_member(turn, &group, &member, task, Removal::DidNotSync);
                 }
                 TimerKey::Regexes(group) => self.resolve_regexes(turn, &group),
+                TimerKey::ShareInitialization(_) => {}
                 TimerKey::Expiration => self.clean_up(turn),
             }
         }

@@ -2,7 +2,7 @@
 //! collections).
 //!
 //! The set of groups and the offsets are rolled back when a write fails, and can be read as of the last committed write
-//! by requests that must not see anything newer. Consumer groups are rolled back in full.
+//! by requests that must not see anything newer. Consumer and share groups are rolled back in full.
 //!
 //! A classic group's contents are never rolled back and are always read in their current state, because responses to
 //! its members can't be taken back. A snapshot therefore maps a group ID to an *incarnation*, and the classic groups
@@ -12,6 +12,7 @@ use super::classic::ClassicGroup;
 use super::consumer::ConsumerGroup;
 use super::effect::WriteId;
 use super::offsets::{Offsets, TopicOffsets};
+use super::share::ShareGroup;
 use crate::base::{OrdMap, Vector};
 use crate::wire::group_records::{OffsetCommitKey, OffsetCommitValue};
 use crate::wire::{GroupRecord, StrBytes};
@@ -27,6 +28,7 @@ pub(super) struct GroupSnapshot {
     /// The classic groups.
     groups: OrdMap<StrBytes, Incarnation>,
     consumer_groups: OrdMap<StrBytes, Arc<ConsumerGroup>>,
+    share_groups: Vec<Arc<ShareGroup>>,
     pub(super) offsets: Offsets,
     /// Incarnations from this number on were created after the snapshot.
     next_incarnation: u64,
@@ -41,9 +43,19 @@ impl GroupSnapshot {
         self.consumer_groups.values()
     }
 
-    /// Returns `true` if a classic or consumer group has this ID.
+    pub(super) fn share_group(&self, group_id: &StrBytes) -> Option<&ShareGroup> {
+        self.share_groups().find(|group| group.id == *group_id)
+    }
+
+    pub(super) fn share_groups(&self) -> impl Iterator<Item = &ShareGroup> {
+        self.share_groups.iter().map(|group| &**group)
+    }
+
+    /// Returns `true` if a group of any type has this ID.
     pub(super) fn has_group(&self, group_id: &StrBytes) -> bool {
-        self.groups.contains_key(group_id) || self.consumer_groups.contains_key(group_id)
+        self.groups.contains_key(group_id)
+            || self.consumer_groups.contains_key(group_id)
+            || self.share_group(group_id).is_some()
     }
 
     /// Looks up a classic group.
@@ -117,6 +129,15 @@ impl Timeline {
                 if let Some(value) = value {
                     self.create(ClassicGroup::from_record(key.group.clone(), value));
                 }
+            }
+            GroupRecord::Share(key, value) => {
+                if self.now.share_group(&key.group_id).is_none() && !value.is_tombstone() {
+                    self.delete(&key.group_id, write);
+                    self.now.share_groups.push(Arc::new(ShareGroup::new(key.group_id.clone())));
+                }
+                let groups = &mut self.now.share_groups;
+                groups
+                    .retain_mut(|group| group.id != key.group_id || Arc::make_mut(group).replay(&key.member_id, value));
             }
             of_consumer_group => self.replay_of_consumer_group(of_consumer_group, write),
         }

@@ -14,7 +14,7 @@ pub(super) enum TimerKey {
     Join(StrBytes),
     /// A classic group's sync timeout.
     Sync(StrBytes),
-    /// A consumer group member's session timeout, by group ID and member ID.
+    /// A consumer or share group member's session timeout, by group ID and member ID.
     Session(StrBytes, StrBytes),
     /// A consumer group member's deadline for revoking partitions.
     Revocation(StrBytes, StrBytes),
@@ -24,6 +24,8 @@ pub(super) enum TimerKey {
     ClassicSync(StrBytes, StrBytes),
     /// The pending resolution of a consumer group's regular expressions.
     Regexes(StrBytes),
+    /// The time that a share group's partitions have to finish initializing before a heartbeat tries again.
+    ShareInitialization(StrBytes),
     /// The next check for expired offsets.
     Expiration,
 }

@@ -34,6 +34,8 @@ pub(super) enum Completion {
     StaticRejoin(Box<StaticRejoin>),
     /// Responds to a classic member of a consumer group and starts its timers.
     ClassicMember(Box<PendingClassicResponse>),
+    /// Passes a share group's state change on to the broker.
+    Share(Box<super::share::StateChange>),
 }
 
 /// A completion that is waiting for a write.
@@ -208,6 +210,10 @@ impl GroupShard {
             (Completion::NewGroup(request), Err(error)) => self.fail_join(turn, request, error),
             (Completion::Assign(assignment), result) => self.complete_assignment(turn, assignment, result),
             (Completion::StaticRejoin(rejoin), result) => self.complete_static_rejoin(turn, *rejoin, result),
+            (Completion::Share(mut change), result) => {
+                change.error = result.map_or_else(response_error, |()| ErrorCode::NONE);
+                turn.push(Effect::Event(GroupEvent::Share(change)));
+            }
             (Completion::ClassicMember(answer), result) => self.complete_classic_member(turn, *answer, result),
         }
     }
@@ -253,6 +259,9 @@ fn failure(response: GroupResponse, error: ErrorCode) -> GroupResponse {
         GroupResponse::Heartbeat(response) => GroupResponse::Heartbeat(response.with_error_code(code)),
         GroupResponse::ConsumerHeartbeat(_) => {
             GroupResponse::ConsumerHeartbeat(super::consumer::refusal(response_error(error), None))
+        }
+        GroupResponse::ShareHeartbeat(_) => {
+            GroupResponse::ShareHeartbeat(super::share::refusal(response_error(error), None))
         }
         GroupResponse::Leave(response) => GroupResponse::Leave(response.with_error_code(code).with_members(Vec::new())),
         GroupResponse::OffsetCommit(mut response) => {

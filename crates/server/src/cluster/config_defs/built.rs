@@ -46,6 +46,11 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("controller.quota.window.size.seconds", "The length of each controller quota window."),
     ("default.replication.factor", "How many replicas a new topic gets by default."),
     ("delete.topic.enable", "Allows topics to be deleted."),
+    (
+        "errors.deadletterqueue.auto.create.topics.enable",
+        "A leader creates a share group's dead-letter queue if it's missing.",
+    ),
+    ("errors.deadletterqueue.topic.name.prefix", "The name of a dead-letter queue must start with this."),
     ("fetch.max.bytes", "The size limit for a fetch response. An oversized first batch is still returned."),
     ("follower.replication.throttled.rate", "How fast a broker can fetch for throttled replicas that are catching up."),
     ("group.consumer.assignors", "The server-side assignors that members can request. The first is the default."),
@@ -67,6 +72,26 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("group.max.session.timeout.ms", "The longest session timeout a member can request."),
     ("group.max.size", "How many members a group can have."),
     ("group.min.session.timeout.ms", "The shortest session timeout a member can request."),
+    ("group.share.assignment.interval.ms", "The shortest time between two assignments of a share group."),
+    ("group.share.delivery.count.limit", "How many times a share group gets a record before it's archived."),
+    ("group.share.heartbeat.interval.ms", "How often share group members send heartbeats."),
+    ("group.share.max.assignment.interval.ms", "The longest assignment interval you can set for a group."),
+    ("group.share.max.delivery.count.limit", "The highest delivery limit you can set for a group."),
+    ("group.share.max.heartbeat.interval.ms", "The longest heartbeat interval you can set for a group."),
+    ("group.share.max.partition.max.record.locks", "The highest in-flight limit you can set for a group."),
+    ("group.share.max.record.lock.duration.ms", "The longest lock duration you can set for a group."),
+    ("group.share.max.session.timeout.ms", "The longest session timeout you can set for a group."),
+    ("group.share.max.share.sessions", "How many share sessions a broker can have."),
+    ("group.share.max.size", "How many members a share group can have."),
+    ("group.share.min.assignment.interval.ms", "The shortest assignment interval you can set for a group."),
+    ("group.share.min.delivery.count.limit", "The lowest delivery limit you can set for a group."),
+    ("group.share.min.heartbeat.interval.ms", "The shortest heartbeat interval you can set for a group."),
+    ("group.share.min.partition.max.record.locks", "The lowest in-flight limit you can set for a group."),
+    ("group.share.min.record.lock.duration.ms", "The shortest lock duration you can set for a group."),
+    ("group.share.min.session.timeout.ms", "The shortest session timeout you can set for a group."),
+    ("group.share.partition.max.record.locks", "How many records a share group can have in flight in a partition."),
+    ("group.share.record.lock.duration.ms", "How long a share consumer has to acknowledge a record."),
+    ("group.share.session.timeout.ms", "How long a share group member can go without a heartbeat."),
     ("initial.broker.registration.timeout.ms", "A broker exits if it can't register within this long of starting."),
     (
         "leader.imbalance.check.interval.seconds",
@@ -155,6 +180,16 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("replication.quota.window.size.seconds", "The length of each replication throttle window."),
     ("request.timeout.ms", "How long a broker waits for a response to its own requests."),
     ("sasl.enabled.mechanisms", "How clients log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512."),
+    (
+        "share.coordinator.snapshot.update.records.per.snapshot",
+        "How many updates a share coordinator writes between snapshots.",
+    ),
+    ("share.coordinator.state.topic.min.isr", "The min.insync.replicas for __share_group_state."),
+    ("share.coordinator.state.topic.num.partitions", "How many partitions __share_group_state is created with."),
+    ("share.coordinator.state.topic.prune.interval.ms", "How often a share coordinator deletes redundant records."),
+    ("share.coordinator.state.topic.replication.factor", "How many replicas __share_group_state is created with."),
+    ("share.coordinator.state.topic.segment.bytes", "The segment size of __share_group_state."),
+    ("share.coordinator.write.timeout.ms", "How long a share coordinator waits for __share_group_state to replicate."),
     ("socket.request.max.bytes", "A broker closes any connection that sends a larger request."),
     ("super.users", "Users who can do anything, regardless of ACLs, such as `User:alice;User:bob`."),
     (
@@ -193,6 +228,7 @@ const BUILT_TOPIC_CONFIGS: &[(&str, &str)] = &[
     ("compression.type", "How the leader compresses batches; `producer` stores them as sent."),
     ("compression.zstd.level", "The level the leader uses when it compresses batches with zstd."),
     ("delete.retention.ms", "How long tombstones are kept after the cleaner first reaches them."),
+    ("errors.deadletterqueue.group.enable", "Lets share groups use the topic as a dead-letter queue."),
     ("file.delete.delay.ms", "How long a deleted segment's files stay on disk."),
     ("flush.messages", "The log is flushed to disk after this many records."),
     ("flush.ms", "The log is flushed to disk after this long."),
@@ -223,9 +259,6 @@ const BUILT_TOPIC_CONFIGS: &[(&str, &str)] = &[
     ),
 ];
 
-/// The implemented group configs.
-const BUILT_GROUP_CONFIGS: [&str; 2] = ["consumer.heartbeat.interval.ms", "consumer.session.timeout.ms"];
-
 /// Returns `true` if setting this config on a running cluster has an effect.
 pub fn is_built_for(kind: ResourceType, name: &str) -> bool {
     match kind {
@@ -233,7 +266,7 @@ pub fn is_built_for(kind: ResourceType, name: &str) -> bool {
         // A listener only reads these at startup.
         ResourceType::Broker if name.contains("sasl.") => false,
         ResourceType::Broker => is_built_for_brokers(name),
-        ResourceType::Group => BUILT_GROUP_CONFIGS.contains(&name),
+        ResourceType::Group => !name.starts_with("streams."),
         _ => false,
     }
 }
@@ -250,13 +283,16 @@ pub fn is_built_for_brokers(name: &str) -> bool {
 
 /// Returns `true` if the broker config has an effect in the given mode (ZooKeeper or KRaft).
 pub fn is_built_in_mode(name: &str, has_zookeeper: bool) -> bool {
-    const OF_KRAFT: [&str; 7] = [
+    const OF_KRAFT: [&str; 10] = [
         "broker.heartbeat.",
         "broker.session.",
         "controller.quo",
+        "errors.deadletterqueue.",
         "group.consumer.",
+        "group.share.",
         "initial.broker.",
         "metadata.",
+        "share.",
         "unclean.leader.election.interval",
     ];
     match has_zookeeper {

@@ -149,6 +149,12 @@ pub fn find<T>(table: &'static [T], name: &str, name_of: impl Fn(&T) -> &'static
 }
 
 impl ConfigKey {
+    /// Returns `true` if a topic with the overrides in `set` lists this config. One that is newer than Kafka 4.1 is only
+    /// listed when it's set.
+    pub fn is_listed(&self, set: &super::ConfigMap) -> bool {
+        !self.name.starts_with("internal.") && (!self.name.starts_with("errors.") || set.contains_key(self.name))
+    }
+
     /// Validates a value.
     ///
     /// # Errors
@@ -248,12 +254,34 @@ fn text(name: &str, valid: Valid, value: &str) -> Result<(), String> {
             Err(invalid(name, value, &format!("String must be one of (case insensitive): {}", these.join(", "))))
         }
         Valid::NonEmpty if value.is_empty() => Err(invalid(name, value, "String must be non-empty")),
-        Valid::OffsetReset if !matches!(value, "earliest" | "latest") && !value.starts_with("by_duration:P") => {
+        Valid::OffsetReset if !matches!(value, "earliest" | "latest") && reset_duration_ms(value).is_none() => {
             let which = "The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'";
             Err(invalid(name, value, &format!("Invalid value `{value}` for configuration {name}. {which}.")))
         }
         _ => Ok(()),
     }
+}
+
+/// Parses an offset reset policy of the form `by_duration:PnDTnHnMn.nS`.
+pub fn reset_duration_ms(policy: &str) -> Option<i64> {
+    let text = policy.strip_prefix("by_duration:")?.to_ascii_uppercase();
+    let (days, time) = text.strip_prefix('P')?.split_once('T').unwrap_or((&text[1..], ""));
+    let mut total = None;
+    for (mut rest, units) in
+        [(days, &[('D', 86_400_000)][..]), (time, &[('H', 3_600_000), ('M', 60_000), ('S', 1_000)])]
+    {
+        for (unit, ms) in units {
+            let Some((number, after)) = rest.split_once(*unit) else { continue };
+            let (whole, fraction) = number.split_once('.').filter(|_| *unit == 'S').unwrap_or((number, ""));
+            let thousandths: u32 = format!("{fraction:0<3.3}").parse().ok()?;
+            *total.get_or_insert(0) += i64::from(whole.parse::<u32>().ok()?) * ms + i64::from(thousandths);
+            rest = after;
+        }
+        if !rest.is_empty() {
+            return None;
+        }
+    }
+    total
 }
 
 /// Formats Kafka's error message for an invalid config value.
@@ -267,9 +295,9 @@ mod tests {
 
     #[test]
     fn tables_are_sorted_and_complete() {
-        assert_eq!((broker_configs().len(), topic_configs().len()), (336, 34));
-        assert_eq!((group_configs().len(), client_metrics_configs().len()), (10, 3));
-        assert_eq!(topic_configs_as_checked().count(), 34);
+        assert_eq!((broker_configs().len(), topic_configs().len()), (345, 35));
+        assert_eq!((group_configs().len(), client_metrics_configs().len()), (16, 3));
+        assert_eq!(topic_configs_as_checked().count(), 35);
         assert!(broker_configs().is_sorted_by_key(|key| key.name));
         for table in [topic_configs(), group_configs(), client_metrics_configs()] {
             assert!(table.is_sorted_by_key(|key| key.name));
@@ -285,6 +313,16 @@ mod tests {
             assert_eq!(key.default.map_or(Ok(()), |default| key.check(default)), Ok(()), "{}", key.name);
             assert!(key.synonyms.iter().all(|(name, _)| broker_config(name).is_some()), "{}", key.name);
         }
+    }
+
+    #[test]
+    fn parses_reset_durations() {
+        let parse = |text: &str| reset_duration_ms(&format!("by_duration:{text}"));
+        assert_eq!(
+            ["P1D", "PT1H30M", "pt0.5s", "P1DT1S"].map(parse),
+            [86_400_000, 5_400_000, 500, 86_401_000].map(Some)
+        );
+        assert_eq!(["", "P", "PT", "1H", "P1H", "PT-1S", "PT1M1H", "PT1.xS", "PT1.\u{fc}S"].map(parse), [None; 9]);
     }
 
     /// The expected errors come from a real Kafka 4.1.1 cluster.

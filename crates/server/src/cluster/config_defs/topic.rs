@@ -31,6 +31,7 @@ pub(super) const TOPIC_CONFIGS: &[ConfigKey] = &[
     ),
     key("compression.zstd.level", Int, Some("3"), Between(-131072, 22), &[("compression.zstd.level", 1)]),
     key("delete.retention.ms", Long, Some("86400000"), AtLeast(0), &[("log.cleaner.delete.retention.ms", 1)]),
+    key("errors.deadletterqueue.group.enable", Boolean, Some("false"), Any, &[]),
     key("file.delete.delay.ms", Long, Some("60000"), AtLeast(0), &[("log.segment.delete.delay.ms", 1)]),
     key("flush.messages", Long, Some("9223372036854775807"), AtLeast(1), &[("log.flush.interval.messages", 1)]),
     key(
@@ -113,10 +114,16 @@ pub(super) const TOPIC_CONFIGS: &[ConfigKey] = &[
 pub(super) const GROUP_CONFIGS: &[ConfigKey] = &[
     key("consumer.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), &[]),
     key("consumer.session.timeout.ms", Int, Some("45000"), AtLeast(1), &[]),
+    key("errors.deadletterqueue.copy.record.enable", Boolean, Some("false"), Any, &[]),
+    key("errors.deadletterqueue.topic.name", String, Some(""), Any, &[]),
+    key("share.assignment.interval.ms", Int, Some("1000"), AtLeast(0), &[]),
     key("share.auto.offset.reset", String, Some("latest"), OffsetReset, &[]),
+    key("share.delivery.count.limit", Int, Some("5"), AtLeast(2), &[]),
     key("share.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), &[]),
     key("share.isolation.level", String, Some("read_uncommitted"), OneOf(&["read_committed", "read_uncommitted"]), &[]),
+    key("share.partition.max.record.locks", Int, Some("2000"), AtLeast(100), &[]),
     key("share.record.lock.duration.ms", Int, Some("30000"), AtLeast(1000), &[]),
+    key("share.renew.acknowledge.enable", Boolean, Some("true"), Any, &[]),
     key("share.session.timeout.ms", Int, Some("45000"), AtLeast(1), &[]),
     key("streams.heartbeat.interval.ms", Int, Some("5000"), AtLeast(1), &[]),
     key("streams.num.standby.replicas", Int, Some("0"), AtLeast(0), &[]),
@@ -131,7 +138,7 @@ pub(super) const CLIENT_METRICS_CONFIGS: &[ConfigKey] = &[
 ];
 
 /// The order in which Kafka validates topic configs. If several values are invalid, it reports the first.
-pub(super) const TOPIC_CHECK_ORDER: [&str; 34] = [
+pub(super) const TOPIC_CHECK_ORDER: [&str; 35] = [
     "segment.bytes",
     "segment.ms",
     "segment.jitter.ms",
@@ -165,5 +172,6 @@ pub(super) const TOPIC_CHECK_ORDER: [&str; 34] = [
     "local.retention.bytes",
     "remote.log.copy.disable",
     "remote.log.delete.on.disable",
+    "errors.deadletterqueue.group.enable",
     "internal.segment.bytes",
 ];

@@ -14,10 +14,6 @@ struct Unbuilt {
 
 const TIERED_STORAGE: Unbuilt =
     Unbuilt { reason: "There is no tiered storage yet.", names: &["remote.*", "log.local.*", "local.retention.*"] };
-const SHARE_GROUPS: Unbuilt = Unbuilt {
-    reason: "There are no share groups yet.",
-    names: &["group.share.*", "share.*", "errors.deadletterqueue.*"],
-};
 const STREAMS_GROUPS: Unbuilt =
     Unbuilt { reason: "There are no Kafka Streams groups yet.", names: &["group.streams.*", "streams.*"] };
 
@@ -40,7 +36,6 @@ const UNBUILT: &[Unbuilt] = &[
         ],
     },
     TIERED_STORAGE,
-    SHARE_GROUPS,
     STREAMS_GROUPS,
     Unbuilt { reason: "There are no connection limits yet.", names: &["max.connection*", "connection_creation_rate"] },
     Unbuilt {
@@ -95,7 +90,7 @@ pub fn why_unbuilt(name: &str) -> Option<&'static str> {
 
 /// Like [`why_unbuilt`], but only for a config that belongs to a whole Kafka feature that isn't simulated.
 pub fn missing_feature(name: &str) -> Option<&'static str> {
-    reason_in(&[TIERED_STORAGE, SHARE_GROUPS, STREAMS_GROUPS], name)
+    reason_in(&[TIERED_STORAGE, STREAMS_GROUPS], name)
 }
 
 fn reason_in(families: &[Unbuilt], name: &str) -> Option<&'static str> {

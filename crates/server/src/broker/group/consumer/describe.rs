@@ -15,7 +15,7 @@ impl GroupShard {
         if let Some(group) = known.consumer_group(group_id) {
             return self.described(group);
         }
-        let is_other = known.group(group_id).is_some();
+        let is_other = known.has_group(group_id);
         let why = if is_other { "is not a consumer group" } else { "not found" };
         let message = StrBytes::from_string(format!("Group {} {why}.", group_id.as_str()));
         DescribedGroup::default()

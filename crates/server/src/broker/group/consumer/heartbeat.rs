@@ -167,9 +167,9 @@ impl GroupShard {
         if let Some(group) = known.consumer_group(group_id) {
             return Ok(group.clone());
         }
-        let message = match known.group(group_id) {
-            Some(_) => format!("Group {group_id} is not a consumer group."),
-            None => format!("Group {group_id} not found."),
+        let message = match known.has_group(group_id) {
+            true => format!("Group {group_id} is not a consumer group."),
+            false => format!("Group {group_id} not found."),
         };
         Err(GroupRejection::new(ErrorCode::GROUP_ID_NOT_FOUND, message))
     }
@@ -183,12 +183,12 @@ impl GroupShard {
         }
         match known.group(group_id) {
             Some(classic) if joins => self.upgrade(turn, classic),
-            None if joins => Ok(Draft::new(ConsumerGroup::new(group_id.clone()))),
-            Some(_) => {
+            None if joins && !known.has_group(group_id) => Ok(Draft::new(ConsumerGroup::new(group_id.clone()))),
+            _ if known.has_group(group_id) => {
                 let message = format!("Group {group_id} is not a consumer group.");
                 Err(GroupRejection::new(ErrorCode::GROUP_ID_NOT_FOUND, message))
             }
-            None => {
+            _ => {
                 let message = format!("Consumer group {group_id} not found.");
                 Err(GroupRejection::new(ErrorCode::GROUP_ID_NOT_FOUND, message))
             }

@@ -35,20 +35,24 @@ impl ClusterImage {
         self.offset
     }
 
-    pub(super) fn topic(&self, name: &str) -> Option<&TopicInfo> {
+    pub(in crate::broker::group) fn topic(&self, name: &str) -> Option<&TopicInfo> {
         self.topics.by_name(name)
     }
 
-    pub(super) fn name(&self, id: Uuid) -> Option<StrBytes> {
+    pub(in crate::broker::group) fn name(&self, id: Uuid) -> Option<StrBytes> {
         self.topics.by_id(id).map(|topic| StrBytes::from_string(topic.name.to_string()))
     }
 
-    pub(super) fn partitions(&self, id: Uuid) -> Option<i32> {
+    pub(in crate::broker::group) fn partitions(&self, id: Uuid) -> Option<i32> {
         self.topics.by_id(id).map(|topic| topic.partitions.len() as i32)
     }
 
     pub(super) fn topic_names(&self) -> impl Iterator<Item = &Arc<str>> {
         self.topics.iter_by_name().map(|topic| &topic.name)
+    }
+
+    pub(in crate::broker::group) fn configs(&self) -> &ConfigControl {
+        &self.configs
     }
 
     /// Returns a group's override for a duration config, if it has one.
@@ -62,7 +66,11 @@ impl ClusterImage {
         self.hash_of(topics, &mut TopicHashes::default())
     }
 
-    pub(super) fn hash_of<'a>(&self, topics: impl Iterator<Item = &'a StrBytes>, known: &mut TopicHashes) -> i64 {
+    pub(in crate::broker::group) fn hash_of<'a>(
+        &self,
+        topics: impl Iterator<Item = &'a StrBytes>,
+        known: &mut TopicHashes,
+    ) -> i64 {
         let mut hasher = Xxh3::new();
         let mut is_empty = true;
         for topic in topics.filter_map(|name| self.topics.by_name(name)) {

@@ -1,0 +1,412 @@
+//! Handles ShareFetch and ShareAcknowledge, and the share sessions that they belong to.
+//!
+//! A session remembers which partitions a member fetches from this broker. When the member closes it or its connection
+//! drops, the member's records are released without waiting for their locks to expire. A leader never asks whether the
+//! member is still in the group.
+
+use super::acquire::{Appetite, readable_end};
+use super::records::{Failure, Member};
+use super::{Broker, Served, Serving, message};
+use crate::base::{ConnId, SimDuration, SimTime, TopicPartition, member_name};
+use crate::cluster::Resource;
+use crate::machine::Ctx;
+use crate::network::Pending;
+use crate::wire::acl::AclOperation;
+use crate::wire::share::{
+    AcknowledgeType, AcknowledgementBatch, CLOSE_SESSION, LeaderIdAndEpoch, NodeEndpoint, OPEN_SESSION, PartitionData,
+    RECORD_LIMIT, ShareFetchRequest, ShareFetchResponse, TopicResponse,
+};
+use crate::wire::share_records::ShareStateKey;
+use crate::wire::{ApiKey, ErrorCode, Request, RequestKind, ResponseKind, StrBytes};
+use std::sync::Arc;
+
+/// The longest member ID that a leader accepts.
+const MAX_MEMBER_ID: usize = 36;
+
+#[derive(Clone, Debug)]
+pub(super) struct Session {
+    pub(super) group: StrBytes,
+    member: Member,
+    conn: ConnId,
+    /// The epoch of the next request. A closed session is kept, with `CLOSE_SESSION`, until its connection drops.
+    epoch: i32,
+    partitions: Vec<ShareStateKey>,
+}
+
+/// A request that is waiting for records, or for its acknowledgments to be saved.
+#[derive(Clone, Debug)]
+pub(super) struct ParkedFetch {
+    id: u64,
+    pending: Pending,
+    request: Arc<Request>,
+    group: StrBytes,
+    member: Member,
+    /// When to stop waiting for records, or `None` if it already has.
+    pub(super) deadline: Option<SimTime>,
+    is_stirred: bool,
+    error: ErrorCode,
+    parts: Vec<Part>,
+}
+
+/// One partition of a request.
+#[derive(Clone, Debug)]
+struct Part {
+    key: ShareStateKey,
+    /// The topic is empty if its ID is unknown.
+    tp: TopicPartition,
+    is_fetched: bool,
+    is_acknowledged: bool,
+    is_saving: bool,
+    data: PartitionData,
+}
+
+impl Part {
+    fn fail(&mut self, (error, why): Failure) {
+        (self.is_fetched, self.data.error_code, self.data.error_message) = (false, error.0, message(why));
+    }
+
+    fn fail_acknowledgment(&mut self, (error, why): Failure) {
+        (self.data.acknowledge_error_code, self.data.acknowledge_error_message) = (error.0, message(why));
+    }
+}
+
+impl ParkedFetch {
+    pub(super) fn stir(&mut self, tp: &TopicPartition) {
+        self.is_stirred |= self.parts.iter().any(|part| part.tp == *tp);
+    }
+}
+
+fn body_of(request: &Request) -> &ShareFetchRequest {
+    match &request.body {
+        RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => body,
+        other => unreachable!("expected ShareFetch or ShareAcknowledge, found {other:?}"),
+    }
+}
+
+fn plain(error: ErrorCode) -> Failure {
+    (error, error.message())
+}
+
+fn response_to(pending: &Pending, body: ShareFetchResponse) -> ResponseKind {
+    if pending.api == ApiKey::ShareFetch {
+        ResponseKind::ShareFetch(body)
+    } else {
+        ResponseKind::ShareAcknowledge(body)
+    }
+}
+
+/// Checks that the batches ascend, and that each has one valid type in all or one for each offset.
+fn are_well_formed(batches: &[AcknowledgementBatch], is_renewal: bool) -> bool {
+    let highest = if is_renewal { AcknowledgeType::Renew } else { AcknowledgeType::Reject } as i8;
+    let mut before = -1;
+    batches.iter().all(|AcknowledgementBatch { first_offset, last_offset, acknowledge_types: types }| {
+        std::mem::replace(&mut before, *last_offset) < *first_offset
+            && first_offset <= last_offset
+            && (types.len() == 1 || types.len() as i64 - 1 == last_offset - first_offset)
+            && types.iter().all(|kind| (0..=highest).contains(kind))
+    })
+}
+
+impl Broker {
+    pub(super) fn share_fetch(
+        &mut self,
+        pending: &Pending,
+        request: &Arc<Request>,
+        body: &ShareFetchRequest,
+        serving: &mut Serving<'_, '_>,
+    ) -> Served {
+        let (group, id) = (body.group_id.clone().unwrap_or_default(), body.member_id.clone().unwrap_or_default());
+        let member = Member { name: member_name::of(&request.client_id, &id).into(), id };
+        let (keys, error) =
+            match self.check_share_fetch(pending, body).and_then(|()| self.use_session(pending, body, &member)) {
+                Ok(keys) => (keys, ErrorCode::NONE),
+                // This response waits for `max_wait_ms`, so that the client doesn't retry in a tight loop.
+                Err(error @ ErrorCode::SHARE_SESSION_LIMIT_REACHED) => (Vec::new(), error),
+                Err(error) => {
+                    let refused = ShareFetchResponse { error_code: error.0, ..ShareFetchResponse::default() };
+                    return Served::Now(response_to(pending, refused));
+                }
+            };
+        let mut fetch = ParkedFetch {
+            id: self.shares.next_id(),
+            pending: pending.clone(),
+            request: request.clone(),
+            group,
+            member,
+            deadline: Some(serving.ctx.after(SimDuration::from_millis(body.max_wait_ms.max(0) as u64))),
+            is_stirred: error.is_ok(),
+            error,
+            parts: Vec::new(),
+        };
+        for key in keys {
+            let (mut part, allowed) = self.part_for(pending.conn, key);
+            part.is_fetched = true;
+            if let Err(error) = allowed.and_then(|()| self.load_share_partition(&part.key, &part.tp)) {
+                part.fail(plain(error));
+            }
+            fetch.parts.push(part);
+        }
+        for topic in &body.topics {
+            for partition in &topic.partitions {
+                if pending.api == ApiKey::ShareAcknowledge || !partition.acknowledgement_batches.is_empty() {
+                    let (group_id, topic_id) = (fetch.group.clone(), topic.topic_id);
+                    let key = ShareStateKey { group_id, topic_id, partition: partition.partition_index };
+                    self.acknowledge(&mut fetch, key, &partition.acknowledgement_batches, serving.ctx);
+                }
+            }
+        }
+        self.shares.fetches.push(fetch);
+        Served::Parked
+    }
+
+    fn check_share_fetch(&self, pending: &Pending, body: &ShareFetchRequest) -> Result<(), ErrorCode> {
+        self.check_share_version()?;
+        let group = body.group_id.as_ref().ok_or(ErrorCode::INVALID_REQUEST)?;
+        self.authorize(pending.conn, AclOperation::Read, Resource::Group(group))?;
+        let has_id = body.member_id.as_ref().is_some_and(|id| (1..=MAX_MEMBER_ID).contains(&id.chars().count()));
+        let fetches = [body.max_bytes, body.min_bytes, body.max_records, body.max_wait_ms] != [0; 4];
+        if has_id && !(body.is_renew_ack && fetches) { Ok(()) } else { Err(ErrorCode::INVALID_REQUEST) }
+    }
+
+    /// Opens or updates the member's session. Returns the partitions to fetch, each of which takes a turn at being first.
+    fn use_session(
+        &mut self,
+        pending: &Pending,
+        body: &ShareFetchRequest,
+        member: &Member,
+    ) -> Result<Vec<ShareStateKey>, ErrorCode> {
+        let (group, epoch) = (body.group_id.clone().unwrap_or_default(), body.share_session_epoch);
+        let is_fetch = pending.api == ApiKey::ShareFetch;
+        let is_own = |session: &Session| session.group == group && session.member.id == member.id;
+        if epoch == OPEN_SESSION {
+            if !is_fetch {
+                return Err(ErrorCode::INVALID_SHARE_SESSION_EPOCH);
+            }
+            if body.topics.iter().flat_map(|topic| &topic.partitions).any(|it| !it.acknowledgement_batches.is_empty()) {
+                return Err(ErrorCode::INVALID_REQUEST);
+            }
+            let most = self.share_settings("").number("group.share.max.share.sessions") as usize;
+            let sessions = &mut self.shares.sessions;
+            sessions.retain(|it| !(is_own(it) || (it.conn, it.epoch) == (pending.conn, CLOSE_SESSION)));
+            if sessions.iter().filter(|session| session.epoch != CLOSE_SESSION).count() >= most {
+                return Err(ErrorCode::SHARE_SESSION_LIMIT_REACHED);
+            }
+            let (group, member) = (group.clone(), member.clone());
+            sessions.push(Session { group, member, conn: pending.conn, epoch, partitions: Vec::new() });
+        }
+        let session = self.shares.sessions.iter_mut().find(|session| is_own(session) && session.epoch != CLOSE_SESSION);
+        let session = session.ok_or(ErrorCode::SHARE_SESSION_NOT_FOUND)?;
+        if epoch == CLOSE_SESSION {
+            return Ok(Vec::new());
+        }
+        if epoch != session.epoch {
+            return Err(ErrorCode::INVALID_SHARE_SESSION_EPOCH);
+        }
+        session.epoch = epoch.checked_add(1).unwrap_or(1);
+        for topic in body.topics.iter().filter(|_| is_fetch) {
+            for asked in &topic.partitions {
+                let key = ShareStateKey {
+                    group_id: group.clone(),
+                    topic_id: topic.topic_id,
+                    partition: asked.partition_index,
+                };
+                if !session.partitions.contains(&key) {
+                    session.partitions.push(key);
+                }
+            }
+        }
+        for topic in &body.forgotten_topics_data {
+            session
+                .partitions
+                .retain(|key| key.topic_id != topic.topic_id || !topic.partitions.contains(&key.partition));
+        }
+        let keys = session.partitions.iter().cycle().skip(epoch as usize % session.partitions.len().max(1));
+        let fetches = body.max_records > 0 && body.max_bytes > 0;
+        Ok(keys.take(if fetches { session.partitions.len() } else { 0 }).cloned().collect())
+    }
+
+    /// Returns an empty part for a partition, and whether the client may read it.
+    fn part_for(&self, conn: ConnId, key: ShareStateKey) -> (Part, Result<(), ErrorCode>) {
+        let topic = self.metadata.topics().by_id(key.topic_id).map(|topic| topic.name.clone());
+        let allowed = match &topic {
+            Some(topic) => self.authorize(conn, AclOperation::Read, Resource::Topic(topic)),
+            None => Err(ErrorCode::UNKNOWN_TOPIC_ID),
+        };
+        let tp = TopicPartition::new(topic.unwrap_or_default(), key.partition);
+        let data = PartitionData { partition_index: key.partition, ..PartitionData::default() };
+        (Part { key, tp, is_fetched: false, is_acknowledged: false, is_saving: false, data }, allowed)
+    }
+
+    /// Applies one partition's acknowledgments, and starts saving them.
+    fn acknowledge(
+        &mut self,
+        fetch: &mut ParkedFetch,
+        key: ShareStateKey,
+        batches: &[AcknowledgementBatch],
+        ctx: &mut Ctx<'_>,
+    ) {
+        let (new, allowed) = self.part_for(fetch.pending.conn, key);
+        let place = fetch.parts.iter().position(|part| part.key == new.key).unwrap_or_else(|| {
+            fetch.parts.push(new);
+            fetch.parts.len() - 1
+        });
+        let part = &mut fetch.parts[place];
+        let is_repeated = std::mem::replace(&mut part.is_acknowledged, true);
+        let is_valid = !is_repeated && are_well_formed(batches, body_of(&fetch.request).is_renew_ack);
+        let found = allowed.and_then(|()| match is_valid {
+            true => self.share_partition_at(&part.key).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
+            false => Err(ErrorCode::INVALID_REQUEST),
+        });
+        let at = match found {
+            Ok(at) => at,
+            Err(error) => return part.fail_acknowledgment(plain(error)),
+        };
+        let rules = self.share_rules(&fetch.group);
+        match self.shares.partitions[at].acknowledge(&fetch.member, batches, &rules, ctx) {
+            Ok(changes) => {
+                part.is_saving = !changes.is_empty();
+                self.save_share_state(at, changes, Some(fetch.id));
+            }
+            Err(failure) => part.fail_acknowledgment(failure),
+        }
+        self.shares.stir(&part.tp);
+    }
+
+    /// Records the result of saving a request's acknowledgments for one partition.
+    pub(super) fn acknowledgment_saved(&mut self, request: u64, key: &ShareStateKey, error: ErrorCode) {
+        let fetches = self.shares.fetches.iter_mut().filter(|fetch| fetch.id == request);
+        if let Some(part) = fetches.flat_map(|fetch| &mut fetch.parts).find(|part| part.key == *key) {
+            part.is_saving = false;
+            if !error.is_ok() {
+                part.fail_acknowledgment(plain(error));
+            }
+        }
+    }
+
+    /// Fails the fetches that are waiting for a share partition that couldn't be loaded.
+    pub(super) fn fail_share_fetches(&mut self, key: &ShareStateKey, error: ErrorCode) {
+        let parts = self.shares.fetches.iter_mut().flat_map(|fetch| &mut fetch.parts);
+        parts.filter(|part| part.is_fetched && part.key == *key).for_each(|part| part.fail(plain(error)));
+    }
+
+    /// Lets the waiting fetches acquire records, oldest first, and responds to the ones that are complete.
+    pub(super) fn run_share_fetches(&mut self, serving: &mut Serving<'_, '_>) {
+        let mut at = 0;
+        while let Some(fetch) = self.shares.fetches.get(at) {
+            let is_late = fetch.deadline.is_some_and(|deadline| deadline <= serving.ctx.now());
+            let tries = is_late || fetch.is_stirred && fetch.deadline.is_some();
+            let is_complete = |it: &ParkedFetch| it.deadline.is_none() && it.parts.iter().all(|part| !part.is_saving);
+            if !tries && !is_complete(fetch) {
+                at += 1;
+                continue;
+            }
+            let mut fetch = self.shares.fetches.remove(at);
+            if tries && (self.try_share_fetch(&mut fetch, is_late, serving) || is_late) {
+                fetch.deadline = None;
+            }
+            if is_complete(&fetch) {
+                self.answer_share_fetch(fetch, serving.ctx);
+            } else {
+                self.shares.fetches.insert(at, ParkedFetch { is_stirred: false, ..fetch });
+                at += 1;
+            }
+        }
+    }
+
+    /// Acquires records if at least `min_bytes` are there. Returns `true` if the fetch has no reason to keep waiting.
+    fn try_share_fetch(&mut self, fetch: &mut ParkedFetch, is_late: bool, serving: &mut Serving<'_, '_>) -> bool {
+        let (body, rules) = (body_of(&fetch.request), self.share_rules(&fetch.group));
+        let (mut ready, mut bytes, min_bytes) = (Vec::new(), 0, body.min_bytes.max(0) as usize);
+        for (place, part) in fetch.parts.iter_mut().enumerate().filter(|(_, part)| part.is_fetched) {
+            if let Err(error) = self.led_partition(&part.tp) {
+                part.fail(plain(error));
+            } else if let Some(at) =
+                self.share_partition_at(&part.key).filter(|at| self.shares.partitions[*at].state_epoch.is_some())
+            {
+                let log = serving.disk.log(&part.tp).expect("a leader has a log");
+                let (from, end) = (self.shares.partitions[at].next_offset(), readable_end(log, &rules));
+                if from < end {
+                    bytes += log.bytes_between(from.max(log.log_start_offset()), end, min_bytes).max(1);
+                    ready.push((place, at));
+                }
+            }
+        }
+        let mut wants = Appetite {
+            member: &fetch.member,
+            rules: &rules,
+            max_records: body.max_records.into(),
+            max_bytes: body.max_bytes.max(0) as usize / ready.len().max(1),
+            batch_size: (body.share_acquire_mode != RECORD_LIMIT).then_some(body.batch_size.into()),
+        };
+        for (place, at) in ready.into_iter().filter(|_| is_late || bytes >= min_bytes) {
+            let part = &mut fetch.parts[place];
+            let log = serving.disk.log(&part.tp).expect("a leader has a log");
+            wants.max_records -= self.shares.partitions[at].acquire(log, &wants, &mut part.data, serving.ctx);
+        }
+        wants.max_records < body.max_records.into() || fetch.parts.iter().all(|part| !part.is_fetched)
+    }
+
+    fn answer_share_fetch(&mut self, fetch: ParkedFetch, ctx: &mut Ctx<'_>) {
+        let ParkedFetch { pending, request, group, member, error, parts, .. } = fetch;
+        let epoch = body_of(&request).share_session_epoch;
+        let (mut responses, mut leaders) = (Vec::<TopicResponse>::new(), Vec::new());
+        for Part { key, is_acknowledged, mut data, .. } in parts {
+            if pending.api == ApiKey::ShareAcknowledge {
+                data.error_code = std::mem::take(&mut data.acknowledge_error_code);
+                data.error_message = data.acknowledge_error_message.take();
+            }
+            // After the first response, a session leaves out the partitions with nothing to report.
+            if epoch != OPEN_SESSION && !is_acknowledged && data.error_code == 0 && data.acquired_records.is_empty() {
+                continue;
+            }
+            let topic = self.metadata.topics().by_id(key.topic_id);
+            let partition = topic.and_then(|topic| topic.partitions.get(&key.partition));
+            if let Some(it) = partition.filter(|_| data.error_code == ErrorCode::NOT_LEADER_OR_FOLLOWER.0) {
+                data.current_leader = LeaderIdAndEpoch { leader_id: it.leader, leader_epoch: it.leader_epoch };
+                leaders.push(it.leader);
+            }
+            match responses.iter_mut().find(|topic| topic.topic_id == key.topic_id) {
+                Some(topic) => topic.partitions.push(data),
+                None => responses.push(TopicResponse { topic_id: key.topic_id, partitions: vec![data] }),
+            }
+        }
+        let endpoint = |id: crate::wire::BrokerId, host, port, rack| NodeEndpoint { node_id: id.0, host, port, rack };
+        let body = ShareFetchResponse {
+            error_code: error.0,
+            acquisition_lock_timeout_ms: self.share_settings(&group).number("group.share.record.lock.duration.ms"),
+            responses,
+            node_endpoints: self.node_endpoints(pending.conn, leaders, endpoint),
+            ..ShareFetchResponse::default()
+        };
+        let is_own = |session: &Session| session.group == group && session.member.id == member.id;
+        if let Some(at) = self.shares.sessions.iter().position(is_own).filter(|_| epoch == CLOSE_SESSION) {
+            self.close_share_session(at, ctx);
+        }
+        let body = response_to(&pending, body);
+        self.shares.responses.push((pending, body));
+    }
+
+    /// Ends the sessions whose connections have dropped.
+    pub(super) fn close_share_sessions(&mut self, ctx: &mut Ctx<'_>) {
+        while let Some(conn) = self.shares.closed.pop() {
+            self.shares.fetches.iter_mut().filter(|it| it.pending.conn == conn).for_each(|it| it.deadline = None);
+            while let Some(at) = self.shares.sessions.iter().position(|session| session.conn == conn) {
+                self.close_share_session(at, ctx);
+                self.shares.sessions.remove(at);
+            }
+        }
+    }
+
+    fn close_share_session(&mut self, at: usize, ctx: &mut Ctx<'_>) {
+        let session = &mut self.shares.sessions[at];
+        let (member, keys) = (session.member.clone(), std::mem::take(&mut session.partitions));
+        session.epoch = CLOSE_SESSION;
+        for key in keys {
+            let Some(at) = self.share_partition_at(&key) else { continue };
+            let rules = self.share_rules(&key.group_id);
+            let changes = self.shares.partitions[at].release(&member, &rules, ctx);
+            // No request waits for this, but it's rolled back like an acknowledgment if it fails.
+            self.save_share_state(at, changes, Some(0));
+        }
+    }
+}
