@@ -127,7 +127,7 @@ fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
 fn drafts(app: &App) -> Vec<Draft> {
     let topic = app.partition().map(|tp| tp.topic.to_string());
     let draft = |addition| app.desk.with(|p| Draft::new(addition, p.scene(), topic.as_deref())).flatten();
-    Addition::ALL.into_iter().filter_map(draft).collect()
+    Addition::ALL.into_iter().chain([Addition::ShareGroup]).filter_map(draft).collect()
 }
 
 /// Renders a dialog's frame. Calls `close` on Escape or on a click outside the dialog.

@@ -94,6 +94,8 @@ pub(crate) fn face(kind: MarkKind) -> (&'static str, &'static str) {
         MarkKind::Resumed => ("check", "round"),
         MarkKind::Transaction => ("check", "round"),
         MarkKind::TransactionTimedOut | MarkKind::ProducerFenced => ("lock", "round warned"),
+        MarkKind::LockExpired => ("clock", "round warned"),
+        MarkKind::Archived => ("x", "round warned"),
         MarkKind::Registered => ("book", "round"),
         MarkKind::WrongSchema => ("book", "round warned"),
         MarkKind::Controller | MarkKind::ZooKeeperLeader => ("target", "round"),

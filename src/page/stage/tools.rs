@@ -84,6 +84,6 @@ fn picture(addition: Addition) -> &'static str {
         Addition::Topic => "topic",
         Addition::Producer => "producer",
         Addition::Consumer => "consumer",
-        Addition::Group => "group",
+        Addition::Group | Addition::ShareGroup => "group",
     }
 }

@@ -136,7 +136,9 @@ pub(super) fn calm(now: &CaptionContext<'_>) -> Caption {
         all => format!("{} are writing to {what}.", capital(&number(all.len(), "producer"))),
     };
     let copies = scene.topics.get(*topic).map_or(1, |view| usize::from(view.replication_factor.unsigned_abs()));
+    let sharing = scene.groups.iter().find(|(_, group)| group.is_share() && !group.members.is_empty());
     let keep = match (copies, scene.brokers.len()) {
+        _ if let Some((id, _)) = sharing => format!("In share group {}, each record goes to one member.", name(id)),
         (1, 1) => "One broker stores the records.".into(),
         (1, _) => "Each partition is stored on one broker.".into(),
         (n, all) if n == all => format!("{brokers} each store a replica."),

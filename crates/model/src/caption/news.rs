@@ -10,7 +10,7 @@ use crate::scene::records_text;
 use crate::scene::{BrokerPhase, BrokerView, Process};
 use crate::stage::Selection;
 use crate::text::{capital, count};
-use crate::timeline::MarkDetail;
+use crate::timeline::{MarkDetail, ShareEvent};
 use crate::timeline::{Mark, MarkKind};
 use std::sync::Arc;
 
@@ -47,6 +47,7 @@ pub(super) fn news(now: &CaptionContext<'_>) -> Option<Caption> {
         MarkKind::Resumed => resumed(now, &tps),
         MarkKind::Transaction => transaction(&last.detail),
         MarkKind::Compacted => compacted(last),
+        MarkKind::LockExpired | MarkKind::Archived => shared(&last.detail, tps.first()?),
         MarkKind::Dropped => dropped(&last.detail, tps.first()?),
         MarkKind::TransactionTimedOut => {
             let detail = "The coordinator aborted it so that consumers can continue.";
@@ -97,7 +98,8 @@ fn rank(now: &CaptionContext<'_>, mark: &Mark) -> Option<u8> {
         MarkKind::Controller if now.scene.ensemble.is_some() => 9,
         MarkKind::Controller => 6,
         MarkKind::Assigned => 5,
-        MarkKind::Resumed | MarkKind::Halted => 4,
+        MarkKind::Resumed | MarkKind::Halted | MarkKind::Archived => 4,
+        MarkKind::LockExpired => 3,
         MarkKind::ProducerFenced | MarkKind::WrongSchema => 4,
         MarkKind::Fenced | MarkKind::LogDirFailed | MarkKind::TransactionTimedOut => 3,
         MarkKind::Transaction | MarkKind::Registered | MarkKind::ZooKeeperLeader => 2,
@@ -287,6 +289,28 @@ fn transaction(detail: &MarkDetail) -> Option<Caption> {
     Some(Caption::new(CaptionWeight::News, format!("The transaction from {producer} was *{end}*."), detail))
 }
 
+fn shared(detail: &MarkDetail, tp: &TopicPartition) -> Option<Caption> {
+    let MarkDetail::Shared(first, last, event) = detail else { return None };
+    let what = if first == last { format!("offset {first}") } else { format!("offsets {first} to {last}") };
+    let (what, archived) = (format!("{what} of {}", name(tp)), "The leader *archived*");
+    let (headline, detail) = match event {
+        ShareEvent::Expired(holder) => {
+            (format!("The lock on {what} *expired*."), format!("{} didn’t acknowledge in time.", name(holder)))
+        }
+        ShareEvent::Rejected => (format!("{archived} {what}."), "The group never redelivers a rejected record.".into()),
+        ShareEvent::OutOfDeliveries(limit) => {
+            (format!("{archived} {what}."), format!("The group allows only {limit} deliveries of a record."))
+        }
+        ShareEvent::DeadLettered(topic) => {
+            (format!("The leader *dead-lettered* {what}."), format!("The group’s dead-letter queue is {}.", name(topic)))
+        }
+        ShareEvent::NotDeadLettered(topic) => {
+            (format!("{archived} {what}."), format!("It couldn’t write to the dead-letter queue, {}.", name(topic)))
+        }
+    };
+    Some(Caption::new(CaptionWeight::News, headline, detail))
+}
+
 fn compacted(mark: &Mark) -> Option<Caption> {
     let (Selection::Replica(tp, broker), MarkDetail::Compacted { kept, of }) = (mark.about.as_ref()?, &mark.detail)
     else {
@@ -387,6 +411,11 @@ fn assigned(now: &CaptionContext<'_>, mark: &Mark) -> Option<Caption> {
     let shared = format!("Group {} has a *new assignment*.", name(id));
     let (headline, detail) = match &members[..] {
         [] => return None,
+        // The members find out at their next heartbeats, so their own assignments are still the old ones.
+        _ if now.scene.is_share(id) => {
+            let members = count(members.len() as i64, "member");
+            (format!("Share group {} now has *{members}*.", name(id)), "Several members can read one partition.".into())
+        }
         // A Streams application's cards already list its tasks, and the member names and partitions would take three
         // lines.
         _ if now.scene.application_kind(id) == Some(ApplicationKind::Streams) => {

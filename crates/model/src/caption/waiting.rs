@@ -49,7 +49,10 @@ fn waited(now: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
         }
         WaitKind::NoLeader { partition, candidates } => return leaderless(now, partition, candidates),
         WaitKind::MemberSilent { group, member } => {
-            let detail = format!("Group {} waits {span} for a heartbeat.", name(group));
+            let detail = match now.scene.groups.get(group).is_some_and(|it| it.locks(Some(member)) > 0) {
+                true => "Its records stay locked until their locks expire.".into(),
+                false => format!("Group {} waits {span} for a heartbeat.", name(group)),
+            };
             (Some(Selection::Group(group.clone())), format!("{} is *not responding*.", name(member)), detail)
         }
         WaitKind::Rebalance { group, missing } => return Some(rebalance(now, group, missing, &span)),

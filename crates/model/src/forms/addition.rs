@@ -18,9 +18,12 @@ pub enum Addition {
     Consumer,
     /// A group, which is added by starting its first member.
     Group,
+    /// A share group, which is also added by starting its first member.
+    ShareGroup,
 }
 
 impl Addition {
+    /// The additions that have a button in the toolbox. Only the form has [`Self::ShareGroup`].
     pub const ALL: [Self; 5] = [Self::Broker, Self::Topic, Self::Producer, Self::Consumer, Self::Group];
 
     pub fn label(self) -> &'static str {
@@ -30,6 +33,7 @@ impl Addition {
             Self::Producer => "Producer",
             Self::Consumer => "Consumer",
             Self::Group => "Group",
+            Self::ShareGroup => "Share group",
         }
     }
 
@@ -40,7 +44,7 @@ impl Addition {
             Self::Topic => 'T',
             Self::Producer => 'P',
             Self::Consumer => 'C',
-            Self::Group => 'G',
+            Self::Group | Self::ShareGroup => 'G',
         }
     }
 
@@ -49,7 +53,7 @@ impl Addition {
             Self::Broker => "broker",
             Self::Topic => "kafka-topics.sh --create",
             Self::Producer => "producer",
-            Self::Consumer | Self::Group => "consumer",
+            Self::Consumer | Self::Group | Self::ShareGroup => "consumer",
         }
     }
 }
@@ -129,6 +133,15 @@ impl Draft {
                 let group = free("group-", |name| is_group(scene, name));
                 FormField::consumer("first member", &client("c"), topic()?, &group, scene)
             }
+            Addition::ShareGroup => vec![
+                FormField::new("first member", "", &client("c")).with(Rule::NewName(clients(scene))),
+                topic()?,
+                FormField::new("group.id", "--group", &free("share-", |name| is_group(scene, name))),
+                FormField::new("processing time per record", "--work", "500ms"),
+                FormField::choice("share.acquire.mode", "--command-property share.acquire.mode=", MODES[0], &MODES),
+                FormField::new("max.poll.records", "--command-property max.poll.records=", "1"),
+                FormField::configs("--command-property"),
+            ],
         };
         Some(Self { addition, fields })
     }
@@ -142,6 +155,9 @@ impl Draft {
                 let gap = if field.before.is_empty() || field.before.ends_with('=') { "" } else { " " };
                 line = format!("{line} {}{gap}{}", field.before, quoted(word));
             }
+        }
+        if self.addition == Addition::ShareGroup {
+            line += " --share";
         }
         line
     }
@@ -237,11 +253,14 @@ fn nodes(scene: &Scene) -> Vec<String> {
     scene.hosts.values().filter_map(|host| id(host.role)).collect()
 }
 
+const MODES: [&str; 2] = ["record_limit", "batch_optimized"];
+
 const RESETS: [&str; 3] = ["earliest", "latest", "none"];
 
 /// Returns the command that adds a member to a group, or `None` if there are no topics.
 pub fn member_line(scene: &Scene, group: &str, topic: Option<&str>) -> Option<String> {
-    let mut draft = Draft::new(Addition::Group, scene, topic)?;
+    let addition = if scene.is_share(group) { Addition::ShareGroup } else { Addition::Group };
+    let mut draft = Draft::new(addition, scene, topic)?;
     let field = draft.fields.iter_mut().find(|field| field.before == "--group")?;
     field.value = group.to_owned();
     // Continue the members' numbering: `bill-3` joins `bill-1` and `bill-2`.

@@ -1,5 +1,6 @@
 //! Builds the inspector's content for the current selection: rows and tables that use Kafka's names.
 
+pub(super) mod shares;
 mod zookeeper;
 
 use crate::base::reports::MemberInfo;
@@ -53,12 +54,12 @@ pub fn sheet<'a>(
     packets: impl IntoIterator<Item = &'a PacketView>,
 ) -> Sheet {
     match selection {
-        Selection::Partition(tp) | Selection::Replica(tp, _) => partition(scene, tp),
+        Selection::Partition(tp) | Selection::Replica(tp, _) => partition(scene, tp, now),
         Selection::Broker(id) => broker(scene, *id, now),
         Selection::Controller(id) => controller(scene, *id, now),
         Selection::ZooKeeper(id) => zookeeper::server(scene, *id, now),
-        Selection::Client(host) => client(scene, *host),
-        Selection::Group(id) => group(scene, id),
+        Selection::Client(host) => client(scene, *host, now),
+        Selection::Group(id) => group(scene, id, now),
         Selection::Link(a, b) => link(scene, *a, *b),
         Selection::Packet(id) => {
             packets.into_iter().find(|p| p.id == *id).map(|p| packet(scene, p)).unwrap_or_default()
@@ -66,7 +67,7 @@ pub fn sheet<'a>(
     }
 }
 
-fn partition(scene: &Scene, tp: &TopicPartition) -> Sheet {
+fn partition(scene: &Scene, tp: &TopicPartition, now: f64) -> Sheet {
     let nothing = PartitionView::default();
     let view = scene.partitions.get(tp).unwrap_or(&nothing);
     let mut out = Sheet { chip: Some(tp.partition), title: tp.to_string(), ..Sheet::default() };
@@ -113,6 +114,8 @@ fn partition(scene: &Scene, tp: &TopicPartition) -> Sheet {
     out.row("min.insync.replicas", scene.topics.get(&tp.topic).map_or(1, |t| t.min_isr));
     out.tables.push(replicas(scene, tp, view));
     out.tables.extend(readers(scene, tp));
+    // The stage shows the first share group too.
+    out.tables.extend(scene.groups.values().find_map(|group| shares::records(group, now, &|of, _| of == tp)));
     out.tables.extend(overrides(scene, tp));
     out
 }
@@ -208,8 +211,9 @@ fn readers(scene: &Scene, tp: &TopicPartition) -> Option<Table> {
     (!rows.is_empty()).then_some(Table { title: "Consumers", head, rows })
 }
 
-fn group(scene: &Scene, id: &str) -> Sheet {
-    let mut out = Sheet { title: format!("Group {id}"), ..Sheet::default() };
+fn group(scene: &Scene, id: &str, now: f64) -> Sheet {
+    let kind = if scene.is_share(id) { "Share group" } else { "Group" };
+    let mut out = Sheet { title: format!("{kind} {id}"), ..Sheet::default() };
     let Some(view) = scene.groups.get(id) else { return out };
     let tone = match view.state {
         GroupState::Stable => Tone::Plain,
@@ -221,6 +225,8 @@ fn group(scene: &Scene, id: &str) -> Sheet {
         GroupState::Unknown => {
             "No broker has loaded this group. Its coordinator is down, still loading, or not elected yet."
         }
+        GroupState::Empty if view.is_share() => "The group has no members. The state of its records is kept.",
+        _ if view.is_share() => "Its members can share a partition. The leader locks each record for one member at a time.",
         GroupState::Empty => "The group has no members. Its committed offsets are kept for offsets.retention.minutes.",
         GroupState::PreparingRebalance => {
             "The coordinator is waiting until every member sends JoinGroup or the rebalance times out."
@@ -241,11 +247,14 @@ fn group(scene: &Scene, id: &str) -> Sheet {
     if view.state == GroupState::Unknown {
         return out;
     }
-    out.row(if view.is_of_consumers { "Epoch" } else { "Generation" }, view.generation);
+    out.row(if view.is_of_consumers || view.is_share() { "Epoch" } else { "Generation" }, view.generation);
     out.row("Assignor", view.protocol.as_deref().unwrap_or("none"));
     out.row("Lag", scene.group_lag(view));
     out.tables.extend(members(view));
-    out.tables.extend(committed(scene, view));
+    match view.is_share() {
+        true => shares::group(&mut out, scene, view, now),
+        false => out.tables.extend(committed(scene, view)),
+    }
     out
 }
 
@@ -279,7 +288,7 @@ fn epoch_text(epoch: i32, target: &[TopicPartition], member: &MemberInfo) -> Str
 
 fn committed(scene: &Scene, view: &GroupView) -> Option<Table> {
     let row = |(tp, offset): &(TopicPartition, i64)| {
-        let lag = scene.lag(tp, *offset).map_or("no leader".into(), |lag| lag.to_string());
+        let lag = scene.lag_of(view, tp, *offset).map_or("no leader".into(), |lag| lag.to_string());
         (vec![tp.to_string(), offset.to_string(), lag], Tone::Plain)
     };
     let rows: Vec<_> = view.committed.iter().map(row).collect();
@@ -419,16 +428,19 @@ fn controller(scene: &Scene, id: i32, now: f64) -> Sheet {
     out
 }
 
-fn client(scene: &Scene, host: u32) -> Sheet {
+fn client(scene: &Scene, host: u32, now: f64) -> Sheet {
     let Some(view) = scene.hosts.get(&host) else { return Sheet::default() };
     let mut out = Sheet { title: view.name.to_string(), ..Sheet::default() };
     if let Some(word) = process_word(view.process) {
         out.state = Some((capital(word), Tone::Warn));
     }
+    let share = scene.consumers.get(&view.name).and_then(|it| scene.groups.get(it.group.as_ref()?));
+    let share = share.filter(|group| group.is_share());
     out.lead = match view.role {
         _ if view.program.is_some() => "A code lab program. These numbers come from its requests and responses.",
         _ if crate::scene::is_real(host) => "A real client. These numbers come from its requests and responses.",
         Role::Producer => "A producer.",
+        Role::Consumer if share.is_some() => "A share consumer. It acquires records, and acknowledges each one.",
         Role::Consumer => "A consumer.",
         Role::Copier => "A consumer and a producer in one process. It commits its output and its offsets together.",
         Role::Registry => {
@@ -457,6 +469,11 @@ fn client(scene: &Scene, host: u32) -> Sheet {
     }
     if let Some((_, c)) = scene.consumers.iter().find(|(_, c)| c.host == host) {
         out.row("Delivered", c.delivered);
+        if let Some(group) = share {
+            out.row("Acquired records", group.locks(Some(&view.name)));
+            out.tables.extend(shares::records(group, now, &|_, run| run.holder.as_ref().is_some_and(|it| it.0 == view.name)));
+            return out;
+        }
         let lag = |tp: &TopicPartition, at: i64| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - at).max(0));
         let row = |(tp, at): &(TopicPartition, i64)| {
             (vec![tp.to_string(), at.to_string(), lag(tp, *at).to_string()], Tone::Plain)

@@ -51,7 +51,8 @@ impl Lags {
             for (tp, committed) in &view.committed {
                 let Some((_, leader)) = scene.leader_replica(tp) else { continue };
                 let (samples, coverage) = self.all.entry((group.clone(), tp.clone())).or_default();
-                coverage.insert(samples, LagSample { at: now, end: leader.hw, committed: *committed }, previous);
+                let committed = committed + view.share(tp).map_or(0, |it| it.finished);
+                coverage.insert(samples, LagSample { at: now, end: leader.hw, committed }, previous);
             }
         }
     }

@@ -25,9 +25,9 @@ fn positions<'a>(v: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (&
     v.readers().filter_map(move |client| Some((client, v.consumer(client)?.positions.iter().find(|it| it.0 == *tp)?.1)))
 }
 
-/// Each group on the stage that has committed an offset for a partition.
+/// Each consumer group on the stage that has committed an offset for a partition.
 fn commits<'a>(v: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (&'a str, i64)> {
-    let ids = v.teams.iter().filter_map(|team| team.id.as_ref());
+    let ids = v.teams.iter().filter(|team| !v.is_share(team)).filter_map(|team| team.id.as_ref());
     ids.filter_map(move |id| Some((&**id, v.scene.groups.get(id)?.committed(tp)?)))
 }
 
@@ -91,6 +91,7 @@ pub(super) fn annotate(
     if is_up {
         held(s, v, tube, replica, knowledge);
     }
+    super::shares::draw(s, v, tube, replica);
     if leads && is_up && v.single && v.cast.followers && tube.shown.replicas.len() > 1 {
         replication(s, v, tube, replica, knowledge, level);
     }
@@ -131,12 +132,16 @@ fn held(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge:
     let followers = knowledge.followers.iter().filter(|(id, _)| {
         v.cast.followers && v.is_broker_up(*id) && v.broker_host(*id).is_some_and(|from| is_held(from, Held::Fetch))
     });
-    let consumers = positions(v, tp).filter(|(client, _)| client.host.is_some_and(|from| is_held(from, Held::Fetch)));
+    // A share consumer has no position. It waits for the next record to become available.
+    let sharing = v.readers().filter(|client| v.share_group(client).is_some() && v.assigned(client).contains(&tp));
+    let consumers = positions(v, tp).chain(sharing.map(|client| (client, replica.hw)));
+    let consumers = consumers.filter(|(client, _)| client.host.is_some_and(|from| is_held(from, Held::Fetch)));
     let consumers = consumers.filter(|(client, _)| super::wires::source(v, client, tp) == Some(tube.broker));
     let mut offsets: Vec<i64> = followers.map(|(_, at)| *at).chain(consumers.map(|(_, at)| at)).collect();
     offsets.order();
     offsets.dedup();
-    for offset in offsets.into_iter().filter(|at| *at as f64 >= tube.first && tube.size >= 15.0) {
+    let is_in_view = |at: f64| at >= tube.first && (tube.locks.h == 0.0 || at < tube.first + tube.slots);
+    for offset in offsets.into_iter().filter(|at| is_in_view(*at as f64) && tube.size >= 15.0) {
         marks::slot(s, tube.slot(offset as f64), tube.size + if offset < replica.leo { 5.0 } else { -2.0 });
     }
     let mut writers = v.writers.iter().filter(|client| v.believed_leader(client, tp) == Some(tube.broker));
@@ -303,7 +308,9 @@ fn numbers(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, leads: 
     }
     let text = |words: String| Text::new(words, Rank::Extra);
     if v.single {
-        s.label(leo, (body.right() - 4.0, below(tube)), Align::Right);
+        if tube.row.bottom() - body.bottom() > 10.0 {
+            s.label(leo, (body.right() - 4.0, below(tube)), Align::Right);
+        }
         let places = [4.0, 130.0].map(|shift| ((body.right() - shift, body.y - 9.0), Align::Right));
         return s.label_among(text(words).term("ISR").on("shelf"), &places);
     }

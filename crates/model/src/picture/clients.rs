@@ -29,9 +29,10 @@ pub(super) fn frames(s: &mut Sketch, v: &View, l: &Layout) {
         s.faded(0.7, |s| s.paint(rounded(*area, 18.0), "bg", "line-2", 1.4));
         let kind = match team.members[0].role {
             Role::Application(kind) => kind.name(),
+            _ if v.is_share(team) => "Share group",
             _ => "Group",
         };
-        let group = v.scene.groups.get(id).filter(|it| v.has_numbers() && !it.committed.is_empty());
+        let group = v.scene.groups.get(id).filter(|it| v.has_numbers() && !it.committed.is_empty() && !it.is_share());
         let lag = group.map(|it| Text::new(format!("lag {}", v.scene.group_lag(it)), Rank::Extra).term("lag"));
         let (x, y) = if v.phone { (area.x + 12.0, area.bottom() - 10.0) } else { (area.x + 14.0, area.y + 17.0) };
         let room = area.right() - x - 8.0 - lag.as_ref().map_or(0.0, |text| text.width() + 4.0);
@@ -59,7 +60,8 @@ pub(super) fn ports<'a>(v: &View<'a>, card: &Card) -> (Vec<(&'a TopicPartition, 
     own.retain(|tp| v.shown(tp).is_some_and(|it| !it.is_internal));
     let (area, count) = (card.area, own.len() as f64);
     let (room, pitch) = if v.phone { (area.w - 16.0, 29.0) } else { (area.h - 6.0, 23.0) };
-    let has_chips = count * pitch <= room + 1.0 && (v.cast.coordinator || !v.single) && !v.cast.from_outside;
+    let is_wanted = v.cast.coordinator || !v.single || v.share_group(&card.client).is_some();
+    let has_chips = count * pitch <= room + 1.0 && is_wanted && !v.cast.from_outside;
     let pitch = if has_chips { pitch } else { (room * 0.6 / count).min(6.0) };
     let port = |(n, tp)| {
         let shift = (n as f64 - (count - 1.0) / 2.0) * pitch;
@@ -167,6 +169,7 @@ fn subtitle(v: &View, client: &Client) -> Text {
         (Some(producer), _) if producer.acks != -1 || v.cast.followers => format!("acks={}", producer.acks_label()),
         (_, Some(consumer)) if consumer.read_committed && !v.cast.from_outside => "read_committed".to_owned(),
         (_, Some(consumer)) if v.has_numbers() => format!("{} received", consumer.delivered),
+        _ if v.share_group(client).is_some() => "Share consumer".to_owned(),
         _ if client.role == Role::Copier => "Application".to_owned(),
         _ => capital(client.role.word()),
     };
@@ -275,6 +278,9 @@ fn consumer_status(v: &View, client: &Client, consumer: &ConsumerView) -> (Strin
         }
         _ if consumer.group.is_some() && !consumer.assigned.is_empty() && consumer.member.is_none() => {
             ("Left the group", "warn")
+        }
+        _ if let Some(locks @ 1..) = v.share_group(client).map(|group| group.locks(Some(&client.name))) => {
+            return (format!("Holds {locks}"), "ink-2");
         }
         _ if let Some(queued @ 1..) = knowledge.map(|it| it.queued) => return (format!("{queued} queued"), "accent"),
         _ if knowledge.is_some_and(|it| it.backlog > 0) => ("Processing", "ink-2"),

@@ -188,7 +188,7 @@ pub(super) fn shelf(s: &mut Sketch, v: &View, l: &Layout, shelf: &Shelf) {
     for (item, row) in &shelf.items {
         match item {
             Item::Header => header(s, v, id, *row),
-            Item::Tube(shown, _) => l.tube(shown.tp, id).into_iter().for_each(|tube| tubes::tube(s, v, tube)),
+            Item::Tube(shown, ..) => l.tube(shown.tp, id).into_iter().for_each(|tube| tubes::tube(s, v, tube)),
             Item::Chips(all) => chips(s, v, all, *row),
             Item::Coordinator(_) | Item::Transaction(_) => {}
         }

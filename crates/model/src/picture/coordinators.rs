@@ -33,10 +33,11 @@ pub(super) fn timer(v: &View, session: Countdown, interval: f64) -> Ring {
 /// One seat for each member, and an empty one for each consumer that hasn't joined.
 pub(super) fn seats(v: &View, id: &Arc<str>, row: Rect) -> Vec<Seat> {
     let Some(group) = v.scene.groups.get(id) else { return Vec::new() };
+    let is_classic = !group.is_of_consumers && !group.is_share();
     let state = |member: &MemberInfo| match member.session {
         _ if member.awaits_join => Ring::Joined,
         Some(session) => {
-            let interval = v.scene.consumer_of(member).filter(|_| !group.is_of_consumers).map(|(_, it)| it.heartbeat.0);
+            let interval = v.scene.consumer_of(member).filter(|_| is_classic).map(|(_, it)| it.heartbeat.0);
             timer(v, session, interval.unwrap_or((session.span().0 / 3).min(5_000_000)) as f64)
         }
         None => Ring::Running(1.0),
@@ -72,7 +73,7 @@ pub(super) fn seats(v: &View, id: &Arc<str>, row: Rect) -> Vec<Seat> {
 }
 
 /// The number or the single letter at the end of a name, or else its first letter.
-fn initial(name: &str) -> String {
+pub(super) fn initial(name: &str) -> String {
     let digits = name.rsplit(|c: char| !c.is_ascii_digit()).find(|run| !run.is_empty()).filter(|run| run.len() < 3);
     let word = name.rsplit('-').next().filter(|last| last.len() == 1).unwrap_or(name);
     digits.map_or_else(|| word.chars().take(1).flat_map(char::to_uppercase).collect(), str::to_owned)
@@ -134,7 +135,7 @@ fn status(v: &View, id: &str, group: &GroupView, seats: &[Seat]) -> (String, boo
         GroupState::Reconciling => "Moving partitions".to_owned(),
         GroupState::Stable | GroupState::Empty => {
             let calm = match &group.committed[..] {
-                [(_, offset)] if v.cast.commits && v.single => format!("Committed offset: {offset}"),
+                [(_, offset)] if v.cast.commits && v.single && !group.is_share() => format!("Committed offset: {offset}"),
                 _ if all == 0 => "No members".to_owned(),
                 _ => format!("Stable, {}", count(all as i64, "member")),
             };

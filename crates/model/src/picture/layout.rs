@@ -53,6 +53,8 @@ pub(super) struct Tube<'a> {
     pub(super) body: Rect,
     /// The row that it's in, with the lane above it and the line below it.
     pub(super) row: Rect,
+    /// The lane below the row, for a share group's locks. Without a share group, it has no height.
+    pub(super) locks: Rect,
     pub(super) tall: f64,
     /// The width of the cap that shows its name.
     pub(super) cap: f64,
@@ -61,6 +63,8 @@ pub(super) struct Tube<'a> {
     pub(super) size: f64,
     /// The offset at its left end.
     pub(super) first: f64,
+    /// How many records fit.
+    pub(super) slots: f64,
     pub(super) has_offsets: bool,
     /// Whether it shows earlier offsets than its partition's other tubes.
     pub(super) is_left_behind: bool,
@@ -182,7 +186,8 @@ impl<'a> Layout<'a> {
                 left = 12.0 + card + if v.scene.listeners.is_empty() { gap } else { 100.0 };
             }
             if readers > 0 {
-                let card = card + if v.scene.processes.is_empty() { 4.0 } else { 40.0 };
+                let extra = if v.teams.iter().any(|team| v.is_share(team)) { 22.0 } else { 4.0 };
+                let card = card + if v.scene.processes.is_empty() { extra } else { 40.0 };
                 self.readers_right(v, Rect::new(width - card - 20.0, top, card, self.height - top - 6.0));
                 let lanes = if v.cast.coordinator { (readers.min(4) as f64 - 1.0) * lane_gap(v) } else { 0.0 };
                 right = width - card - 40.0 - gap - lanes;
@@ -372,20 +377,22 @@ impl<'a> Layout<'a> {
             for item in items {
                 let height = shelving::span(v, &item).at(stretch);
                 let row = Rect::new(area.x + spine + margin, top, area.w - spine - 2.0 * margin, height);
-                if let Item::Tube(shown, tall) = item {
-                    let [lane, body, _] = shelving::tube_spans(v, tall).map(|span| span.at(stretch));
+                if let Item::Tube(shown, tall, locks) = item {
+                    let [lane, body, _, locks] = shelving::tube_spans(v, tall, locks).map(|span| span.at(stretch));
                     let body = Rect::new(row.x, row.y + lane, row.w, body);
                     let (cap, pitch, size, first) = (0.0, 0.0, 0.0, 0.0);
                     self.tubes.push(Tube {
                         shown,
                         broker,
                         body,
-                        row,
+                        row: Rect { h: row.h - locks, ..row },
+                        locks: Rect::new(row.x, row.bottom() - locks, row.w, locks),
                         tall,
                         cap,
                         pitch,
                         size,
                         first,
+                        slots: 0.0,
                         has_offsets: false,
                         is_left_behind: false,
                     });
@@ -461,7 +468,11 @@ impl<'a> Layout<'a> {
                 .filter(|(tp, _)| **tp == tube.shown.tp)
                 .map(|(_, end)| *end)
                 .fold(0.0, f64::max);
-            tube.first = (end + 1.0 - (length / tube.pitch + 0.01).floor()).max(0.0);
+            tube.slots = (length / tube.pitch + 0.01).floor();
+            tube.first = (end + 1.0 - tube.slots).max(0.0);
+            if let Some((_, share)) = super::shares::shown(v, tube.shown.tp) {
+                tube.first = tube.first.min(super::shares::first_offset(share, tube.slots));
+            }
             // A replica that has fallen out of this window shows its own last records, or it would look wiped.
             if (tube.has_offsets || !v.is_broker_up(tube.broker)) && *own <= tube.first && tube.first > 0.0 {
                 tube.first = (own.ceil() - 2.0).max(0.0);
@@ -486,5 +497,6 @@ pub(super) fn lane_gap(v: &View) -> f64 {
 fn has_frame(v: &View, team: usize) -> bool {
     let team = &v.teams[team];
     let is_application = matches!(team.members[0].role, Role::Application(_));
-    team.id.is_some() && (v.cast.coordinator || team.members.len() > 1 && !v.cast.from_outside || is_application)
+    let is_plain = team.members.len() == 1 && !v.is_share(team);
+    team.id.is_some() && (v.cast.coordinator || !is_plain && !v.cast.from_outside || is_application)
 }

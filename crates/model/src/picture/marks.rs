@@ -1,6 +1,6 @@
 //! The small marks that everything else is made of: tiles, tokens, rings, and chips.
 
-use super::Picture;
+use super::{Picture, shares};
 use super::shapes::{Align, Color, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
 use crate::scene::{self, Signal, Token};
@@ -19,9 +19,12 @@ const LIST: &str = "M-.75-.55H.75M-.75 0H.75M-.75 .55H.2";
 const PAUSE: &str = "M-.35-.6V.6M.35-.6V.6";
 const BANG: &str = "M0-.5V.02M0 .42V.43";
 const QUESTION: &str = "M-.45-.38C-.45-1 .5-1 .5-.38C.5-.02 0-.08 0 .3M0 .78V.79";
-const ARROW: &str = "M-.7 0H.7M.15-.55L.7 0L.15 .55";
+pub(super) const ARROW: &str = "M-.7 0H.7M.15-.55L.7 0L.15 .55";
 const SCISSORS: &str = "M-.55-.9L.38 .36M.55-.9L-.38 .36M-.22 .62A.3 .3 0 1 0-.82 .62A.3 .3 0 1 0-.22 .62\
                         M.82 .62A.3 .3 0 1 0 .22 .62A.3 .3 0 1 0 .82 .62";
+pub(super) const LOCK: &str = "M-.8-.15H-.58V-.45A.58 .58 0 0 1 .58-.45V-.15H.8V1H-.8zM-.3-.15H.3V-.45A.3 .3 0 0 0-.3-.45z";
+const BACK: &str = "M.7 .6V.4Q.7-.15 .1-.15H-.7M-.2-.65L-.7-.15L-.2 .35";
+const CLOCK: &str = "M0-.75V0L.55 .4";
 const SLASH: &str = "M-1 1L1-1";
 const TILE: &str = "M-.5-1H.5Q1-1 1-.5V.5Q1 1 .5 1H-.5Q-1 1-1 .5V-.5Q-1-1-.5-1z";
 
@@ -220,11 +223,11 @@ pub(super) fn fern(s: &mut Sketch, (x, y): Point, height: f64, lean: f64) {
 
 pub(super) fn signal_color(signal: Signal) -> Color {
     match signal {
-        Signal::Ack | Signal::Granted | Signal::Marker(true) => "accent",
+        Signal::Ack | Signal::Granted | Signal::Marker(true) | Signal::Accept => "accent",
         Signal::Heartbeat => "beat",
-        Signal::Rebalancing | Signal::IsrChange => "amber",
+        Signal::Rebalancing | Signal::IsrChange | Signal::Release | Signal::Renew => "amber",
         Signal::Leaders => "gold",
-        Signal::Diverged | Signal::Error => "bad",
+        Signal::Diverged | Signal::Error | Signal::Reject => "bad",
         Signal::Routine | Signal::Fetch | Signal::Records => "line-3",
         Signal::Question | Signal::Call | Signal::Marker(false) => "ink-2",
         Signal::Join | Signal::Sync | Signal::Assignment | Signal::Leave | Signal::Offsets | Signal::Vote => "ink",
@@ -254,7 +257,10 @@ pub(super) fn token(s: &mut Sketch, signal: Signal, at: Point, r: f64) {
             slot(s, at, r * 1.7);
         }
         Signal::Marker(commits) => marker(s, commits, at, r * 2.2),
-        Signal::Ack | Signal::Granted => badge(s, CHECK, at, r, color),
+        Signal::Ack | Signal::Granted | Signal::Accept => badge(s, CHECK, at, r, color),
+        Signal::Renew => badge(s, CLOCK, at, r, color),
+        Signal::Release => badge(s, BACK, at, r, color),
+        Signal::Reject => badge(s, CROSS, at, r, color),
         Signal::Diverged => badge(s, SCISSORS, at, r, color),
         Signal::Sync | Signal::Assignment | Signal::IsrChange => badge(s, LIST, at, r, color),
         Signal::Question | Signal::Vote => badge(s, QUESTION, at, r, color),
@@ -269,7 +275,16 @@ pub fn legend(cast: &Cast) -> Vec<(&'static str, Picture)> {
     type Entry = (bool, &'static str, fn(&mut Sketch));
     let rebalances = cast.coordinator && !cast.history;
     let session = if cast.coordinator { "Session timer" } else { "A broker's session timer" };
-    let all: [Entry; 14] = [
+    let all: [Entry; 20] = [
+        (cast.shares, "Lock and its time left", |s| {
+            shares::lock(s, Rect::new(1.0, 4.0, 26.0, 20.0), 0.7, "amber");
+            s.fill(glyph(LOCK, AT, 6.0), "ink");
+        }),
+        (cast.shares, "Delivery count", |s| s.write(shares::deliveries(1), AT)),
+        (cast.shares, "Accepted", |s| token(s, Signal::Accept, AT, 11.0)),
+        (cast.shares, "Released", |s| token(s, Signal::Release, AT, 11.0)),
+        (cast.shares, "Start offset", |s| s.fill(glyph(FLAG, AT, 10.0), "ink")),
+        (cast.shares, "ShareFetch request", |s| token(s, Signal::Fetch, AT, 13.0)),
         (cast.commits, "Committed offset", |s| token(s, Signal::Offsets, AT, 11.0)),
         (cast.controller || cast.coordinator, "Heartbeat", |s| token(s, Signal::Heartbeat, AT, 12.0)),
         (cast.controller || cast.history, session, |s| ring(s, Ring::Running(0.7), AT, 10.0, "")),

@@ -51,7 +51,7 @@ fn trips<'a>(w: &Wires, packet: &'a PacketView) -> Vec<Trip<'a>> {
     // Only plain producers and consumers keep their wires between messages, and only while they have metadata.
     let has_metadata = v.scene.clients.get(&client).is_some_and(|it| !it.leaders.is_empty());
     let has_wires = |role: Role| role == Role::Producer || role == Role::Consumer && &*packet.api != "Produce";
-    let is_wired = card.is_none_or(|it| has_metadata && has_wires(it.client.role));
+    let is_wired = card.map_or(packet.channel != Channel::Data, |it| has_metadata && has_wires(it.client.role));
     let trip = |part, has_wire: bool, mut points: Vec<Point>| {
         if packet.response {
             points.reverse();
@@ -69,6 +69,7 @@ fn trips<'a>(w: &Wires, packet: &'a PacketView) -> Vec<Trip<'a>> {
             if packet.channel == Channel::Data && packet.response { i64::from(part.records.max(1)) - 1 } else { 0 };
         let offset = if part.value < 0 || packet.signal == Signal::Leaders { end } else { part.value + rest } as f64;
         match packet.channel {
+            Channel::Data if &*packet.api == "Produce" && asker.is_some() => w.dead_letter(asker?, tube, offset),
             Channel::Data if &*packet.api == "Produce" => w.produce(card?, tp, target, is_open.then_some(offset)),
             Channel::Data => w.consume(card?, tp, target, is_open.then_some(offset)),
             Channel::Replication => {
@@ -109,6 +110,12 @@ fn trips<'a>(w: &Wires, packet: &'a PacketView) -> Vec<Trip<'a>> {
                 on_wire(&Part { partition: tp.clone(), value, keys: Vec::new(), records: 0 }).filter(|_| is_source)
             })
         }
+        // So does a share session.
+        Channel::Data if packet.parts.is_empty() && packet.api.starts_with("Share") => card.and_then(|card| {
+            let is_source = |tp: &&_| super::wires::source(v, &card.client, tp) == target;
+            let partition = v.assigned(&card.client).into_iter().find(is_source)?.clone();
+            on_wire(&Part { partition, value: -1, keys: Vec::new(), records: 0 })
+        }),
         Channel::Replication => None,
         Channel::Data if !packet.parts.is_empty() && !packet.parts.iter().any(is_shown) => None,
         Channel::Group => {
@@ -276,7 +283,14 @@ fn words(v: &View, trip: &Trip) -> String {
         }
     };
     match (packet.signal, value) {
+        (Signal::Records, _) if v.scene.role(packet.from).is_some_and(Role::is_server) && !packet.response => {
+            "Dead letter".into()
+        }
         (Signal::Records, _) if !packet.response => "Produce".into(),
+        (Signal::Accept, _) => "Accept".into(),
+        (Signal::Renew, _) => "Renew".into(),
+        (Signal::Release, _) => "Release".into(),
+        (Signal::Reject, _) => "Reject".into(),
         (Signal::Ack, _) => "Ack".into(),
         (Signal::Fetch, Some(offset)) => format!("Fetch from offset {offset}"),
         (Signal::Diverged, Some(offset)) => format!("Diverged at offset {offset}"),
@@ -312,9 +326,9 @@ fn words(v: &View, trip: &Trip) -> String {
 fn tag(s: &mut Sketch, w: &Wires, trip: &Trip, (x, y): Point) {
     let (ink, back): (Color, Color) = match trip.packet.signal {
         Signal::Leaders => ("gold-ink", "gold"),
-        Signal::Rebalancing | Signal::IsrChange => ("on-amber", "amber"),
-        Signal::Diverged | Signal::Error => ("shelf", "bad"),
-        Signal::Ack | Signal::Heartbeat | Signal::Granted => ("accent-ink", "accent"),
+        Signal::Rebalancing | Signal::IsrChange | Signal::Release | Signal::Renew => ("on-amber", "amber"),
+        Signal::Diverged | Signal::Error | Signal::Reject => ("shelf", "bad"),
+        Signal::Ack | Signal::Heartbeat | Signal::Granted | Signal::Accept => ("accent-ink", "accent"),
         _ => ("shelf", "ink"),
     };
     let is_noise = weight(trip.packet.signal) >= 4;
@@ -338,6 +352,7 @@ fn tag(s: &mut Sketch, w: &Wires, trip: &Trip, (x, y): Point) {
     let others = w.l.tubes.iter().filter(|tube| trip.part.is_some_and(|part| part.partition != *tube.shown.tp));
     let taken: Vec<Rect> = records
         .chain(others.map(|tube| tube.body))
+        .chain(w.l.tubes.iter().map(|tube| tube.locks).filter(|lane| lane.h > 0.0))
         .chain(cards)
         .chain(panels.map(|(_, row)| *row))
         .chain(packets)

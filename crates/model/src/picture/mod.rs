@@ -13,6 +13,7 @@ mod ledger;
 mod marks;
 mod messages;
 mod shapes;
+mod shares;
 mod shelving;
 mod sketch;
 mod svg;

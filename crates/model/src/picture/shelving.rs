@@ -23,8 +23,8 @@ pub(super) enum Fold {
 pub(super) enum Item<'a> {
     /// A line about the broker.
     Header,
-    /// A replica, with its height from 0 (a follower's) to 1 (a leader's).
-    Tube(Shown<'a>, f64),
+    /// A replica, with its height from 0 (a follower's) to 1 (a leader's), and the height of its share group's lane.
+    Tube(Shown<'a>, f64, Span),
     Chips(Vec<Shown<'a>>),
     Coordinator(Arc<str>),
     Transaction(Arc<str>),
@@ -66,8 +66,8 @@ pub(super) const PADDING: f64 = 3.0;
 /// The height of the panel with a record's fields.
 pub(super) const FIELDS: f64 = 60.0;
 
-/// The three heights of a tube: the lane above it, its body, and the line below it.
-pub(super) fn tube_spans(v: &View, tall: f64) -> [Span; 3] {
+/// The four heights of a tube: the lane above it, its body, the line below it, and its share group's lane.
+pub(super) fn tube_spans(v: &View, tall: f64, locks: Span) -> [Span; 4] {
     let numbers = if v.has_numbers() && !v.phone { 5.0 } else { 0.0 };
     let fields = if v.cast.fields { FIELDS + 8.0 } else { 0.0 };
     let (thin, full) = match v.single {
@@ -88,13 +88,23 @@ pub(super) fn tube_spans(v: &View, tall: f64) -> [Span; 3] {
             ],
         ),
     };
-    [0, 1, 2].map(|n| Span::new(mix(thin[n].least, full[n].least, tall), mix(thin[n].best, full[n].best, tall)))
+    let [above, body, below] =
+        [0, 1, 2].map(|n| Span::new(mix(thin[n].least, full[n].least, tall), mix(thin[n].best, full[n].best, tall)));
+    if locks.least == 0.0 {
+        return [above, body, below, locks];
+    }
+    // Locks go right below their records, unless the line has something else to show.
+    let has_positions = v.readers().any(|client| v.consumer(client).is_some_and(|it| !it.positions.is_empty()));
+    let has_followers = v.cast.followers && v.partitions.iter().any(|it| it.replicas.len() > 1);
+    let is_used = v.single && (has_positions || has_followers || v.cast.segments || v.cast.fields);
+    let above = if v.is_guided() { Span::new(above.least.max(18.0), above.best.max(32.0)) } else { above };
+    [above, body, if is_used { below } else { Span::new(1.0, 3.0) }, locks]
 }
 
 pub(super) fn span(v: &View, item: &Item) -> Span {
     match item {
         Item::Header => Span::new(17.0, 20.0),
-        Item::Tube(_, tall) => Span::sum(tube_spans(v, *tall).into_iter()),
+        Item::Tube(_, tall, locks) => Span::sum(tube_spans(v, *tall, *locks).into_iter()),
         Item::Chips(_) => Span::new(22.0, 28.0),
         Item::Coordinator(_) | Item::Transaction(_) => Span::new(37.0, if v.single { 84.0 } else { 62.0 }),
     }
@@ -169,7 +179,8 @@ fn items<'a>(v: &View<'a>, broker: i32, fold: Fold) -> Vec<Item<'a>> {
                 v.scene.partitions.get(shown.tp).and_then(|it| it.election).filter(|it| it.from == Some(broker));
             let eased = v.ease(if v.is_broker_up(broker) || leads { switched } else { election.map(|it| it.at) }, 0.4);
             let is_only = !has_followers || shown.replicas.len() == 1 || v.cast.from_outside && v.single;
-            tubes.push(Item::Tube(*shown, if is_only { 1.0 } else { mix(1.0 - eased, eased, f64::from(leads)) }));
+            let tall = if is_only { 1.0 } else { mix(1.0 - eased, eased, f64::from(leads)) };
+            tubes.push(Item::Tube(*shown, tall, super::shares::lane_span(v, shown, broker)));
         }
     }
     let mut items = Vec::new();

@@ -7,7 +7,7 @@ use super::shapes::{Align, Fill, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded, square};
 use super::view::View;
 use crate::base::TopicPartition;
-use crate::scene::{Cell, Change, ReplicaKnowledge, ReplicaView, TransactionPart};
+use crate::scene::{Cell, Change, ReplicaKnowledge, ReplicaView, TAIL, TransactionPart};
 use crate::stage::{Rect, Selection};
 use std::sync::Arc;
 
@@ -140,8 +140,8 @@ fn cap(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, r: f64) {
 
 fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge: &ReplicaKnowledge, water: f64) {
     let (tp, first) = (tube.shown.tp, tube.first.floor() as i64);
-    let last = first + (tube.body.w / tube.pitch) as i64;
-    let visible = || replica.tail.iter().filter(|cell| cell.offset >= first);
+    let last = (tube.first + tube.slots).ceil() as i64;
+    let visible = || replica.tail.iter().filter(|cell| (first..last).contains(&cell.offset));
     // People are told apart by their keys, unless the keys repeat.
     let keys_repeat = visible().any(|a| a.key.is_some() && visible().any(|b| a.offset < b.offset && a.key == b.key));
     let caption = |cell: &Cell| match (&cell.key, &cell.text) {
@@ -172,6 +172,10 @@ fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowled
                 if replica.diverges.is_some_and(|from| offset >= from) && !v.cast.from_outside {
                     s.dash(rounded(square(at, size + 5.0), size * 0.28), "bad", 2.0, [4.0, 4.0]);
                 }
+            }
+            // A tube that follows a lagging share group can show records that are older than the scene's tail.
+            None if offset >= replica.start && replica.tail.len() == TAIL && offset < replica.tail[0].offset => {
+                s.fill(rounded(square(at, size), size * 0.24), "line-3");
             }
             // Retention or compaction removed it, and its offset stays unused.
             None => s.stroke(Shape::Circle(at, size * 0.22), "line-3", 1.4),

@@ -4,7 +4,7 @@ use super::sketch::smoothstep;
 use super::{Detail, Moment, Setup};
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{
-    ClientKnowledge, ConsumerView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene, Token, is_real,
+    ClientKnowledge, ConsumerView, GroupView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene, Token, is_real,
     is_system_topic,
 };
 use crate::stage::Selection;
@@ -176,6 +176,15 @@ impl<'a> View<'a> {
 
     pub(super) fn knowledge(&self, client: &Client) -> Option<&'a ClientKnowledge> {
         self.scene.clients.get(&client.host?)
+    }
+
+    pub(super) fn is_share(&self, team: &Team) -> bool {
+        team.id.as_ref().is_some_and(|id| self.scene.is_share(id))
+    }
+
+    /// A consumer's group, if that's a share group.
+    pub(super) fn share_group(&self, client: &Client) -> Option<&'a GroupView> {
+        self.scene.groups.get(self.consumer(client)?.group.as_ref()?).filter(|group| group.is_share())
     }
 
     pub(super) fn readers(&self) -> impl Iterator<Item = &Client> {

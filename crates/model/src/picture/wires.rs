@@ -10,7 +10,7 @@ use super::shelving::Item;
 use super::sketch::{Rank, Sketch, Text, mix, square};
 use super::view::{Client, View};
 use crate::base::{SimTime, TopicPartition};
-use crate::scene::{Held, Process, Role, is_real};
+use crate::scene::{Held, Process, Role, ShareState, is_real};
 use crate::stage::{Rect, Route, Selection};
 use crate::text::long;
 
@@ -301,6 +301,17 @@ impl Wires<'_> {
     /// From a transaction coordinator to the end of a log.
     pub(super) fn marker(&self, broker: i32, tube: &Tube, offset: f64) -> Option<Vec<Point>> {
         let (from, to) = (transaction_ring(self.transaction_panel(broker)?).0, tube.slot(offset));
+        let y = (from.1 + to.1) / 2.0;
+        Some(cubic([from, (from.0, y), (to.0, y), to], 16))
+    }
+
+    /// From the record that a broker is archiving to a slot in the dead-letter queue.
+    pub(super) fn dead_letter(&self, broker: i32, queue: &Tube, offset: f64) -> Option<Vec<Point>> {
+        let from = self.l.tubes.iter().filter(|tube| tube.broker == broker).find_map(|tube| {
+            let runs = &super::shares::shown(self.v, tube.shown.tp)?.1.runs;
+            Some(tube.slot(runs.iter().find(|run| run.state == ShareState::Archiving)?.first as f64))
+        })?;
+        let to = queue.slot(offset);
         let y = (from.1 + to.1) / 2.0;
         Some(cubic([from, (from.0, y), (to.0, y), to], 16))
     }

@@ -26,8 +26,10 @@ pub struct GroupView {
     pub leader: Option<Arc<str>>,
     /// The members, sorted by ID.
     pub members: Vec<MemberInfo>,
-    /// Each partition's committed offset, which is the next offset to read.
+    /// Each partition's committed offset, which is the next offset to read. For a share group, its start offset.
     pub committed: Vec<(TopicPartition, i64)>,
+    /// A share group's progress in each partition. `None` for any other type of group.
+    pub shares: Option<Vec<super::ShareView>>,
 }
 
 /// A group's state, using Kafka's names.
@@ -98,7 +100,7 @@ impl GroupView {
 
     /// Returns `generation 5`, or `epoch 5` under KIP-848.
     pub fn generation_text(&self) -> String {
-        format!("{} {}", if self.is_of_consumers { "epoch" } else { "generation" }, self.generation)
+        format!("{} {}", if self.is_of_consumers || self.is_share() { "epoch" } else { "generation" }, self.generation)
     }
 
     /// Returns a partition's committed offset, if any.
@@ -121,7 +123,7 @@ impl Scene {
 
     /// Returns a group's total lag across the partitions that have both a committed offset and a leader.
     pub fn group_lag(&self, group: &GroupView) -> i64 {
-        group.committed.iter().filter_map(|(tp, committed)| self.lag(tp, *committed)).sum()
+        group.committed.iter().filter_map(|(tp, committed)| self.lag_of(group, tp, *committed)).sum()
     }
 
     /// Returns the consumers configured to use a group, sorted by name.

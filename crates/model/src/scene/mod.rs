@@ -16,6 +16,7 @@ mod knowledge;
 mod packet;
 mod real;
 mod registry;
+mod shares;
 mod signal;
 mod token;
 mod waits;
@@ -39,6 +40,7 @@ pub use knowledge::{Change, ClientKnowledge, Handled, Held, HeldKey, Outgoing, R
 pub use packet::{MessagePayload, PacketView, RIDERS, records_text};
 pub use real::{FIRST_REAL_HOST, OUTSIDE, RATE_SECONDS, RealClient, is_real};
 pub use registry::{RegistryView, SubjectView, VersionView};
+pub use shares::{ShareRun, ShareState, ShareView};
 pub use signal::{Channel, Part, Signal, TRAIN};
 pub use token::{Shape, Token, key_label, own_text};
 pub use waits::{Wait, WaitKind, waits};

@@ -64,7 +64,8 @@ impl Scene {
             return format!("Producer, `acks={}`{kind}", producer.acks_label());
         }
         let Some(consumer) = self.consumers.get(&name) else { return "Hasn’t produced or consumed".into() };
-        let mut text = consumer.group.as_ref().map_or("Consumer".into(), |group| format!("Consumer in `{group}`"));
+        let kind = |group| if self.is_share(group) { "Share consumer" } else { "Consumer" };
+        let mut text = consumer.group.as_ref().map_or("Consumer".into(), |id| format!("{} in `{id}`", kind(id)));
         let has_one_topic = self.topics.keys().filter(|topic| !is_system_topic(topic)).count() == 1;
         for (n, tp) in consumer.assigned.iter().enumerate() {
             text += if n == 0 { ": " } else { ", " };
@@ -81,6 +82,6 @@ impl Scene {
     pub fn real_lag(&self, host: u32) -> Option<i64> {
         let consumer = self.consumers.get(&self.host_name(host))?;
         let group = self.groups.get(consumer.group.as_ref()?)?;
-        consumer.assigned.iter().filter_map(|tp| self.lag(tp, group.committed(tp)?)).reduce(|a, b| a + b)
+        consumer.assigned.iter().filter_map(|tp| self.lag_of(group, tp, group.committed(tp)?)).reduce(|a, b| a + b)
     }
 }

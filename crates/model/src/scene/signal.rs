@@ -17,7 +17,7 @@ pub enum Signal {
     Records,
     /// A successful Produce response. Each part has the base offset.
     Ack,
-    /// A Fetch request from a consumer or a follower. Each part has the fetch offset.
+    /// A Fetch request from a consumer or a follower, or a ShareFetch request. Each part has the fetch offset, or -1.
     Fetch,
     /// A Fetch response that tells a follower to truncate. The part has the offset where the logs diverge.
     Diverged,
@@ -51,6 +51,14 @@ pub enum Signal {
     Call,
     /// A response that reports an error.
     Error,
+    /// A ShareAcknowledge or ShareFetch request that accepts records. Each part has the first offset.
+    Accept,
+    /// The same, but it renews a lock.
+    Renew,
+    /// The same, but it releases a record.
+    Release,
+    /// The same, but it rejects a record.
+    Reject,
 }
 
 /// The conversation that a message belongs to.

@@ -216,10 +216,12 @@ fn members<'a>(
         let session = member.session.filter(|_| !member.awaits_join && !member.awaits_sync)?;
         let consumer = scene.consumer_of(member).map(|(_, view)| view);
         // An external client's heartbeat interval is unknown. Kafka recommends three heartbeats per session timeout.
-        let interval = consumer.map_or(SimDuration(session.span().0 / 3), |consumer| consumer.heartbeat);
+        let interval = consumer.filter(|_| !group.is_share()).map(|consumer| consumer.heartbeat);
+        let interval = interval.unwrap_or(SimDuration(session.span().0 / 3));
         let overdue = now > session.since + interval + MISSED;
         let kind = WaitKind::MemberSilent { group: id.clone(), member: member.client.clone() };
-        let wait = Wait::within(kind, session, "session.timeout.ms");
+        let setting = if group.is_share() { "group.share.session.timeout.ms" } else { "session.timeout.ms" };
+        let wait = Wait::within(kind, session, setting);
         (overdue || is_silent(scene, member)).then_some(Wait { overdue, ..wait })
     })
 }

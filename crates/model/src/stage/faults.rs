@@ -144,7 +144,7 @@ fn group_offers(out: &mut Vec<StageAction>, scene: &Scene, id: &str) {
         add(out, None, "plus", "Add a member", line, false);
     }
     let group = quoted(id);
-    let tool = "kafka-consumer-groups.sh";
+    let tool = scene.groups.get(id).map_or("kafka-consumer-groups.sh", crate::scene::GroupView::tool);
     let reset = format!("{tool} --group {group} --reset-offsets --to-earliest --all-topics --execute");
     add(out, None, "restart", "Reset its offsets to earliest", reset, true);
     add(out, None, "x", &format!("Delete group {id}"), format!("{tool} --delete --group {group}"), true);

@@ -249,6 +249,10 @@ pub fn rows(scene: &Scene, layout: &Layout) -> Vec<Vec<Selection>> {
 /// Describes a group member's partitions, such as `, in group billing, owns orders-0, about to get orders-2`.
 fn holdings_words(scene: &Scene, consumer: &ConsumerView) -> String {
     let Some(group) = &consumer.group else { return String::new() };
+    if let Some(view) = scene.groups.get(group).filter(|it| it.is_share()) {
+        let locks = view.locks(Some(&scene.host_name(consumer.host)));
+        return format!(", in share group {group}, holds {}", crate::text::count(locks, "record"));
+    }
     let all = scene.holdings(consumer);
     let of = |holding: AssignmentStatus, word: &str| {
         let some: Vec<String> =
@@ -271,7 +275,8 @@ fn group_sentence(scene: &Scene, id: &str) -> String {
     }
     let members = if group.members.len() == 1 { "1 member".into() } else { format!("{} members", group.members.len()) };
     let (state, generation, lag) = (group_word(group.state), group.generation_text(), scene.group_lag(group));
-    format!("group {id}, {state}, {generation}, {members}, lag {lag}, {coordinator}")
+    let kind = if group.is_share() { "share " } else { "" };
+    format!("{kind}group {id}, {state}, {generation}, {members}, lag {lag}, {coordinator}")
 }
 
 /// Returns a short description of a group's state.

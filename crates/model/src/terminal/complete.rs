@@ -168,7 +168,11 @@ fn values(tool: &str, flag: &str, words: &[&str], scene: &Scene, known: &Vocabul
     let given = |flag: &str| words.iter().position(|word| *word == flag).and_then(|at| words.get(at + 1)).copied();
     match flag {
         "--topic" => topics(scene),
-        "--group" => groups(scene),
+        "--group" => {
+            // Each tool works with only one type of group.
+            let is_fitting = |name: &str| tool == "kafka-configs" || scene.is_share(name) == tool.contains("share");
+            groups(scene).into_iter().filter(|it| is_fitting(&it.text)).collect()
+        }
         "--bootstrap-server" | "--broker-list" => {
             scene.brokers.iter().map(|(id, broker)| item(&broker.listener, format!("broker {id}"))).collect()
         }
@@ -276,7 +280,7 @@ fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Compl
             return vec![item("key", "keep the existing key"), item("value", "use the value as the new key")];
         }
         "--split-words" | "--count" | "--exactly-once" | "--sync-groups" | "--both-ways" => {}
-        _ if last.starts_with("--") && !matches!(last, "--one-way" | "--manual") => return Vec::new(),
+        _ if last.starts_with("--") && !matches!(last, "--one-way" | "--manual" | "--share" | "--no-share") => return Vec::new(),
         "broker" if words.len() > 1 => return brokers(scene),
         "controller" => return scene.controllers.keys().map(|id| item(id.to_string(), "controller")).collect(),
         "zookeeper" => {
@@ -399,6 +403,7 @@ fn configs(of: &str, known: &Vocabulary) -> Vec<Completion> {
     let all: &[Completion] = match of {
         "topics" => &known.topic_configs,
         "brokers" => &known.broker_configs,
+        "groups" => &known.group_configs,
         _ => &[],
     };
     all.iter().map(|config| item(format!("{}=", config.text), &config.about)).collect()

@@ -59,6 +59,10 @@ pub enum MarkKind {
     Rebalance,
     /// A group's members received their assignments.
     Assigned,
+    /// A share group's lock on a record expired.
+    LockExpired,
+    /// A share group archived a record that was never accepted, or wrote it to the dead-letter queue.
+    Archived,
     /// A transaction timed out and is being aborted.
     TransactionTimedOut,
     /// A schema was rejected, or a record didn't match its schema.

@@ -56,6 +56,23 @@ pub enum MarkDetail {
         /// What happened.
         what: String,
     },
+    /// Something happened to a share group's records, from the first offset through the second.
+    Shared(i64, i64, ShareEvent),
+}
+
+/// What happened to a share group's records.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ShareEvent {
+    /// The consumer with this name didn't acknowledge them in time.
+    Expired(String),
+    /// A consumer rejected them.
+    Rejected,
+    /// They were delivered this many times, which is the limit.
+    OutOfDeliveries(i16),
+    /// They were written to this topic.
+    DeadLettered(String),
+    /// They couldn't be written to this topic.
+    NotDeadLettered(String),
 }
 
 /// Something that happened to a schema.

@@ -51,6 +51,8 @@ pub struct Cast {
     pub from_outside: bool,
     /// How many records of a partition should fit, or 0 for the default.
     pub records: u32,
+    /// Whether a share consumer is in the cast, so that the legend has to explain its marks.
+    pub shares: bool,
 }
 
 impl Cast {

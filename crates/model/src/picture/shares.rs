@@ -1,0 +1,149 @@
+//! A share group's marks on a tube. Each record shows its delivery count, and the lane below it shows its state or its lock.
+
+use super::coordinators::initial;
+use super::layout::Tube;
+use super::marks::{self, ARROW, CHECK, CROSS, FLAG, LOCK};
+use super::shapes::{Align, Color, Point, Shape};
+use super::shelving::Span;
+use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
+use super::view::{Shown, View};
+use crate::base::{Countdown, TopicPartition};
+use crate::scene::{Process, ReplicaView, ShareState, ShareView};
+use crate::stage::{Rect, Selection};
+use std::sync::Arc;
+
+/// The height of a lock.
+const LOCK_HEIGHT: f64 = 20.0;
+
+/// The share group that a partition shows: the selected one, or else the first that reads it.
+pub(super) fn shown<'a>(v: &View<'a>, tp: &TopicPartition) -> Option<(&'a Arc<str>, &'a ShareView)> {
+    let is_on_stage = |id: &Arc<str>| v.teams.iter().any(|team| team.id.as_ref() == Some(id)) || !v.is_guided();
+    let all = v.scene.groups.iter().filter_map(|(id, group)| Some((id, group.share(tp)?)));
+    let is_selected = |id: &Arc<str>| matches!(&v.setup.selected, Some(Selection::Group(own)) if own == id);
+    all.filter(|(id, _)| is_on_stage(id) && !v.cast.from_outside).min_by_key(|(id, _)| !is_selected(id))
+}
+
+/// The height of the lane below a replica. Only the one that clients use has a lane.
+pub(super) fn lane_span(v: &View, partition: &Shown, broker: i32) -> Span {
+    match shown(v, partition.tp).filter(|_| partition.home == broker) {
+        Some(_) if v.single || v.is_guided() => Span::new(if v.cast.followers { 24.0 } else { 40.0 }, 46.0),
+        Some(_) => Span::new(22.0, 42.0),
+        None => Span::default(),
+    }
+}
+
+/// The first offset that a tube with this many slots shows, so that a lagging group's locks stay in view.
+pub(super) fn first_offset(share: &ShareView, slots: f64) -> f64 {
+    let locked = share.runs.iter().filter(|run| run.holder.is_some()).map(|run| run.last + 2).max();
+    (locked.unwrap_or(0) as f64 - slots).max(share.start as f64 - (slots / 3.0).floor()).max(0.0)
+}
+
+pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
+    let (tp, body, lane) = (tube.shown.tp, tube.body, tube.locks);
+    let Some((id, share)) = shown(v, tp).filter(|_| lane.h > 0.0) else { return };
+    let (y, has_words) = (lane.y + 3.0 + LOCK_HEIGHT / 2.0, lane.h >= 38.0);
+    let state = |offset: i64| match share.run(offset) {
+        Some(run) => Some(run.state),
+        None => (offset >= share.start).then_some(ShareState::Available),
+    };
+    let end = replica.hw.min((tube.first + tube.slots) as i64);
+    for offset in (tube.first.ceil() as i64).max(replica.start)..end {
+        let (at, size, run) = (tube.slot(offset as f64), tube.size, share.run(offset));
+        let (mark, radius) = ((at.0, y), (tube.pitch * 0.4).min(9.0));
+        // Fading would be wrong for any other consumers, which may not have read the record yet.
+        if matches!(state(offset), None | Some(ShareState::Acknowledged | ShareState::Archived | ShareState::DeadLettered))
+            && v.teams.iter().all(|team| team.id.as_ref() == Some(id))
+        {
+            s.faded(0.62, |s| s.fill(rounded(square(at, size + 1.0), size * 0.24), "water-1"));
+        }
+        let (words, color) = match (state(offset), run.and_then(|it| it.holder.as_ref())) {
+            (None, _) => continue,
+            (_, Some((name, timer))) => {
+                s.stroke(Shape::Line(vec![(at.0, body.bottom()), mark]), "amber", 2.0);
+                s.stroke(rounded(square(at, size + 4.0), size * 0.28), "amber", (size * 0.06).max(1.6));
+                held(s, v, name, *timer, Rect::new(at.0 - tube.pitch / 2.0 + 2.0, lane.y + 3.0, tube.pitch - 4.0, LOCK_HEIGHT));
+                (format!("{} s", v.seconds_to(timer.until).ceil()), "warn")
+            }
+            (Some(state), None) => (settled(s, state, mark, radius).to_owned(), "ink-2"),
+        };
+        // A row of records with the same state needs only one word.
+        let is_repeat = color != "warn" && offset + 1 < end && state(offset + 1) == state(offset);
+        let words = Text::new(words, if color == "warn" { Rank::Status } else { Rank::Tag }).color(color);
+        if has_words && !is_repeat && words.width() < tube.pitch + 8.0 {
+            s.label(words, (at.0, y + 19.0), Align::Center);
+        }
+        if let Some(count @ 1..) = run.map(|it| it.deliveries).filter(|it| size >= 28.0 || *it > 1 && size >= 17.0) {
+            s.label(deliveries(count), (at.0 + size * 0.36, at.1 - size * 0.42), Align::Center);
+        }
+    }
+    if tube.cap > 56.0 {
+        let name = Text::new(v.scene.own_name(id), Rank::Extra).family("font-text").bold("ink-2").term("share group");
+        s.label(name.within(tube.cap), (body.x + tube.cap / 2.0, y), Align::Center);
+    }
+    start_offset(s, v, tube, share, (replica.hw - share.start - share.finished).max(0));
+    s.name(id);
+    s.shows(&["lag", "start-offset", "acquired", "accepted", "archived", "redelivered", "deliveries"], id);
+}
+
+/// A record's delivery count. A redelivery stands out.
+pub(super) fn deliveries(count: i16) -> Text {
+    let text = Text::new(format!("×{count}"), Rank::Status).term("delivery count");
+    if count > 1 { text.pill("shelf", "bad") } else { text.on("shelf") }
+}
+
+/// The mark of a record that no consumer has locked. Returns the word for its state.
+pub(super) fn settled(s: &mut Sketch, state: ShareState, at: Point, r: f64) -> &'static str {
+    let (path, color, word) = match state {
+        ShareState::Available | ShareState::Acquired => {
+            s.dash(Shape::Circle(at, r * 0.8), "line-3", 1.4, [2.0, 3.5]);
+            return "Available";
+        }
+        ShareState::Acknowledged => (CHECK, "accent", "Accepted"),
+        ShareState::Archiving => (ARROW, "amber", "To DLQ"),
+        ShareState::Archived => (CROSS, "bad", "Archived"),
+        ShareState::DeadLettered => (ARROW, "bad", "In DLQ"),
+    };
+    marks::badge(s, path, at, r, color);
+    word
+}
+
+/// A lock that drains from right to left. `left` is the fraction of its duration that remains.
+pub(super) fn lock(s: &mut Sketch, area: Rect, left: f64, line: Color) {
+    s.fill(rounded(area, 6.0), "shelf");
+    // Whole units keep a lock that drains slowly from being repainted in every frame.
+    s.faded(0.45, |s| s.fill(rounded(Rect { w: (area.w * left).ceil().min(area.w), ..area }, 6.0), "amber"));
+    s.stroke(rounded(area, 6.0), line, 1.6);
+}
+
+/// A lock with its holder's name, or as much of it as fits. It turns red if the holder can't acknowledge anything.
+fn held(s: &mut Sketch, v: &View, name: &str, timer: Countdown, area: Rect) {
+    let host = v.readers().find(|client| *client.name == *name).and_then(|client| client.host);
+    let is_stuck = host.is_some_and(|host| v.process(host) != Process::Running);
+    let left = v.seconds_to(timer.until) * 1e6 / timer.span().0.max(1) as f64;
+    lock(s, area, left, if is_stuck { "bad" } else { "amber" });
+    let text = |name: &str| Text::new(name, Rank::Status).bold("ink").term("acquisition lock");
+    let text = if text(name).width() < area.w - 2.0 { text(name) } else { text(&initial(name)) };
+    let icon = if text.width() + 20.0 < area.w { 7.0 } else { 0.0 };
+    if icon > 0.0 {
+        s.fill(glyph(LOCK, (area.center() - text.width() / 2.0 - 1.0, area.middle()), 6.0), "ink");
+    }
+    if text.width() < area.w {
+        s.label(text, (area.center() + icon, area.middle()), Align::Center);
+    }
+}
+
+/// The start offset's flag and the group's lag, above the tube.
+fn start_offset(s: &mut Sketch, v: &View, tube: &Tube, share: &ShareView, lag: i64) {
+    let (body, x) = (tube.body, tube.inside(share.start as f64));
+    let (size, y) = (((body.y - tube.row.y) * 0.3).clamp(5.0, 11.0), body.y - 10.0);
+    s.stroke(Shape::Line(vec![(x, body.y - size), (x, body.bottom())]), "ink", 2.2);
+    s.fill(glyph(FLAG, (x + size * 0.57, body.y - size), size), "ink");
+    let text = Text::new(format!("lag {lag}"), Rank::Status).on("shelf").term("lag");
+    s.label(if lag > 2 { text.bold("warn") } else { text }, (body.right() - 4.0, y), Align::Right);
+    if body.y - tube.row.y >= 15.0 && (v.single || v.is_guided()) {
+        let text = Text::new(format!("Start offset {}", share.start), Rank::Tag).bold("ink").on("shelf");
+        let places = [((x - 6.0, y), Align::Right), ((x + size * 2.0, y), Align::Left)];
+        let fits = x - 6.0 - text.width() >= body.x;
+        s.label_among(text.term("share-partition start offset"), &places[usize::from(!fits)..]);
+    }
+}
