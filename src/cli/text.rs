@@ -63,7 +63,8 @@ Usage:
   terrarium experiment NAME|FILE [--set KEY=VALUE] [--vary KEY=A,B] [--seeds N] [--expect CONDITION]
                                  [--csv OUT] [--json] [--script]
 
-  NAME                rolling-deploy, consumer-timeouts, zone-outage, producer-durability, broker-roll, or scale-out
+  NAME                rolling-deploy, consumer-timeouts, zone-outage, producer-durability, broker-roll, scale-out,
+                      or share-scale-out
   FILE                A script, or a link from the Experiments page. Use - for stdin
   --set KEY=VALUE     Set a parameter, and stop varying it (repeatable)
   --vary KEY=A,B      Try these values instead of the experiment's own variants (at most twice)

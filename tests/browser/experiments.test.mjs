@@ -95,7 +95,7 @@ test("the Metrics tab charts time that was never on screen", () =>
     { viewport: home.viewport },
   ));
 
-for (const question of ["Rolling deploy", "Consumer timeouts", "Zone outage", "Producer durability", "Broker roll", "Scale out"]) {
+for (const question of ["Rolling deploy", "Consumer timeouts", "Zone outage", "Producer durability", "Broker roll", "Scale out", "Scale out with a share group"]) {
   fullTier(`${question} runs with its defaults, and fits a phone`, () =>
     withPage(
       async (page) => {

@@ -23,12 +23,12 @@ macro_rules! scenarios {
 }
 
 /// All scenarios, in display order.
-pub const SCENARIOS: [Scenario; 35] = scenarios! {
+pub const SCENARIOS: [Scenario; 36] = scenarios! {
     None => "one-broker" "three-brokers" "empty" "first" "zookeeper";
     Some("When a broker fails") => "leader-crash" "controlled-shutdown" "leader-pause" "leader-cut-off" "follower-cut-off"
         "slow-followers" "unclean-election" "rack-loss" "cluster-failover";
     Some("Consumer groups") => "group-eager" "group-cooperative" "group-consumer-protocol" "static-member" "poll-too-slow"
-        "coordinator-crash";
+        "coordinator-crash" "share-lock-expiry";
     Some("Data loss and duplicates") => "retry-duplicates" "retry-reorders" "crash-before-commit" "power-loss";
     Some("Controllers") => "controller-crash" "no-quorum";
     Some("Older Kafka, with ZooKeeper") => "zookeeper-leader-crash" "zookeeper-controller-crash" "zookeeper-no-majority";

@@ -238,7 +238,7 @@ fn class(tone: Tone) -> &'static str {
     }
 }
 
-fn table(table: &Table) -> Html {
+pub(super) fn table(table: &Table) -> Html {
     let last = table.head.len() - 1;
     // Numbers are right-aligned. The first column and a final "state" column are text, so they're left-aligned.
     let side = |n: usize| if n == 0 || (n == last && table.head[last] == "state") { "" } else { "r" };

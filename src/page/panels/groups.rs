@@ -11,7 +11,7 @@ use crate::terms::{marked, named};
 use std::sync::Arc;
 use terrarium_model::address::Dialog;
 use terrarium_model::forms::member_line;
-use terrarium_model::inspector::{Note, Round};
+use terrarium_model::inspector::{Note, Round, share_records};
 use terrarium_model::metrics::{Drain, LagSample, Stretch};
 use terrarium_model::playback::Player;
 use terrarium_model::scene::{AssignmentStatus, GroupState, GroupView, Scene};
@@ -68,6 +68,7 @@ pub(crate) fn groups(app: &App, ctx: &Context<App>) -> Html {
                 { charts(player, &group, view) }
                 { members(ctx, scene, view) }
                 { lags(player, &group, view) }
+                { for share_records(view, player.now(), &|_, _| true).as_ref().map(super::details::table) }
             </>
         })
     };
@@ -92,7 +93,11 @@ fn head(app: &App, ctx: &Context<App>, scene: &Scene, group: &Arc<str>, view: &G
         GroupState::Unknown => "generation unknown".to_owned(),
         _ => view.generation_text(),
     };
-    let kind = if view.is_of_consumers { "consumer protocol" } else { "classic" };
+    let kind = match (view.is_share(), view.is_of_consumers) {
+        (true, _) => "share group",
+        (_, true) => "consumer protocol",
+        _ => "classic",
+    };
     let protocol = view.protocol.as_deref().map(|protocol| format!(", {protocol}")).unwrap_or_default();
     let now = app.desk.with(Player::now).unwrap_or_default();
     let drain = app.desk.with(|p| drain(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
@@ -126,7 +131,7 @@ fn drain(drain: Drain) -> String {
         Drain::Never { written, committed } => {
             format!(
                 "The group isn’t catching up: producers write {written:.1} records per second, and it \
-                 commits {committed:.1}."
+                 finishes {committed:.1}."
             )
         }
         Drain::Unknown => "It’s too early to tell whether the group is catching up.".into(),
@@ -136,12 +141,13 @@ fn drain(drain: Drain) -> String {
 fn charts(player: &Player, group: &str, view: &GroupView) -> Html {
     let scene = player.scene();
     let mut all: Vec<(TopicPartition, i64)> =
-        view.committed.iter().map(|(tp, at)| (tp.clone(), scene.lag(tp, *at).unwrap_or(0))).collect();
+        view.committed.iter().map(|(tp, at)| (tp.clone(), scene.lag_of(view, tp, *at).unwrap_or(0))).collect();
     all.order_by_key(|(tp, lag)| (-lag, tp.clone()));
     all.truncate(CHARTS);
     all.order();
     if all.is_empty() {
-        return html! { <p class="q">{ "The group hasn’t committed any offsets yet." }</p> };
+        let words = if view.is_share() { "fetched any records" } else { "committed any offsets" };
+        return html! { <p class="q">{ format!("The group hasn’t {words} yet.") }</p> };
     }
     let one = |(tp, lag): &(TopicPartition, i64)| {
         let class = format!("part p{}", tp.partition.rem_euclid(8));
@@ -155,7 +161,7 @@ fn charts(player: &Player, group: &str, view: &GroupView) -> Html {
     html! {
         <>
             <div class="charts">{ for all.iter().map(one) }</div>
-            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ named("committed offset", "committed") }{ ". The band between them is the lag, in records. Time that you skip leaves a gap." }</p>
+            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { named("share group", "finished") } else { named("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip leaves a gap." }</p>
         </>
     }
 }
@@ -280,43 +286,52 @@ fn lags(player: &Player, group: &str, view: &GroupView) -> Html {
             .and_then(|member| scene.consumer_of(member))
             .and_then(|(_, consumer)| consumer.positions.iter().find(|(of, _)| of == tp).map(|(_, at)| at.to_string()));
         let end = scene.leader_replica(tp).map(|(_, replica)| replica.hw.to_string());
-        let lag = scene.lag(tp, *committed);
+        let lag = scene.lag_of(view, tp, *committed);
         let none = || "–".to_owned();
+        let readers: Vec<&str> =
+            view.members.iter().filter(|it| it.assigned.contains(tp)).map(|it| &*it.client).collect();
         html! {
             <tr key={tp.to_string()} class={lag.is_none().then_some("alarm")}>
                 <th scope="row">{ tp.to_string() }</th>
-                <td class="r">{ *committed }</td><td class="r">{ position.unwrap_or_else(none) }</td>
+                <td class="r">{ *committed }</td>if !view.is_share() { <td class="r">{ position.unwrap_or_else(none) }</td> }
                 <td class="r">{ end.unwrap_or_else(none) }</td>
                 <td class="r">{ lag.map_or_else(none, |lag| lag.to_string()) }</td>
-                <td>{ owner.map_or_else(none, |member| member.client.to_string()) }</td>
+                <td>{ if readers.is_empty() { none() } else { readers.join(", ") } }</td>
             </tr>
         }
+    };
+    let (term, label) = match view.is_share() {
+        true => ("share-partition start offset", "Start offset"),
+        false => ("committed offset", "Committed"),
     };
     html! {
         <table class="grid">
             <caption>{ format!("Offsets for {group}") }</caption>
-            <thead><tr><th scope="col">{ marked("Partition") }</th><th scope="col" class="r">{ named("committed offset", "Committed") }</th><th scope="col" class="r">{ marked("Position") }</th>
+            <thead><tr><th scope="col">{ marked("Partition") }</th><th scope="col" class="r">{ named(term, label) }</th>if !view.is_share() { <th scope="col" class="r">{ marked("Position") }</th> }
                 <th scope="col" class="r">{ named("high watermark", "Log end") }</th><th scope="col" class="r">{ marked("Lag") }</th><th scope="col">{ "Read by" }</th></tr></thead>
             <tbody>{ for view.committed.iter().take(ROWS).map(row) }</tbody>
         </table>
     }
 }
 
+/// The ways to reset offsets. A share group has only the first four.
 const RESETS: [(&str, &str); 6] = [
     ("--to-earliest", "to earliest"),
     ("--to-latest", "to latest"),
     ("--to-offset", "to offset"),
+    ("--to-datetime", "to a date, such as 2026-01-01T00:00:00.000"),
     ("--shift-by", "by a number, such as 5 or -5"),
     ("--by-duration", "back by a duration, such as PT30S"),
-    ("--to-datetime", "to a date, such as 2026-01-01T00:00:00.000"),
 ];
 
 fn actions(app: &App, ctx: &Context<App>, group: &Arc<str>) -> Html {
     let topic = app.partition().map(|tp| tp.topic.to_string());
     let member = app.desk.with(|p| member_line(p.scene(), group, topic.as_deref())).flatten();
     let act = |line: String| ctx.link().callback(move |_: MouseEvent| Msg::Do(line.clone()));
-    let describe = act(format!("kafka-consumer-groups.sh --describe --group {}", quoted(group)));
-    let delete = act(format!("kafka-consumer-groups.sh --delete --group {}", quoted(group)));
+    let tool = app.desk.with(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
+    let is_share = app.desk.with(|p| p.scene().is_share(group)).unwrap_or_default();
+    let describe = act(format!("{tool} --describe --group {}", quoted(group)));
+    let delete = act(format!("{tool} --delete --group {}", quoted(group)));
     let run = ctx.link().callback(Msg::Do);
     let compare = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Rebalancing(MemberChange::Joins)));
     html! {
@@ -324,10 +339,10 @@ fn actions(app: &App, ctx: &Context<App>, group: &Arc<str>) -> Html {
             <div class="acts row start">
                 if let Some(member) = member { <button class="btn line" onclick={act(member)}>{ "Add a member" }</button> }
                 <button class="btn line" onclick={describe}>{ "Describe" }</button>
-                <button class="btn line" onclick={compare}>{ "Compare how groups rebalance" }</button>
+                if !is_share { <button class="btn line" onclick={compare}>{ "Compare how groups rebalance" }</button> }
                 <button class="btn line fault" onclick={delete}>{ "Delete the group" }</button>
             </div>
-            <Reset group={group.clone()} {run} />
+            <Reset group={group.clone()} {tool} ways={if is_share { 4 } else { RESETS.len() }} {run} />
             { answer(app, group) }
         </>
     }
@@ -336,6 +351,9 @@ fn actions(app: &App, ctx: &Context<App>, group: &Arc<str>) -> Html {
 #[derive(Properties, PartialEq)]
 struct ResetProps {
     group: Arc<str>,
+    tool: &'static str,
+    /// How many of `RESETS` the tool supports.
+    ways: usize,
     run: Callback<String>,
 }
 
@@ -345,6 +363,7 @@ fn reset(props: &ResetProps) -> Html {
     let (how, what) = (use_node_ref(), use_node_ref());
     let submit = {
         let (how, what, group, run) = (how.clone(), what.clone(), props.group.clone(), props.run.clone());
+        let tool = props.tool;
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
             let how = how.cast::<HtmlSelectElement>().map(|s| s.value()).unwrap_or_default();
@@ -353,7 +372,7 @@ fn reset(props: &ResetProps) -> Html {
                 "--to-earliest" | "--to-latest" => String::new(),
                 _ => format!(" {}", value.trim()),
             };
-            let (tool, group) = ("kafka-consumer-groups.sh", quoted(&group));
+            let group = quoted(&group);
             run.emit(format!("{tool} --group {group} --reset-offsets {how}{value} --all-topics --execute"));
         })
     };
@@ -362,7 +381,7 @@ fn reset(props: &ResetProps) -> Html {
     };
     html! {
         <form class="bar" onsubmit={submit} aria-label="Reset offsets">
-            <label>{ "Reset offsets" }<select ref={how}>{ for RESETS.iter().enumerate().map(option) }</select></label>
+            <label>{ "Reset offsets" }<select ref={how}>{ for RESETS.iter().take(props.ways).enumerate().map(option) }</select></label>
             <label>{ "value" }<input ref={what} class="mono" autocomplete="off" /></label>
             <button class="btn line" type="submit">{ "Reset" }</button>
             <span class="q">{ "You can reset or delete a group only when it has no members." }</span>
@@ -374,7 +393,9 @@ fn reset(props: &ResetProps) -> Html {
 fn answer(app: &App, group: &str) -> Html {
     let about = |line: &str| {
         let mut words = line.split_whitespace();
-        words.next().is_some_and(|tool| tool.trim_end_matches(".sh") == "kafka-consumer-groups")
+        words
+            .next()
+            .is_some_and(|tool| matches!(tool.trim_end_matches(".sh"), "kafka-consumer-groups" | "kafka-share-groups"))
             && words.any(|word| word == group)
     };
     let typed = app.desk.typed();

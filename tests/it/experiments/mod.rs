@@ -180,7 +180,7 @@ fn damaged_experiments_never_panic() {
     ];
     for seed in 0..600 {
         let mut rng = Rng::stream(seed, "experiments");
-        let mut text: Vec<char> = question(QUESTIONS[seed as usize % 6].0).unwrap().chars().collect();
+        let mut text: Vec<char> = question(QUESTIONS[seed as usize % QUESTIONS.len()].0).unwrap().chars().collect();
         for _ in 0..=rng.below(3) {
             let at = rng.below(text.len() as u64 - 8) as usize;
             text.splice(at..at + rng.below(8) as usize, pieces[rng.below(pieces.len() as u64) as usize].chars());

@@ -4,6 +4,7 @@
 
 mod contrast;
 mod runs;
+mod shares;
 
 use kafka_terrarium::base::{SimDuration, SimTime, TopicPartition};
 use kafka_terrarium::session::Session;
@@ -69,7 +70,7 @@ fn play(name: &str, (from, to): (SimTime, SimTime), stride: SimDuration, mut loo
 
 #[test]
 fn playing_and_scrubbing_give_the_same_picture() {
-    for name in ["1.1", "3.4", "4.2", "6.1", "7.4", "group-cooperative", "zookeeper-leader-crash"] {
+    for name in ["1.1", "3.4", "4.2", "4.10", "6.1", "7.4", "group-cooperative", "zookeeper-leader-crash"] {
         let run = run(name);
         for (n, step) in run.tour.steps.iter().enumerate() {
             let from = n.checked_sub(1).map_or(run.tour.start, |n| run.tour.steps[n].key);

@@ -10,8 +10,8 @@ use crate::scene::records_text;
 use crate::scene::{BrokerPhase, BrokerView, Process};
 use crate::stage::Selection;
 use crate::text::{capital, count};
-use crate::timeline::{MarkDetail, ShareEvent};
 use crate::timeline::{Mark, MarkKind};
+use crate::timeline::{MarkDetail, ShareEvent};
 use std::sync::Arc;
 
 /// If writes resume this soon after a leadership change, they were waiting for that change.
@@ -301,9 +301,10 @@ fn shared(detail: &MarkDetail, tp: &TopicPartition) -> Option<Caption> {
         ShareEvent::OutOfDeliveries(limit) => {
             (format!("{archived} {what}."), format!("The group allows only {limit} deliveries of a record."))
         }
-        ShareEvent::DeadLettered(topic) => {
-            (format!("The leader *dead-lettered* {what}."), format!("The group’s dead-letter queue is {}.", name(topic)))
-        }
+        ShareEvent::DeadLettered(topic) => (
+            format!("The leader *dead-lettered* {what}."),
+            format!("The group’s dead-letter queue is {}.", name(topic)),
+        ),
         ShareEvent::NotDeadLettered(topic) => {
             (format!("{archived} {what}."), format!("It couldn’t write to the dead-letter queue, {}.", name(topic)))
         }

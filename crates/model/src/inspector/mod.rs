@@ -16,6 +16,7 @@ pub use rebalances::{Note, Rebalances, Round};
 pub use record::RecordView;
 pub use records::{BrowsedRecord, Format, From, Query, Records, send_line, shown};
 pub use segments::{SegmentView, age, oldest, reason, rough, size};
+pub use sheet::shares::records as share_records;
 pub use sheet::{Sheet, Table, sheet};
 pub use why::{Cause, CauseKind, Link, Setting, Why};
 pub use znodes::{ZnodeRow, watched_absent, znode_rows};

@@ -226,7 +226,9 @@ fn group(scene: &Scene, id: &str, now: f64) -> Sheet {
             "No broker has loaded this group. Its coordinator is down, still loading, or not elected yet."
         }
         GroupState::Empty if view.is_share() => "The group has no members. The state of its records is kept.",
-        _ if view.is_share() => "Its members can share a partition. The leader locks each record for one member at a time.",
+        _ if view.is_share() => {
+            "Its members can share a partition. The leader locks each record for one member at a time."
+        }
         GroupState::Empty => "The group has no members. Its committed offsets are kept for offsets.retention.minutes.",
         GroupState::PreparingRebalance => {
             "The coordinator is waiting until every member sends JoinGroup or the rebalance times out."
@@ -247,7 +249,7 @@ fn group(scene: &Scene, id: &str, now: f64) -> Sheet {
     if view.state == GroupState::Unknown {
         return out;
     }
-    out.row(if view.is_of_consumers || view.is_share() { "Epoch" } else { "Generation" }, view.generation);
+    out.row(if view.is_of_consumers { "Epoch" } else { "Generation" }, view.generation);
     out.row("Assignor", view.protocol.as_deref().unwrap_or("none"));
     out.row("Lag", scene.group_lag(view));
     out.tables.extend(members(view));
@@ -471,7 +473,8 @@ fn client(scene: &Scene, host: u32, now: f64) -> Sheet {
         out.row("Delivered", c.delivered);
         if let Some(group) = share {
             out.row("Acquired records", group.locks(Some(&view.name)));
-            out.tables.extend(shares::records(group, now, &|_, run| run.holder.as_ref().is_some_and(|it| it.0 == view.name)));
+            out.tables
+                .extend(shares::records(group, now, &|_, run| run.holder.as_ref().is_some_and(|it| it.0 == view.name)));
             return out;
         }
         let lag = |tp: &TopicPartition, at: i64| scene.leader_replica(tp).map_or(0, |(_, r)| (r.hw - at).max(0));

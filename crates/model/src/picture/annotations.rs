@@ -174,6 +174,7 @@ fn replication(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, kno
     }
     let name = if v.has_numbers() { format!("High watermark {}", replica.hw) } else { "High watermark".into() };
     let text = Text::new(name, Rank::Tag).bold("hw").term("high watermark");
+    let text = if tube.locks.h > 0.0 { text.on("shelf") } else { text };
     let fits = level - 7.0 - text.width() >= tube.body.x;
     let (at, align) = if fits { ((level - 7.0, y), Align::Right) } else { ((end + 4.0, y), Align::Left) };
     s.label(text, at, align);

@@ -280,7 +280,7 @@ fn consumer_status(v: &View, client: &Client, consumer: &ConsumerView) -> (Strin
             ("Left the group", "warn")
         }
         _ if let Some(locks @ 1..) = v.share_group(client).map(|group| group.locks(Some(&client.name))) => {
-            return (format!("Holds {locks}"), "ink-2");
+            return (if v.phone { count(locks, "lock") } else { format!("Holds {}", count(locks, "lock")) }, "ink-2");
         }
         _ if let Some(queued @ 1..) = knowledge.map(|it| it.queued) => return (format!("{queued} queued"), "accent"),
         _ if knowledge.is_some_and(|it| it.backlog > 0) => ("Processing", "ink-2"),

@@ -33,11 +33,10 @@ pub(super) fn timer(v: &View, session: Countdown, interval: f64) -> Ring {
 /// One seat for each member, and an empty one for each consumer that hasn't joined.
 pub(super) fn seats(v: &View, id: &Arc<str>, row: Rect) -> Vec<Seat> {
     let Some(group) = v.scene.groups.get(id) else { return Vec::new() };
-    let is_classic = !group.is_of_consumers && !group.is_share();
     let state = |member: &MemberInfo| match member.session {
         _ if member.awaits_join => Ring::Joined,
         Some(session) => {
-            let interval = v.scene.consumer_of(member).filter(|_| is_classic).map(|(_, it)| it.heartbeat.0);
+            let interval = v.scene.consumer_of(member).filter(|_| !group.is_of_consumers).map(|(_, it)| it.heartbeat.0);
             timer(v, session, interval.unwrap_or((session.span().0 / 3).min(5_000_000)) as f64)
         }
         None => Ring::Running(1.0),
@@ -135,7 +134,9 @@ fn status(v: &View, id: &str, group: &GroupView, seats: &[Seat]) -> (String, boo
         GroupState::Reconciling => "Moving partitions".to_owned(),
         GroupState::Stable | GroupState::Empty => {
             let calm = match &group.committed[..] {
-                [(_, offset)] if v.cast.commits && v.single && !group.is_share() => format!("Committed offset: {offset}"),
+                [(_, offset)] if v.cast.commits && v.single && !group.is_share() => {
+                    format!("Committed offset: {offset}")
+                }
                 _ if all == 0 => "No members".to_owned(),
                 _ => format!("Stable, {}", count(all as i64, "member")),
             };

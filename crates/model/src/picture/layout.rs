@@ -469,10 +469,8 @@ impl<'a> Layout<'a> {
                 .map(|(_, end)| *end)
                 .fold(0.0, f64::max);
             tube.slots = (length / tube.pitch + 0.01).floor();
-            tube.first = (end + 1.0 - tube.slots).max(0.0);
-            if let Some((_, share)) = super::shares::shown(v, tube.shown.tp) {
-                tube.first = tube.first.min(super::shares::first_offset(share, tube.slots));
-            }
+            tube.first =
+                (end + 1.0 - tube.slots).max(0.0).min(super::shares::first_offset(v, tube.shown.tp, tube.slots));
             // A replica that has fallen out of this window shows its own last records, or it would look wiped.
             if (tube.has_offsets || !v.is_broker_up(tube.broker)) && *own <= tube.first && tube.first > 0.0 {
                 tube.first = (own.ceil() - 2.0).max(0.0);

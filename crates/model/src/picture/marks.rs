@@ -1,8 +1,8 @@
 //! The small marks that everything else is made of: tiles, tokens, rings, and chips.
 
-use super::{Picture, shares};
 use super::shapes::{Align, Color, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
+use super::{Picture, shares};
 use crate::scene::{self, Signal, Token};
 use crate::stage::Rect;
 use crate::tour::Cast;
@@ -22,7 +22,8 @@ const QUESTION: &str = "M-.45-.38C-.45-1 .5-1 .5-.38C.5-.02 0-.08 0 .3M0 .78V.79
 pub(super) const ARROW: &str = "M-.7 0H.7M.15-.55L.7 0L.15 .55";
 const SCISSORS: &str = "M-.55-.9L.38 .36M.55-.9L-.38 .36M-.22 .62A.3 .3 0 1 0-.82 .62A.3 .3 0 1 0-.22 .62\
                         M.82 .62A.3 .3 0 1 0 .22 .62A.3 .3 0 1 0 .82 .62";
-pub(super) const LOCK: &str = "M-.8-.15H-.58V-.45A.58 .58 0 0 1 .58-.45V-.15H.8V1H-.8zM-.3-.15H.3V-.45A.3 .3 0 0 0-.3-.45z";
+pub(super) const LOCK: &str =
+    "M-.8-.15H-.58V-.45A.58 .58 0 0 1 .58-.45V-.15H.8V1H-.8zM-.3-.15H.3V-.45A.3 .3 0 0 0-.3-.45z";
 const BACK: &str = "M.7 .6V.4Q.7-.15 .1-.15H-.7M-.2-.65L-.7-.15L-.2 .35";
 const CLOCK: &str = "M0-.75V0L.55 .4";
 const SLASH: &str = "M-1 1L1-1";

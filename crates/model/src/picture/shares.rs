@@ -17,10 +17,16 @@ const LOCK_HEIGHT: f64 = 20.0;
 
 /// The share group that a partition shows: the selected one, or else the first that reads it.
 pub(super) fn shown<'a>(v: &View<'a>, tp: &TopicPartition) -> Option<(&'a Arc<str>, &'a ShareView)> {
-    let is_on_stage = |id: &Arc<str>| v.teams.iter().any(|team| team.id.as_ref() == Some(id)) || !v.is_guided();
+    let is_on_stage =
+        |id: &Arc<str>| v.teams.iter().any(|team| team.id.as_ref() == Some(id)) || has_members(v, id) && !v.is_guided();
     let all = v.scene.groups.iter().filter_map(|(id, group)| Some((id, group.share(tp)?)));
     let is_selected = |id: &Arc<str>| matches!(&v.setup.selected, Some(Selection::Group(own)) if own == id);
-    all.filter(|(id, _)| is_on_stage(id) && !v.cast.from_outside).min_by_key(|(id, _)| !is_selected(id))
+    all.filter(|(id, _)| (is_on_stage(id) || is_selected(id)) && !v.cast.from_outside)
+        .min_by_key(|(id, _)| !is_selected(id))
+}
+
+fn has_members(v: &View, id: &str) -> bool {
+    v.scene.groups.get(id).is_some_and(|group| !group.members.is_empty())
 }
 
 /// The height of the lane below a replica. Only the one that clients use has a lane.
@@ -32,8 +38,9 @@ pub(super) fn lane_span(v: &View, partition: &Shown, broker: i32) -> Span {
     }
 }
 
-/// The first offset that a tube with this many slots shows, so that a lagging group's locks stay in view.
-pub(super) fn first_offset(share: &ShareView, slots: f64) -> f64 {
+/// The latest offset that a tube with this many slots may start at, so that a lagging group's locks stay in view.
+pub(super) fn first_offset(v: &View, tp: &TopicPartition, slots: f64) -> f64 {
+    let Some((_, share)) = shown(v, tp).filter(|(id, _)| has_members(v, id)) else { return f64::MAX };
     let locked = share.runs.iter().filter(|run| run.holder.is_some()).map(|run| run.last + 2).max();
     (locked.unwrap_or(0) as f64 - slots).max(share.start as f64 - (slots / 3.0).floor()).max(0.0)
 }
@@ -51,8 +58,7 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
         let (at, size, run) = (tube.slot(offset as f64), tube.size, share.run(offset));
         let (mark, radius) = ((at.0, y), (tube.pitch * 0.4).min(9.0));
         // Fading would be wrong for any other consumers, which may not have read the record yet.
-        if matches!(state(offset), None | Some(ShareState::Acknowledged | ShareState::Archived | ShareState::DeadLettered))
-            && v.teams.iter().all(|team| team.id.as_ref() == Some(id))
+        if state(offset).is_none_or(ShareState::is_finished) && v.teams.iter().all(|team| team.id.as_ref() == Some(id))
         {
             s.faded(0.62, |s| s.fill(rounded(square(at, size + 1.0), size * 0.24), "water-1"));
         }
@@ -61,19 +67,26 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
             (_, Some((name, timer))) => {
                 s.stroke(Shape::Line(vec![(at.0, body.bottom()), mark]), "amber", 2.0);
                 s.stroke(rounded(square(at, size + 4.0), size * 0.28), "amber", (size * 0.06).max(1.6));
-                held(s, v, name, *timer, Rect::new(at.0 - tube.pitch / 2.0 + 2.0, lane.y + 3.0, tube.pitch - 4.0, LOCK_HEIGHT));
+                held(
+                    s,
+                    v,
+                    name,
+                    *timer,
+                    Rect::new(at.0 - tube.pitch / 2.0 + 2.0, lane.y + 3.0, tube.pitch - 4.0, LOCK_HEIGHT),
+                );
                 (format!("{} s", v.seconds_to(timer.until).ceil()), "warn")
             }
             (Some(state), None) => (settled(s, state, mark, radius).to_owned(), "ink-2"),
         };
         // A row of records with the same state needs only one word.
-        let is_repeat = color != "warn" && offset + 1 < end && state(offset + 1) == state(offset);
-        let words = Text::new(words, if color == "warn" { Rank::Status } else { Rank::Tag }).color(color);
-        if has_words && !is_repeat && words.width() < tube.pitch + 8.0 {
+        let is_repeat = offset + 1 < end && state(offset + 1) == state(offset);
+        let is_wanted = color == "warn" || !is_repeat && (v.single || v.is_guided());
+        let words = Text::new(words, if color == "warn" { Rank::Status } else { Rank::Extra }).color(color);
+        if has_words && is_wanted && words.width() < tube.pitch + 8.0 {
             s.label(words, (at.0, y + 19.0), Align::Center);
         }
-        if let Some(count @ 1..) = run.map(|it| it.deliveries).filter(|it| size >= 28.0 || *it > 1 && size >= 17.0) {
-            s.label(deliveries(count), (at.0 + size * 0.36, at.1 - size * 0.42), Align::Center);
+        if let Some(count @ 1..) = run.map(|it| it.deliveries).filter(|it| tube.pitch >= 28.0 || *it > 1) {
+            s.label(deliveries(count), (at.0 + (size / 2.0 - 11.0).max(0.0), at.1 - size / 2.0), Align::Center);
         }
     }
     if tube.cap > 56.0 {
@@ -88,7 +101,7 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
 /// A record's delivery count. A redelivery stands out.
 pub(super) fn deliveries(count: i16) -> Text {
     let text = Text::new(format!("×{count}"), Rank::Status).term("delivery count");
-    if count > 1 { text.pill("shelf", "bad") } else { text.on("shelf") }
+    if count > 1 { text.bold("shelf").on("bad") } else { text.on("shelf") }
 }
 
 /// The mark of a record that no consumer has locked. Returns the word for its state.
@@ -122,14 +135,18 @@ fn held(s: &mut Sketch, v: &View, name: &str, timer: Countdown, area: Rect) {
     let left = v.seconds_to(timer.until) * 1e6 / timer.span().0.max(1) as f64;
     lock(s, area, left, if is_stuck { "bad" } else { "amber" });
     let text = |name: &str| Text::new(name, Rank::Status).bold("ink").term("acquisition lock");
-    let text = if text(name).width() < area.w - 2.0 { text(name) } else { text(&initial(name)) };
+    let number = initial(name);
+    let short = if name.ends_with(&number) {
+        format!("{}{number}", name.chars().next().unwrap_or(' '))
+    } else {
+        number.clone()
+    };
+    let Some(text) = [name, &short, &number].into_iter().map(text).find(|it| it.width() < area.w - 2.0) else { return };
     let icon = if text.width() + 20.0 < area.w { 7.0 } else { 0.0 };
     if icon > 0.0 {
         s.fill(glyph(LOCK, (area.center() - text.width() / 2.0 - 1.0, area.middle()), 6.0), "ink");
     }
-    if text.width() < area.w {
-        s.label(text, (area.center() + icon, area.middle()), Align::Center);
-    }
+    s.label(text, (area.center() + icon, area.middle()), Align::Center);
 }
 
 /// The start offset's flag and the group's lag, above the tube.

@@ -4,8 +4,8 @@ use super::sketch::smoothstep;
 use super::{Detail, Moment, Setup};
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{
-    ClientKnowledge, ConsumerView, GroupView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene, Token, is_real,
-    is_system_topic,
+    ClientKnowledge, ConsumerView, GroupView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene, Token,
+    is_real, is_system_topic,
 };
 use crate::stage::Selection;
 use crate::tour::Cast;

@@ -100,7 +100,7 @@ impl GroupView {
 
     /// Returns `generation 5`, or `epoch 5` under KIP-848.
     pub fn generation_text(&self) -> String {
-        format!("{} {}", if self.is_of_consumers || self.is_share() { "epoch" } else { "generation" }, self.generation)
+        format!("{} {}", if self.is_of_consumers { "epoch" } else { "generation" }, self.generation)
     }
 
     /// Returns a partition's committed offset, if any.

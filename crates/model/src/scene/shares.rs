@@ -15,7 +15,7 @@ pub struct ShareView {
     pub finished: i64,
     /// `share.delivery.count.limit`, or 0 while no leader has loaded the partition's state.
     pub limit: i16,
-    /// The first in-flight records, followed by those that were finished most recently.
+    /// The in-flight records, followed by those that were finished most recently.
     pub runs: Vec<ShareRun>,
 }
 
@@ -45,6 +45,11 @@ pub enum ShareState {
 }
 
 impl ShareState {
+    /// Returns whether the group is finished with the record, so that the start offset can pass it.
+    pub fn is_finished(self) -> bool {
+        matches!(self, Self::Acknowledged | Self::Archived | Self::DeadLettered)
+    }
+
     /// Returns Kafka's name for the state. Kafka has no separate one for a dead letter.
     pub fn name(self) -> &'static str {
         ["available", "acquired", "acknowledged", "archiving", "archived", "archived, in the DLQ"][self as usize]

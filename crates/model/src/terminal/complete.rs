@@ -280,7 +280,9 @@ fn after_command(words: &[&str], scene: &Scene, known: &Vocabulary) -> Vec<Compl
             return vec![item("key", "keep the existing key"), item("value", "use the value as the new key")];
         }
         "--split-words" | "--count" | "--exactly-once" | "--sync-groups" | "--both-ways" => {}
-        _ if last.starts_with("--") && !matches!(last, "--one-way" | "--manual" | "--share" | "--no-share") => return Vec::new(),
+        _ if last.starts_with("--") && !matches!(last, "--one-way" | "--manual" | "--share" | "--no-share") => {
+            return Vec::new();
+        }
         "broker" if words.len() > 1 => return brokers(scene),
         "controller" => return scene.controllers.keys().map(|id| item(id.to_string(), "controller")).collect(),
         "zookeeper" => {

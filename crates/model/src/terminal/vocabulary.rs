@@ -18,6 +18,7 @@ pub struct Vocabulary {
     pub laws: Vec<Completion>,
     pub topic_configs: Vec<Completion>,
     pub broker_configs: Vec<Completion>,
+    pub group_configs: Vec<Completion>,
 }
 
 /// How a command or a tool is used.

@@ -8,7 +8,7 @@ mod preview;
 mod writes;
 
 pub use chronicle::{Assignment, Chapter, Chronicle, Leadership, Mark, MarkKind, Outage, ProcessChange};
-pub use detail::{MarkDetail, SchemaEvent};
+pub use detail::{MarkDetail, SchemaEvent, ShareEvent};
 pub use lanes::{Lane, MarkGroup, MemberLane, MemberSpan, Span, Timeline, timeline};
 pub(crate) use lanes::{marks, ticks};
 pub use log::{Line, Weight};

@@ -28,13 +28,20 @@ pub(crate) fn member_client(id: &str) -> &str {
 
 /// Describes what the leader of an internal topic's partition coordinates.
 fn coordinated(partition: &TopicPartition) -> String {
-    let what = if &*partition.topic == "__transaction_state" { "transactions" } else { "groups" };
+    let what = match &*partition.topic {
+        "__transaction_state" => "transactions",
+        "__share_group_state" => "share group state",
+        _ => "groups",
+    };
     format!("the {what} in {partition}")
 }
 
 pub(crate) fn group_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
     Some(match fact {
-        Fact::CoordinatorLoaded { groups: 0, .. } => return None,
+        Fact::CoordinatorLoaded { groups: 0, .. } | Fact::ShareStateLoaded { states: 0, .. } => return None,
+        Fact::ShareStateLoaded { partition, .. } => {
+            (Notable, format!("{who} has loaded {partition} and is now its share coordinator."))
+        }
         Fact::CoordinatorLoaded { partition, groups, offsets } => {
             let groups = if *groups == 1 { "1 group".to_owned() } else { format!("{groups} groups") };
             let offsets = if *offsets == 1 { "1 offset".to_owned() } else { format!("{offsets} offsets") };

@@ -3,6 +3,7 @@
 use super::PreviousPartitions;
 use super::groups::member_client;
 use super::registry::schema_event;
+use super::shares::share_detail;
 use super::{name, reasons};
 use crate::base::{SimTime, TopicPartition};
 use crate::check::{LOSS_LAW, LawReport};
@@ -14,14 +15,15 @@ use crate::sim::{TraceEvent, TraceKind, World};
 use std::sync::Arc;
 use terrarium_model::scene::{BROKERS_ZNODE, PartitionView, ReassignmentStep, Role, Scene, ZnodeChange};
 use terrarium_model::stage::Selection;
-use terrarium_model::timeline::MarkDetail;
 use terrarium_model::timeline::{Assignment, Chapter, Leadership, Line, Mark, MarkKind, ProcessChange, Write};
+use terrarium_model::timeline::{MarkDetail, ShareEvent};
 
 /// Returns whether an event may add anything to a chapter.
 pub fn is_marked(event: &TraceEvent) -> bool {
     match &event.kind {
         TraceKind::Commanded { .. } | TraceKind::Started { .. } | TraceKind::Exited => true,
         TraceKind::Fact(Fact::ZooKeeper(fact)) => zookeeper_kind(fact).is_some(),
+        TraceKind::Fact(Fact::SharePartition { event, .. }) => share_detail(event).is_some(),
         TraceKind::Fact(fact) => matches!(
             fact,
             Fact::PartitionChanged { .. }
@@ -158,6 +160,10 @@ fn kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind> {
                 return None;
             }
         },
+        TraceKind::Fact(Fact::SharePartition { event, .. }) => match share_detail(event)? {
+            MarkDetail::Shared(.., ShareEvent::Expired(_)) => MarkKind::LockExpired,
+            _ => MarkKind::Archived,
+        },
         TraceKind::Fact(Fact::FatalFault { .. }) => MarkKind::Halted,
         TraceKind::Fact(Fact::LogDirFailed { .. }) => MarkKind::LogDirFailed,
         TraceKind::Fact(Fact::TransactionCalled { call: TransactionCall::SendOffsets, .. }) => return None,
@@ -200,6 +206,7 @@ fn about(event: &TraceEvent, broker: Option<i32>) -> Option<Selection> {
         Fact::BrokerFenced { broker } | Fact::BrokerUnfenced { broker } => Selection::Broker(*broker),
         Fact::PartitionChanged { partition, .. }
         | Fact::SegmentsDeleted { partition, .. }
+        | Fact::SharePartition { partition, .. }
         | Fact::LogStartMoved { partition, .. } => Selection::Partition(partition.clone()),
         Fact::Truncated { partition, .. } | Fact::LogCleaned { partition, .. } => {
             Selection::Replica(partition.clone(), broker?)
@@ -280,6 +287,7 @@ fn detail(event: &TraceEvent, scene: &Scene) -> Option<MarkDetail> {
         Fact::TransactionCalled { call: call @ (TransactionCall::Commit | TransactionCall::Abort), .. } => {
             MarkDetail::TransactionEnded { producer: who()?, committed: *call == TransactionCall::Commit }
         }
+        Fact::SharePartition { event, .. } => share_detail(event)?,
         Fact::ProducerFenced { .. } => MarkDetail::ProducerFenced(who()?),
         Fact::LogCleaned { records: (of, kept), .. } => MarkDetail::Compacted { kept: *kept, of: *of },
         Fact::SegmentsDeleted { segments, cause, .. } => MarkDetail::SegmentsDeleted(*segments, *cause),

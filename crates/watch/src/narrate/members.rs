@@ -34,6 +34,9 @@ pub(super) fn member_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         Fact::PartitionsAssigned { added, owned, .. } => {
             (Notable, format!("{who} is assigned {} and now has {}.", all(added), all(owned)))
         }
+        Fact::ShareAssigned { group, owned, .. } => {
+            (Notable, format!("{who} is assigned {} in share group {group}.", all(owned)))
+        }
         Fact::PartitionsRevoked { partitions, .. } => (Notable, format!("{who} revokes {}.", all(partitions))),
         Fact::PartitionsLost { partitions, .. } => (Alarm, format!("{who} has lost {}.", all(partitions))),
         Fact::LeftGroup { group, reason, .. } => (Notable, format!("{who} leaves group {group}: {reason}")),

@@ -12,6 +12,7 @@ mod mirroring;
 pub(crate) mod reasons;
 mod registry;
 mod retention;
+mod shares;
 mod streams;
 mod transactions;
 mod zookeeper;
@@ -184,11 +185,12 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         | Fact::PartitionsLost { .. }
         | Fact::LeftGroup { .. }
         | Fact::MemberEpoch { .. }
+        | Fact::ShareAssigned { .. }
         | Fact::MemberFenced { .. }
         | Fact::CommitAcknowledged { .. }
         | Fact::CommitFailed { .. } => return member_text(fact, who),
         Fact::Throttled { .. } | Fact::LoggedIn { .. } => return access_text(fact, who),
-        Fact::ShareAssigned { .. } | Fact::SharePartition { .. } | Fact::ShareStateLoaded { .. } => return None,
+        Fact::SharePartition { group, partition, event } => return shares::share_text(who, group, partition, event),
         Fact::Registry(fact) => registry::registry_text(fact, who),
         Fact::ZooKeeper(fact) => zookeeper::zookeeper_text(fact, who),
         Fact::ZkMode(fact) => zookeeper::zk_mode_text(fact, who),
@@ -223,6 +225,7 @@ fn fact_text(fact: &Fact, who: &str) -> Option<(Weight, String)> {
         Fact::CoordinatorLoaded { .. }
         | Fact::CoordinatorUnloaded { .. }
         | Fact::CoordinatorFailed { .. }
+        | Fact::ShareStateLoaded { .. }
         | Fact::MemberJoined { .. }
         | Fact::MemberReplaced { .. }
         | Fact::MemberRemoved { .. }

@@ -5,6 +5,7 @@ use super::Touched;
 use super::clients::ClientHistories;
 use super::held::OpenRequests;
 use super::produced::{ProducedBatches, RetainedBatch};
+use super::shares::ShareHistories;
 use super::traffic::Traffic;
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimTime, TopicPartition};
 use crate::machine::Fact;
@@ -45,6 +46,8 @@ pub struct TraceDigest {
     pub(super) cuts: OrdMap<(TopicPartition, HostId), Arc<Cut>>,
     /// What clients did recently.
     pub(super) clients: ClientHistories,
+    /// What share groups finished recently.
+    pub(super) shares: ShareHistories,
     /// The requests that are waiting for a response.
     pub(super) requests: OpenRequests,
     /// What producers have sent.
@@ -220,6 +223,7 @@ impl TraceDigest {
                     self.produced.appended(partition, (batch.base, batch.last), moves.epoch, *sent_crc);
                 }
             }
+            Fact::SharePartition { group, partition, event } => self.shares.hear(group, partition, event),
             Fact::TopicCreated { topic, id } => self.produced.topic_created(topic, *id),
             Fact::MetadataCommitted { base_offset, last_offset, .. } => {
                 self.committed = Some((host, *base_offset));
@@ -235,6 +239,7 @@ impl TraceDigest {
                 forget(&mut self.partitions, gone);
                 forget(&mut self.moves, |(tp, _)| gone(tp));
                 self.produced.topic_deleted(topic);
+                self.shares.topic_deleted(topic);
                 forget(&mut self.beliefs, |(tp, _)| gone(tp));
                 forget(&mut self.cuts, |(tp, _)| gone(tp));
                 forget(&mut self.begun, |(_, tp)| gone(tp));

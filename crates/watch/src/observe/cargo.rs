@@ -1,9 +1,12 @@
 //! Extracts the part of a message's payload that the stage shows.
 
+use super::signal::share_error;
 use crate::base::{SimDuration, Sort, SortedMap, TopicPartition};
+use crate::narrate::offsets;
 use crate::quorum::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use crate::wire::controller_requests::{ControlBody, DURING_DELETE};
 use crate::wire::messages::{FetchRequest, FetchResponse, ProduceRequest, ProduceResponse};
+use crate::wire::share::{ShareFetchRequest, ShareFetchResponse};
 use crate::wire::zookeeper::{Call, Op, ZkError, ZkMessage, kind_name};
 use crate::wire::{ApiKey, ErrorCode, Message, RequestKind, ResponseKind, api_key_name, records};
 use bytes::Bytes;
@@ -22,15 +25,23 @@ pub(crate) fn api_word(api: i16) -> Option<String> {
 
 /// Returns a message's payload and its first error. `acks` is the setting of the producer at one of its ends.
 pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (MessagePayload, Option<String>) {
+    let label = |api: ApiKey| api_word(api as i16).unwrap_or_default().into();
     match message {
         Message::Request(request) => match &request.body {
             RequestKind::Produce(body) => (produced(body, names), None),
             RequestKind::Fetch(body) => (wanted(body, names), None),
+            RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => {
+                (MessagePayload::Words { label: label(request.api), summary: acknowledged(body, names).into() }, None)
+            }
             _ => (MessagePayload::Metadata, None),
         },
         Message::Response(response) => match &response.body {
             ResponseKind::Produce(body) => acked(body, names, acks),
             ResponseKind::Fetch(body) => fetched(body, names),
+            ResponseKind::ShareFetch(body) | ResponseKind::ShareAcknowledge(body) => (
+                MessagePayload::Words { label: label(response.api), summary: acquired(body, names).into() },
+                name_of(share_error(body)),
+            ),
             _ => (MessagePayload::Metadata, None),
         },
         Message::ZooKeeper(message) => of_zookeeper(message),
@@ -113,6 +124,38 @@ fn of_controller(body: &ControlBody) -> (String, i16) {
             it.error_code,
         ),
     }
+}
+
+/// Describes the acknowledgments in a share consumer's request.
+fn acknowledged(body: &ShareFetchRequest, names: &TopicNames) -> String {
+    let mut all = Vec::new();
+    for topic in &body.topics {
+        for it in &topic.partitions {
+            for batch in &it.acknowledgement_batches {
+                let range = offsets(batch.first_offset, batch.last_offset);
+                all.push(format!(
+                    "acknowledges {range} of {}-{}",
+                    named("", topic.topic_id, names),
+                    it.partition_index
+                ));
+            }
+        }
+    }
+    first_of(all.into_iter())
+}
+
+/// Describes the records that a share consumer acquired.
+fn acquired(body: &ShareFetchResponse, names: &TopicNames) -> String {
+    let mut all = Vec::new();
+    for topic in &body.responses {
+        for it in &topic.partitions {
+            for run in &it.acquired_records {
+                let (range, topic) = (offsets(run.first_offset, run.last_offset), named("", topic.topic_id, names));
+                all.push(format!("{range} of {topic}-{} (delivery {})", it.partition_index, run.delivery_count));
+            }
+        }
+    }
+    first_of(all.into_iter())
 }
 
 /// Returns the first string, followed by a count of the rest.

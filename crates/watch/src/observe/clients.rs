@@ -4,7 +4,7 @@ use super::Observer;
 use super::produced::MOST_KEYS;
 use crate::base::{HostId, OrdMap, SimTime, SortedSet, TopicPartition};
 use crate::client::{CachedLeaders, Consumer, Producer};
-use crate::machine::{Fact, RegistryFact, qualified};
+use crate::machine::{Fact, RegistryFact, SharePartitionEvent, ShareRecordEvent, qualified};
 use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message, ResponseKind};
 use std::collections::VecDeque;
@@ -93,7 +93,7 @@ impl ClientHistories {
                 (history.unreachable, history.produced_at) = (None, Some(event.at));
             }
             TraceKind::Sent { packet, .. }
-                if packet.api == ApiKey::Fetch as i16
+                if (packet.api == ApiKey::Fetch as i16 || packet.api == ApiKey::ShareFetch as i16)
                     && self.0.get(&host).is_some_and(|history| history.unreachable.is_some()) =>
             {
                 self.of(host).unreachable = None;
@@ -105,6 +105,21 @@ impl ClientHistories {
                 let last = history.handled(partition, *last_offset, event.at);
                 push_run(&mut history.polled, *first_offset, *records, last);
                 history.error = None;
+            }
+            TraceKind::Fact(Fact::SharePartition {
+                partition,
+                event:
+                    SharePartitionEvent::Records {
+                        first_offset,
+                        last_offset,
+                        event: ShareRecordEvent::Delivered { .. },
+                        ..
+                    },
+                ..
+            }) => {
+                let history = self.of(host);
+                let last = history.handled(partition, *last_offset, event.at);
+                push_run(&mut history.polled, *first_offset, (last_offset - first_offset + 1) as u32, last);
             }
             TraceKind::Fact(Fact::Processed { partition, first_offset, last_offset, records, .. }) => {
                 let history = self.of(host);

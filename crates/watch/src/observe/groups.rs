@@ -1,11 +1,12 @@
-//! Observes consumer groups.
+//! Observes consumer groups and share groups.
 
 use super::Observer;
-use crate::base::SortedMap;
+use crate::base::{HostId, SortedMap};
+use crate::client::Consumer;
 use crate::machine::Fact;
 use crate::sim::{GroupInfo, TraceEvent, TraceKind, World};
 use std::sync::Arc;
-use terrarium_model::scene::{Delta, GroupState, GroupView};
+use terrarium_model::scene::{Delta, GroupState, GroupView, is_real};
 
 impl Observer {
     /// Returns whether an event may have changed a group: a coordinator's fact, a message that a coordinator received,
@@ -34,6 +35,8 @@ impl Observer {
                     | Fact::GroupTargeted { .. }
                     | Fact::GroupEmpty { .. }
                     | Fact::OffsetsCommitted { .. }
+                    | Fact::SharePartition { .. }
+                    | Fact::ShareAssigned { .. }
                     | Fact::TransactionOffsetsEnded { .. }
             ),
             _ => false,
@@ -53,9 +56,22 @@ impl Observer {
         for id in gone {
             delta.groups.remove(&mut self.scene.groups, &id);
         }
-        for (id, view) in there {
+        let mut loaded = None;
+        for (id, mut view) in there {
+            if self.is_share(world, &id, &view) {
+                let shares = self.shares(world, &id, loaded.get_or_insert_with(|| world.share_partitions()));
+                view.committed = shares.iter().map(|it| (it.partition.clone(), it.start)).collect();
+                view.shares = Some(shares);
+            }
             delta.groups.put(&mut self.scene.groups, id, view);
         }
+    }
+
+    /// Returns whether a group is a share group. Until a coordinator has it, that depends on its consumers.
+    fn is_share(&self, world: &World, id: &str, view: &GroupView) -> bool {
+        let mut hosts = self.scene.consumers_of(id).map(|(_, it)| it.host).filter(|host| !is_real(*host));
+        let is_share = |host| world.consumer_on(HostId(host)).is_some_and(Consumer::is_share);
+        world.is_share_group(id) || view.state == GroupState::Unknown && hosts.any(is_share)
     }
 }
 
@@ -71,5 +87,6 @@ fn group(world: &World, info: GroupInfo) -> GroupView {
         leader: info.leader,
         members: info.members,
         committed: info.committed,
+        shares: None,
     }
 }

@@ -7,7 +7,7 @@ use crate::sim::{Packet, TraceEvent, TraceKind};
 use crate::wire::{ApiKey, Message, RequestKind};
 use terrarium_model::scene::{Delta, Held, HeldKey};
 
-/// The Fetch and `acks=all` Produce requests that were sent and have no response yet.
+/// The Fetch, ShareFetch, and `acks=all` Produce requests that were sent and have no response yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenRequests(OrdMap<RequestKey, Open>);
 
@@ -74,8 +74,10 @@ fn request_key(packet: &Packet, message: &Message) -> Option<RequestKey> {
         Message::Request(request) => match &request.body {
             RequestKind::Produce(body) if body.acks == -1 => Held::Produce,
             RequestKind::Fetch(_) if !is_metadata(None, message) => Held::Fetch,
+            RequestKind::ShareFetch(_) => Held::Fetch,
             _ => return None,
         },
+        Message::Response(response) if response.api == ApiKey::ShareFetch => Held::Fetch,
         Message::Response(response) if response.api == ApiKey::Produce => Held::Produce,
         Message::Response(response) if response.api == ApiKey::Fetch && !is_metadata(None, message) => Held::Fetch,
         _ => return None,

@@ -20,6 +20,7 @@ mod registry;
 mod sampler;
 #[cfg(test)]
 mod seek_tests;
+mod shares;
 mod signal;
 #[cfg(test)]
 mod tests;

@@ -7,6 +7,7 @@ use crate::base::TopicPartition;
 use crate::machine::qualified;
 use crate::wire::consumer_protocol::Assignment;
 use crate::wire::controller_requests::ControlBody;
+use crate::wire::share::PartitionData;
 use crate::wire::{Message, MetadataRecord, RequestKind, ResponseKind, records};
 use bytes::Bytes;
 use std::sync::Arc;
@@ -84,6 +85,26 @@ impl Found<'_> {
         Some(part)
     }
 
+    /// Adds the records that a share consumer acquired. Their batches can contain others too.
+    fn add_acquired(&mut self, data: &PartitionData) -> Option<()> {
+        let ranges = &data.acquired_records;
+        let part = self.add(data.partition_index, ranges.first()?.first_offset)?;
+        part.records = ranges.iter().map(|it| (it.last_offset - it.first_offset + 1) as u32).sum();
+        for (header, batch) in records::split(data.records.clone()).ok()? {
+            if part.keys.len() == TRAIN {
+                break;
+            }
+            let _ = records::look_at_records(&batch, |offset, record| {
+                if part.keys.len() < TRAIN
+                    && ranges.iter().any(|it| (it.first_offset..=it.last_offset).contains(&offset))
+                {
+                    part.keys.push(record.key.filter(|_| !header.is_control()).map(key_label));
+                }
+            });
+        }
+        Some(())
+    }
+
     fn request(&mut self, body: &RequestKind) {
         match body {
             RequestKind::Produce(body) => {
@@ -101,6 +122,16 @@ impl Found<'_> {
                     self.topic(&topic.topic, topic.topic_id);
                     for it in &topic.partitions {
                         self.add(it.partition, it.fetch_offset);
+                    }
+                }
+            }
+            RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => {
+                for topic in &body.topics {
+                    self.topic("", topic.topic_id);
+                    for it in &topic.partitions {
+                        if let Some(batch) = it.acknowledgement_batches.first() {
+                            self.add(it.partition_index, batch.first_offset);
+                        }
                     }
                 }
             }
@@ -197,6 +228,22 @@ impl Found<'_> {
                     self.topic("", topic.topic_id);
                     for partition in &topic.partitions {
                         self.add(*partition, NONE);
+                    }
+                }
+            }
+            ResponseKind::ShareGroupHeartbeat(body) => {
+                for topic in body.assignment.iter().flat_map(|it| &it.topic_partitions) {
+                    self.topic("", topic.topic_id);
+                    for partition in &topic.partitions {
+                        self.add(*partition, NONE);
+                    }
+                }
+            }
+            ResponseKind::ShareFetch(body) => {
+                for topic in &body.responses {
+                    self.topic("", topic.topic_id);
+                    for it in &topic.partitions {
+                        self.add_acquired(it);
                     }
                 }
             }

@@ -168,12 +168,13 @@ impl Observer {
 
 fn consumer(host: u32, slot: u32, part: &Part, is_connected: bool) -> ConsumerView {
     let fetched = || -> Vec<TopicPartition> { part.flows.keys().cloned().collect() };
+    let flows = || part.flows.iter().filter(|_| !part.is_share);
     ConsumerView {
         host,
         delivered: part.total,
         read_committed: part.read_committed,
-        positions: part.flows.iter().map(|(tp, flow)| (tp.clone(), flow.offsets.1)).collect(),
-        begun: part.flows.values().map(|flow| flow.offsets.0).collect(),
+        positions: flows().map(|(tp, flow)| (tp.clone(), flow.offsets.1)).collect(),
+        begun: flows().map(|(_, flow)| flow.offsets.0).collect(),
         group: part.member.as_ref().map(|(group, _)| group.clone()),
         member: part.member.as_ref().map(|(_, id)| id.clone()),
         generation: part.generation,

@@ -1,7 +1,7 @@
 //! Observes a simulation at intervals rather than after every step, for the gateway's live view.
 
 use super::{Observer, Touched, touch};
-use crate::machine::Fact;
+use crate::machine::{Fact, SharePartitionEvent};
 use crate::sim::{TraceEvent, TraceKind, World};
 use terrarium_model::scene::{Delta, Scene};
 use terrarium_model::timeline::{Line, Weight};
@@ -71,5 +71,9 @@ fn is_per_batch(fact: &Fact) -> bool {
             | Fact::Processed { .. }
             | Fact::OffsetsCommitted { .. }
             | Fact::CommitAcknowledged { .. }
+            | Fact::SharePartition {
+                event: SharePartitionEvent::Records { .. } | SharePartitionEvent::StartMoved { .. },
+                ..
+            }
     )
 }

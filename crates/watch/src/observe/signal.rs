@@ -5,6 +5,7 @@ use crate::base::HostId;
 use crate::sim::{Packet, World};
 use crate::wire::controller_requests::ControlBody;
 use crate::wire::messages::FetchResponse;
+use crate::wire::share::{AcknowledgeType, ShareFetchRequest, ShareFetchResponse};
 use crate::wire::zookeeper::{Call, Peer, ZkElectionState, ZkMessage};
 use crate::wire::{ApiKey, ErrorCode, Message, MetadataRecord, Request, RequestKind, ResponseKind};
 use crate::wire::{VersionedRecord, records};
@@ -66,6 +67,7 @@ fn channel(api: ApiKey, message: &Message, from_broker: &dyn Fn() -> bool) -> Ch
         ApiKey::Fetch if is_metadata(Some(api), message) => Channel::Quorum,
         ApiKey::Fetch | ApiKey::ListOffsets | ApiKey::OffsetForLeaderEpoch if from_broker() => Channel::Replication,
         ApiKey::Produce | ApiKey::Fetch | ApiKey::ListOffsets | ApiKey::OffsetForLeaderEpoch => Channel::Data,
+        ApiKey::ShareFetch | ApiKey::ShareAcknowledge => Channel::Data,
         ApiKey::Metadata => Channel::Metadata,
         ApiKey::JoinGroup
         | ApiKey::SyncGroup
@@ -74,6 +76,7 @@ fn channel(api: ApiKey, message: &Message, from_broker: &dyn Fn() -> bool) -> Ch
         | ApiKey::OffsetCommit
         | ApiKey::OffsetFetch
         | ApiKey::TxnOffsetCommit
+        | ApiKey::ShareGroupHeartbeat
         | ApiKey::ConsumerGroupHeartbeat => Channel::Group,
         ApiKey::InitProducerId
         | ApiKey::AddPartitionsToTxn
@@ -106,6 +109,11 @@ fn is_routine(api: ApiKey) -> bool {
             | ApiKey::AssignReplicasToDirs
             | ApiKey::FetchSnapshot
             | ApiKey::UpdateRaftVoter
+            | ApiKey::InitializeShareGroupState
+            | ApiKey::ReadShareGroupState
+            | ApiKey::WriteShareGroupState
+            | ApiKey::DeleteShareGroupState
+            | ApiKey::ReadShareGroupStateSummary
     )
 }
 
@@ -115,11 +123,10 @@ fn of_request(api: ApiKey, body: &RequestKind) -> Signal {
         RequestKind::Fetch(_) => Signal::Fetch,
         RequestKind::Metadata(_) => Signal::Question,
         RequestKind::Heartbeat(_) | RequestKind::BrokerHeartbeat(_) => Signal::Heartbeat,
-        RequestKind::ConsumerGroupHeartbeat(body) => match body.member_epoch {
-            0 => Signal::Join,
-            ..0 => Signal::Leave,
-            _ => Signal::Heartbeat,
-        },
+        RequestKind::ConsumerGroupHeartbeat(body) => of_heartbeat(body.member_epoch),
+        RequestKind::ShareGroupHeartbeat(body) => of_heartbeat(body.member_epoch),
+        RequestKind::ShareFetch(body) => of_acknowledgments(body).unwrap_or(Signal::Fetch),
+        RequestKind::ShareAcknowledge(body) => of_acknowledgments(body).unwrap_or(Signal::Routine),
         RequestKind::JoinGroup(_) => Signal::Join,
         RequestKind::SyncGroup(_) => Signal::Sync,
         RequestKind::LeaveGroup(_) => Signal::Leave,
@@ -132,6 +139,33 @@ fn of_request(api: ApiKey, body: &RequestKind) -> Signal {
         _ if is_routine(api) => Signal::Routine,
         _ => Signal::Call,
     }
+}
+
+fn of_heartbeat(member_epoch: i32) -> Signal {
+    match member_epoch {
+        0 => Signal::Join,
+        ..0 => Signal::Leave,
+        _ => Signal::Heartbeat,
+    }
+}
+
+/// The signal of a request's most unusual acknowledgment, if it has any.
+fn of_acknowledgments(body: &ShareFetchRequest) -> Option<Signal> {
+    let batches = body.topics.iter().flat_map(|it| &it.partitions).flat_map(|it| &it.acknowledgement_batches);
+    let signal = |code: &i8| match AcknowledgeType::from_code(*code) {
+        Some(AcknowledgeType::Renew) => Signal::Renew,
+        Some(AcknowledgeType::Release) => Signal::Release,
+        Some(AcknowledgeType::Reject) => Signal::Reject,
+        _ => Signal::Accept,
+    };
+    batches.flat_map(|it| &it.acknowledge_types).map(signal).max()
+}
+
+/// The first error in a ShareFetch or ShareAcknowledge response, or 0.
+pub(super) fn share_error(body: &ShareFetchResponse) -> i16 {
+    let codes =
+        body.responses.iter().flat_map(|it| &it.partitions).flat_map(|it| [it.error_code, it.acknowledge_error_code]);
+    codes.chain([body.error_code]).find(|code| *code != 0).unwrap_or(0)
 }
 
 fn of_response(api: ApiKey, body: &ResponseKind) -> Signal {
@@ -155,6 +189,15 @@ fn of_response(api: ApiKey, body: &ResponseKind) -> Signal {
         ResponseKind::SyncGroup(body) => in_group(body.error_code, Signal::Assignment),
         ResponseKind::ConsumerGroupHeartbeat(body) => {
             unless(body.error_code != 0, if body.assignment.is_some() { Signal::Assignment } else { Signal::Routine })
+        }
+        ResponseKind::ShareGroupHeartbeat(body) => {
+            unless(body.error_code != 0, if body.assignment.is_some() { Signal::Assignment } else { Signal::Routine })
+        }
+        ResponseKind::ShareFetch(body) | ResponseKind::ShareAcknowledge(body) => {
+            match body.responses.iter().flat_map(|it| &it.partitions).any(|it| !it.acquired_records.is_empty()) {
+                true => Signal::Records,
+                false => unless(share_error(body) != 0, Signal::Routine),
+            }
         }
         ResponseKind::OffsetCommit(body) => {
             unless(body.topics.iter().flat_map(|it| &it.partitions).any(|it| it.error_code != 0), Signal::Routine)

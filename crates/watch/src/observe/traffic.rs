@@ -42,7 +42,7 @@ pub(super) struct Connection {
     pub(super) broker: HostId,
     /// The part that last used it.
     pub(super) slot: Option<u32>,
-    /// The group of its last JoinGroup or ConsumerGroupHeartbeat request.
+    /// The group of its last JoinGroup, ConsumerGroupHeartbeat, or ShareGroupHeartbeat request.
     group: Option<Arc<str>>,
     /// The record counts in the Produce request that is waiting for its response.
     produced: Vec<(TopicPartition, i64)>,
@@ -71,6 +71,8 @@ pub(super) struct Part {
     pub(super) assigned: Vec<TopicPartition>,
     pub(super) generation: i32,
     pub(super) is_joining: bool,
+    /// Whether it's a member of a share group, which has no positions.
+    pub(super) is_share: bool,
     /// The longest normal gap between a member's heartbeats.
     pub(super) heartbeat: SimDuration,
     pub(super) flows: SortedMap<TopicPartition, Flow>,
@@ -268,6 +270,18 @@ impl Traffic {
                 });
                 part.assign(owned.flatten().collect());
             }
+            RequestKind::ShareGroupHeartbeat(body) => {
+                let slot = client.join(&body.group_id, &body.member_id)?;
+                (connection.slot, connection.group) = (Some(slot), Some(body.group_id.as_str().into()));
+                client.parts.get_mut(&slot)?.is_share = true;
+                if body.member_epoch < 0 {
+                    let client = connection.client;
+                    self.remove_member(client, slot);
+                }
+            }
+            RequestKind::ShareFetch(body) | RequestKind::ShareAcknowledge(body) => {
+                connection.slot = client.slot_of(body.group_id.as_ref()?, body.member_id.as_ref()?);
+            }
             _ => {}
         }
         None
@@ -307,6 +321,32 @@ impl Traffic {
                 let part = client.parts.get_mut(&connection.slot?)?;
                 (part.generation, part.is_joining) = (body.member_epoch, false);
                 part.heartbeat = SimDuration::from_millis(body.heartbeat_interval_ms.max(0) as u64);
+            }
+            (ResponseKind::ShareGroupHeartbeat(body), None) => {
+                let part = client.parts.get_mut(&connection.slot?)?;
+                (part.generation, part.is_joining) = (body.member_epoch, false);
+                let mut assigned = Vec::new();
+                for topic in &body.assignment.as_ref()?.topic_partitions {
+                    let name = self.topics.get(&topic.topic_id)?;
+                    assigned.extend(topic.partitions.iter().map(|it| TopicPartition::new(name.clone(), *it)));
+                }
+                part.assign(assigned);
+            }
+            (ResponseKind::ShareFetch(body), _) => {
+                let part = client.parts.get_mut(&connection.slot?)?;
+                for topic in &body.responses {
+                    let name = self.topics.get(&topic.topic_id)?;
+                    for it in topic.partitions.iter().filter(|it| it.error_code == 0) {
+                        let count = it.acquired_records.iter().map(|run| run.last_offset - run.first_offset + 1).sum();
+                        let end = it.acquired_records.last().map_or(0, |run| run.last_offset + 1);
+                        part.served(
+                            TopicPartition::new(name.clone(), it.partition_index),
+                            connection.broker,
+                            (count, end),
+                            at,
+                        );
+                    }
+                }
             }
             _ => {}
         }
@@ -393,6 +433,8 @@ fn first_error(body: &ResponseKind) -> Option<ErrorCode> {
         ResponseKind::SyncGroup(it) => it.error_code,
         ResponseKind::Heartbeat(it) => it.error_code,
         ResponseKind::ConsumerGroupHeartbeat(it) => it.error_code,
+        ResponseKind::ShareGroupHeartbeat(it) => it.error_code,
+        ResponseKind::ShareFetch(it) | ResponseKind::ShareAcknowledge(it) => super::signal::share_error(it),
         ResponseKind::InitProducerId(it) => it.error_code,
         ResponseKind::AddOffsetsToTxn(it) => it.error_code,
         ResponseKind::EndTxn(it) => it.error_code,

@@ -51,6 +51,9 @@ pub(crate) fn record_view(world: &World, tp: &TopicPartition, offset: i64) -> Re
     for group in world.groups() {
         let Some((_, committed)) = group.committed.iter().find(|(of, _)| of == tp) else { continue };
         let words = match *committed > offset {
+            is_past if world.is_share_group(&group.id) => {
+                format!("{}past it: start offset {committed}", if is_past { "" } else { "not " })
+            }
             true => format!("past it: committed offset {committed}"),
             false => format!("not past it: committed offset {committed}"),
         };

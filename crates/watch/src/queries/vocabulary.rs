@@ -65,6 +65,7 @@ fn collect() -> Vocabulary {
             .filter(|name| !name.starts_with("internal."))
             .map(|name| item(name, config_defs::broker_config_meaning(name).unwrap_or_default()))
             .collect(),
+        group_configs: config_defs::group_configs().iter().map(|key| item(key.name, "")).collect(),
     }
 }
 

@@ -51,6 +51,18 @@ consumer c2 --topic orders --group billing --consumer-property session.timeout.m
 run 15s
 ";
 
+/// A share group with a dead-letter queue, and one member that takes two seconds for a record.
+const SHARING: &str = "\
+cluster --brokers 1 --controllers 1 --network teaching --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic orders
+kafka-topics.sh --create --topic dlq.orders --config errors.deadletterqueue.group.enable=true
+kafka-configs.sh --entity-type groups --entity-name parcels --alter --add-config \
+share.delivery.count.limit=2,share.record.lock.duration.ms=15000,errors.deadletterqueue.topic.name=dlq.orders
+producer checkout --topic orders
+consumer c1 --topic orders --group parcels --share --work 2s --fail-on bad
+run 20s
+";
+
 /// A scenario's name, setup script, and commands, each with the simulated seconds to play after it.
 type CaptionScenario = (&'static str, &'static str, &'static [(&'static str, u64)]);
 
@@ -102,6 +114,9 @@ const STORIES: &[CaptionScenario] = &[
             ),
         ],
     ),
+    ("A share group's lock expires", SHARING, &[("send checkout value=tea", 2), ("pause consumer c1", 20)]),
+    ("A share group runs out of deliveries", SHARING, &[("send checkout value=bad", 14)]),
+    ("A share consumer joins", SHARING, &[("consumer c2 --topic orders --group parcels --share", 10)]),
 ];
 
 /// A simulated page that plays a session.

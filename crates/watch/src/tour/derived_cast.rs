@@ -83,6 +83,7 @@ impl Premise {
             history: counts_work || asks(&["sequence"]),
             segments: highlights.has_cleaned() || asks(&["start", "size"]),
             racks: self.has_racks,
+            shares: roster.has_shares,
             ..Cast::default()
         };
         let subject = match &self.stage {

@@ -3,10 +3,11 @@
 use super::commands::{name_of, quote};
 use super::highlights::{Highlight, Kind};
 use super::roster::Roster;
+use crate::base::reports::ArchiveCause;
 use crate::base::{HostId, TopicPartition};
 use crate::machine::reasons::Removal;
 use crate::machine::{ConnectFact, Fact, MirrorFact, PositionFrom, RegistryFact, SegmentDeletion, StreamsFact};
-use crate::machine::{TransactionCall, ZkModeFact, ZooKeeperFact};
+use crate::machine::{SharePartitionEvent, ShareRecordEvent, TransactionCall, ZkModeFact, ZooKeeperFact};
 use crate::narrate::member_client;
 use crate::sim::{Packet, World};
 use crate::wire::ApiKey;
@@ -102,7 +103,7 @@ fn of_client(fact: &Fact, who: &dyn Fn() -> String) -> Option<Highlight> {
         Fact::PartitionsRevoked { partitions, .. } if !partitions.is_empty() => {
             new(Kind::Revocation, "A revocation", &format!("*revokes* {}", some(partitions))).tone(Tone::Warn)
         }
-        Fact::PartitionsAssigned { owned, .. } => match owned.as_slice() {
+        Fact::PartitionsAssigned { owned, .. } | Fact::ShareAssigned { owned, .. } => match owned.as_slice() {
             [] => new(Kind::Assignment, "An empty assignment", "is assigned *no partitions*"),
             owned => new(Kind::Assignment, "A new assignment", &format!("*is assigned* {}", some(owned))),
         },
@@ -197,6 +198,18 @@ fn of_partition(fact: &Fact, who: &dyn Fn() -> String, roster: &Roster) -> Optio
             let caption = format!("{} *truncates {}* from `{partition}`.", who(), count(from - to, "record"));
             let highlight = Highlight::new(Kind::Truncation, "The truncation", caption);
             (partition, highlight.detail("A follower changes its log to match the leader's.").tone(Tone::Bad))
+        }
+        Fact::SharePartition { partition, event: SharePartitionEvent::Records { first_offset, event, .. }, .. } => {
+            let (title, caption) = match event {
+                ShareRecordEvent::LockExpired { .. } => {
+                    ("A lock expires", format!("The lock on offset {first_offset} *expires*."))
+                }
+                ShareRecordEvent::Archived { cause: ArchiveCause::Rejected | ArchiveCause::DeliveryLimit } => {
+                    ("An archived record", format!("{} *archives offset {first_offset}* of `{partition}`.", who()))
+                }
+                _ => return None,
+            };
+            (partition, Highlight::new(Kind::Failure, title, caption).tone(Tone::Warn))
         }
         Fact::SegmentsDeleted { partition, segments, cause, .. } => {
             let caption = format!("{} *deletes {}* of `{partition}`.", who(), count(i64::from(*segments), "segment"));

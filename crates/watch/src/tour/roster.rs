@@ -49,6 +49,8 @@ pub(super) struct Roster {
     /// The topics that a client has written to or read from.
     pub(super) used: SortedSet<Arc<str>>,
     groups: SortedSet<Arc<str>>,
+    /// Whether a share consumer has started.
+    pub(super) has_shares: bool,
 }
 
 impl Roster {
@@ -64,7 +66,14 @@ impl Roster {
                     known.end = known.end.max(last_offset + 1);
                 }
             }
-            (TraceKind::Fact(Fact::Acknowledged { partition, .. } | Fact::OffsetReset { partition, .. }), _) => {
+            (
+                TraceKind::Fact(
+                    Fact::Acknowledged { partition, .. }
+                    | Fact::OffsetReset { partition, .. }
+                    | Fact::SharePartition { partition, .. },
+                ),
+                _,
+            ) => {
                 self.used.insert(partition.topic.clone());
             }
             (TraceKind::Fact(Fact::MemberJoined { group, .. } | Fact::GroupTargeted { group, .. }), _) => {
@@ -78,6 +87,7 @@ impl Roster {
         self.hosts.insert(host, name.to_owned());
         self.processes.extend(process_of(name).map(|(_, name)| name.into()));
         let Some((kind, name)) = client_of(name) else { return };
+        self.has_shares |= world.consumer_on(host).is_some_and(crate::client::Consumer::is_share);
         let group = world.consumer_on(host).and_then(|consumer| consumer.group());
         let group = group.map(|group| qualified(world.prefix(world.cluster_of(host)), group));
         self.groups.extend(group.clone());
@@ -152,6 +162,7 @@ impl Roster {
             database,
             keys,
             fields,
+            shares: self.has_shares,
             ..Cast::default()
         };
         let names = self.names();

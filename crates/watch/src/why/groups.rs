@@ -205,12 +205,15 @@ impl Explainer<'_> {
         let mut out = self.silenced(host, to, note.id);
         let heard =
             [ApiKey::Heartbeat, ApiKey::SyncGroup, ApiKey::JoinGroup, ApiKey::ConsumerGroupHeartbeat].into_iter();
-        let heard =
-            heard.filter_map(|api| self.messages.last_heard((host, to), Some(api), (EventId(0), note.id))).max();
+        let last = |api| self.messages.last_heard((host, to), Some(api), (EventId(0), note.id));
+        let shared = last(ApiKey::ShareGroupHeartbeat);
+        let heard = heard.filter_map(last).max().max(shared);
+        let is_share = shared.is_some() && heard == shared;
         let heard = heard.unwrap_or((note.id, note.at));
         let span = long(note.at.since(heard.1));
         let (text, setting) = if Removal::of(reason) == Some(Removal::SessionExpired) {
             let setting = match timeouts {
+                _ if is_share => self.node_setting("group.share.session.timeout.ms", self.id_of(note), note.id),
                 Some((session, _)) => Setting::known("session.timeout.ms", session),
                 None => self.granted_session(note),
             };

@@ -24,6 +24,7 @@ mod retention;
 mod schemas;
 mod sending;
 mod settings;
+mod shares;
 mod silence;
 mod streams;
 #[cfg(test)]
@@ -35,7 +36,7 @@ pub(crate) use commands::{command_words, fault_words};
 pub use settings::value;
 
 use crate::base::{EventId, TopicPartition};
-use crate::machine::{Fact, RegistryFact};
+use crate::machine::{Fact, RegistryFact, SharePartitionEvent};
 use crate::sim::{TraceEvent, World};
 use crate::wire::ErrorCode;
 use messages::Messages;
@@ -258,6 +259,9 @@ impl Explainer<'_> {
                     self.not_deserialized(note, partition, *offset, reason)
                 }
                 Fact::Streams(fact @ crate::machine::StreamsFact::Restored { .. }) => self.restored(note, fact),
+                Fact::SharePartition { group, partition, event: SharePartitionEvent::Records { first_offset, .. } } => {
+                    self.shared(note, group, partition, *first_offset)
+                }
                 Fact::Processed { .. } => self.read_again(note, fact),
                 Fact::OffsetReset { .. } => self.passed_over(note, fact),
                 Fact::SegmentsDeleted { .. } | Fact::LogStartMoved { .. } => self.dropped(note, fact),

@@ -73,6 +73,9 @@ impl Notes {
 
 /// Returns whether a fact can be a cause or have an explanation.
 fn explains(fact: &Fact) -> bool {
+    if let Fact::SharePartition { event, .. } = fact {
+        return super::shares::is_cause(event);
+    }
     !matches!(
         fact,
         Fact::HighWatermark { .. }
@@ -245,7 +248,11 @@ impl<'a> Explainer<'a> {
     /// Returns the host of a group member, given its member ID or instance ID.
     pub(super) fn member_host(&self, member: &str, id: EventId) -> Option<HostId> {
         let joined = self.facts_before(id).find_map(|(note, fact)| match fact {
-            Fact::JoinedGroup { member: known, .. } | Fact::MemberEpoch { member: known, .. } if **known == *member => {
+            Fact::JoinedGroup { member: known, .. }
+            | Fact::MemberEpoch { member: known, .. }
+            | Fact::ShareAssigned { member: known, .. }
+                if **known == *member =>
+            {
                 note.host
             }
             _ => None,

@@ -33,7 +33,7 @@ pub fn records(view: &GroupView, now: f64, wanted: &dyn Fn(&TopicPartition, &Sha
                     ShareState::Acknowledged => Tone::Quiet,
                     ShareState::Archived | ShareState::DeadLettered => Tone::Bad,
                 };
-                if is_finished == (tone == Tone::Plain) || rows.len() == ROWS || !wanted(&share.partition, run) {
+                if is_finished != run.state.is_finished() || rows.len() == ROWS || !wanted(&share.partition, run) {
                     continue;
                 }
                 let last = if run.last > run.first { format!("–{}", run.last) } else { String::new() };
