@@ -3,6 +3,8 @@
 use super::client::Client;
 use super::program::{Program, folder};
 use kafka_terrarium::base::SimTime;
+use kafka_terrarium::wire::share::{FetchPartition, FetchTopic, ShareFetchRequest, ShareGroupHeartbeatRequest};
+use kafka_terrarium::wire::{ApiKey, RequestKind, ResponseKind};
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
@@ -133,4 +135,50 @@ fn updates_show_real_clients_and_commands_reach_them() {
     late.until(|it| it.span().1 >= end);
     late.player.seek(SimTime::ZERO);
     assert_eq!(Health::of(&late.player.shown().scene), Health::Fine);
+}
+
+#[test]
+fn a_real_share_consumer_appears_with_its_locks() {
+    let link = Link::start("live-shares");
+    let mut viewer = link.viewer();
+    // Looking up the coordinator creates its topic.
+    for line in [
+        "kafka-configs.sh --entity-type groups --entity-name g --alter --add-config share.auto.offset.reset=earliest",
+        "kafka-share-groups.sh --describe --group g",
+    ] {
+        let printed = viewer.player.printed.len();
+        viewer.socket.send(Message::text(line)).unwrap();
+        viewer.until(|it| it.printed.len() > printed + 1);
+    }
+    let mut client = Client::connect(&link.bootstrap);
+    client.produce("a");
+    let (group, member) = ("g", "any-text-will-do");
+    let mut heartbeat = ShareGroupHeartbeatRequest {
+        group_id: group.into(),
+        member_id: member.into(),
+        subscribed_topic_names: Some(vec!["orders".into()]),
+        ..Default::default()
+    };
+    let assigned = (0..100).find_map(|_| {
+        std::thread::sleep(Duration::from_millis(100));
+        let response = client.ask(ApiKey::ShareGroupHeartbeat, 1, RequestKind::ShareGroupHeartbeat(heartbeat.clone()));
+        let ResponseKind::ShareGroupHeartbeat(response) = response else { panic!("{response:?}") };
+        heartbeat.member_epoch = response.member_epoch;
+        response.assignment?.topic_partitions.pop()
+    });
+    let fetch = ShareFetchRequest {
+        group_id: Some(group.into()),
+        member_id: Some(member.into()),
+        max_wait_ms: 5_000,
+        min_bytes: 1,
+        max_bytes: 1 << 20,
+        max_records: 1,
+        batch_size: 1,
+        topics: vec![FetchTopic { topic_id: assigned.unwrap().topic_id, partitions: vec![FetchPartition::default()] }],
+        ..Default::default()
+    };
+    client.ask(ApiKey::ShareFetch, 2, RequestKind::ShareFetch(fetch));
+    let scene = viewer.until(|it| it.present().scene.consumers.values().any(|consumer| consumer.delivered == 1));
+    assert_eq!(scene.real_role(scene.consumers["test #2"].host), "Share consumer in `g`: P0");
+    assert_eq!(scene.groups["g"].locks(Some("test #2")), 1);
 }

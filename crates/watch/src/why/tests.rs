@@ -300,6 +300,38 @@ fn a_loss_is_explained_as_soon_as_the_guarantee_breaks() {
     assert!(told.contains(&"You crashed broker 2.") && told.len() >= 8, "{told:#?}");
 }
 
+#[test]
+fn an_archived_record_is_explained_by_each_of_its_deliveries() {
+    let script = "\
+cluster --brokers 1 --controllers 1
+kafka-topics.sh --create --topic jobs
+kafka-configs.sh --entity-type groups --entity-name g --alter --add-config share.delivery.count.limit=2
+producer shop --topic jobs
+consumer c1 --topic jobs --group g --share --work 1s --fail-on bad
+run 15s
+send shop value=bad
+run 5s
+";
+    let (session, causes) = played(script);
+    let watch = crate::history::Watch::start(Session::start(script, 1).expect("the script is valid"));
+    let mark = watch.1.marks.last().expect("the record is archived");
+    assert_eq!(
+        mark.text,
+        "Broker 1 archives offset 0 of jobs-0 because of the delivery limit (share.delivery.count.limit)."
+    );
+    let why = causes.explain(&About::Event(mark.id), session.world()).expect("there is an explanation");
+    assert_eq!(
+        why.causes.iter().map(|cause| cause.text.as_str()).collect::<Vec<_>>(),
+        [
+            "c1 acquired offset 0 of jobs-0 for 30 s (delivery 1).",
+            "c1 released it.",
+            "c1 acquired offset 0 of jobs-0 for 30 s (delivery 2).",
+            "c1 released it.",
+            "Broker 1 archived it, because it had reached share.delivery.count.limit.",
+        ]
+    );
+}
+
 /// Runs a script to its end, and returns the session and its recorded causes.
 fn played(script: &str) -> (Session, Causes) {
     let mut session = Session::start(script, 1).expect("the script is valid");
