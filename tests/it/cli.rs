@@ -335,7 +335,7 @@ fn an_invalid_script_exits_with_2_and_reports_line_and_column() {
 #[test]
 fn unsupported_features_are_rejected_by_name() {
     for (script, error) in [
-        ("kafka-share-groups.sh --list", "1:1: `kafka-share-groups.sh` isn't simulated"),
+        ("kafka-streams-groups.sh --list", "1:1: `kafka-streams-groups.sh` isn't simulated"),
         (
             "consumer c --topic t --consumer-property auto.offset.rest=earliest",
             "1:59: Kafka 4.1 has no config auto.offset.rest for this client; did you mean auto.offset.reset?",

@@ -3,7 +3,7 @@
 use super::checks::{better_address, endpoints, number, trouble_at, value};
 use super::node::{Node, Setting, settings_of};
 use super::{Report, count, listed};
-use crate::client::{ConsumerConfig, ProducerConfig};
+use crate::client::{ConsumerConfig, ProducerConfig, ShareConfig};
 use crate::sim::{ClusterSpec, NetworkLocation, is_loopback};
 
 /// The prefix of the error that a client returns for an unknown config.
@@ -53,13 +53,23 @@ fn by_themselves(client: &Node, report: &mut Report) {
         }
     }
     let is_consumer = client.get("group.id").is_some();
-    for why in [producer.validate().err(), consumer.validate().err().filter(|_| is_consumer)].into_iter().flatten() {
+    consumer.share.enabled = is_share_consumer(client);
+    let names: Vec<_> = client.settings.iter().map(|setting| (setting.name.clone(), String::new())).collect();
+    let of_share = ShareConfig::check_properties(&names).err().filter(|_| consumer.share.enabled);
+    for why in [producer.validate().err(), of_share.or(consumer.validate().err()).filter(|_| is_consumer)]
+        .into_iter()
+        .flatten()
+    {
         let line =
             client.settings.iter().find(|setting| why.0.contains(&setting.name)).map_or(1, |setting| setting.line);
         if !why.0.contains("isn't simulated") {
             report.warn(line, "These configs conflict.".into(), &why.0, None);
         }
     }
+}
+
+fn is_share_consumer(client: &Node) -> bool {
+    client.get("share.acknowledgement.mode").is_some() || client.get("share.acquire.mode").is_some()
 }
 
 fn servers(client: &Node, spec: &ClusterSpec, report: &mut Report) {
@@ -172,7 +182,7 @@ fn habits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
         let reason = "Retries can duplicate or reorder records.";
         report.warn(client.line_of("enable.idempotence"), "enable.idempotence is false.".into(), reason, Some("5.3"));
     }
-    if client.get("group.id").is_some() && client.get("auto.offset.reset").is_none() {
+    if client.get("group.id").is_some() && client.get("auto.offset.reset").is_none() && !is_share_consumer(client) {
         let reason = "A new group will skip everything that was written before it started.";
         report.note(client.line_of("group.id"), "auto.offset.reset defaults to latest.".into(), reason, Some("1.5"));
     }

@@ -6,6 +6,7 @@ use crate::base::{Endpoint, SimDuration, SimTime, earlier};
 use crate::client::admin::Throwable;
 use crate::client::{Consumer, ConsumerConfig, ConsumerRecord, Reads, SeekTo};
 use crate::machine::{Ctx, Input};
+use crate::wire::share::AcknowledgeType;
 use std::fmt;
 
 /// How long an unattended tool waits for a record before it gets a Ctrl+C. The second value applies if the tool is
@@ -25,6 +26,8 @@ const THROWN: [(&str, &str); 9] = [
     ("Fetch position ", "org.apache.kafka.clients.consumer.OffsetOutOfRangeException"),
 ];
 
+const GROUP_NOT_FOUND: &str = "org.apache.kafka.common.errors.GroupIdNotFoundException";
+
 /// The tool-specific behavior of a tool that consumes records.
 pub(super) trait Reader: fmt::Debug + Send + Sync {
     /// Clones the reader for a snapshot.
@@ -41,6 +44,11 @@ pub(super) trait Reader: fmt::Debug + Send + Sync {
 
     /// Handles polled records. An `Err` makes the tool exit with that status.
     fn read(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32>;
+
+    /// Returns how a share consumer acknowledges the records of the last `read`, in order.
+    fn take_acknowledgments(&mut self) -> Vec<AcknowledgeType> {
+        Vec::new()
+    }
 
     /// Called when the tool times out waiting for a record.
     fn late(&mut self, ctx: &Ctx<'_>, out: &mut Out);
@@ -133,19 +141,34 @@ impl ConsumerToolProcess {
     }
 
     fn go_on(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
-        self.reader.look(&self.consumer, ctx, out);
-        let records = self.consumer.take_records();
-        if !records.is_empty() && self.exit.is_none() {
+        loop {
+            self.reader.look(&self.consumer, ctx, out);
+            let records = self.consumer.take_records();
+            if records.is_empty() || self.exit.is_some() {
+                break;
+            }
             self.waits_since = ctx.now();
-            if let Err(exit) = self.reader.read(records, ctx, out) {
+            let result = self.reader.read(records, ctx, out);
+            let is_share = self.consumer.is_share();
+            if is_share {
+                self.consumer.acknowledge_taken(&self.reader.take_acknowledgments(), result.is_err(), ctx);
+            }
+            if let Err(exit) = result {
                 self.end(exit, ctx, out);
+            }
+            // Only a share consumer has polled again in the meantime.
+            if !is_share {
+                break;
             }
         }
         if self.exit.is_none() && self.consumer.is_closing() {
             let mut exit = 0;
             if let Some(message) = self.consumer.last_error() {
-                let class = THROWN.iter().find(|(start, _)| message.starts_with(start));
-                let class = class.map_or(Throwable::KAFKA, |(_, class)| *class);
+                let class = match THROWN.iter().find(|(start, _)| message.starts_with(start)) {
+                    Some((_, class)) => class,
+                    None if message.ends_with(" is not a share group.") => GROUP_NOT_FOUND,
+                    None => Throwable::KAFKA,
+                };
                 self.reader.thrown(&Throwable::new(class, message), ctx, out);
                 exit = i32::from(class == SERIALIZATION);
             }

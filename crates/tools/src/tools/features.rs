@@ -130,8 +130,7 @@ impl Program for Features {
 
     fn ignored_configs(&self) -> Vec<String> {
         let levels = self.arguments.all("--feature").filter_map(|text| text.split_once('='));
-        let enabled =
-            levels.filter(|(name, level)| matches!(*name, "share.version" | "streams.version") && *level != "0");
+        let enabled = levels.filter(|(name, level)| *name == "streams.version" && *level != "0");
         enabled.filter(|_| self.arguments.command == "upgrade").map(|(name, _)| name.to_owned()).collect()
     }
 

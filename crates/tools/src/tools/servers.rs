@@ -4,7 +4,7 @@ use super::NotBuilt;
 use super::java::split;
 use crate::base::Endpoint;
 use crate::client::admin::Throwable;
-use crate::client::{CommonClientConfigs, ConfigError, ConsumerConfig, ProducerConfig};
+use crate::client::{CommonClientConfigs, ConfigError, ConsumerConfig, ProducerConfig, ShareConfig};
 
 const LOOPBACK: [&str; 4] = ["localhost", "127.0.0.1", "[::1]", "0.0.0.0"];
 
@@ -130,8 +130,28 @@ pub(super) fn consumer_config(
     properties: &[(String, String)],
     brokers: &[Endpoint],
 ) -> Result<ConsumerConfig, Throwable> {
+    consumer_config_from(ConsumerConfig::default(), properties, brokers, "consumer")
+}
+
+/// Like [`consumer_config`], for a share consumer.
+pub(super) fn share_consumer_config(
+    properties: &[(String, String)],
+    brokers: &[Endpoint],
+) -> Result<ConsumerConfig, Throwable> {
+    ShareConfig::check_properties(properties).map_err(refused)?;
+    let mut config = ConsumerConfig::default();
+    config.share.enabled = true;
+    consumer_config_from(config, properties, brokers, "share consumer")
+}
+
+fn consumer_config_from(
+    config: ConsumerConfig,
+    properties: &[(String, String)],
+    brokers: &[Endpoint],
+    client: &str,
+) -> Result<ConsumerConfig, Throwable> {
     let (set, validate) = (ConsumerConfig::set, ConsumerConfig::validate);
-    let (mut config, found) = configured(properties, ConsumerConfig::default(), set, validate, "consumer", brokers)?;
+    let (mut config, found) = configured(properties, config, set, validate, client, brokers)?;
     config.common.bootstrap = found;
     Ok(config)
 }

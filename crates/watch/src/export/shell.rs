@@ -20,6 +20,8 @@ const HEAD: &str = include_str!("templates/head.sh");
 /// The idle timeout for a console consumer that ran until Ctrl+C in the session. A real group takes seconds to form.
 const PATIENCE_MS: u64 = 15_000;
 
+const NO_SHARE_GROUPS: &str = "share groups need Kafka 4.2, and the image is older";
+
 const UNFLUSHED: &str = "the loss of unflushed data";
 
 /// Script lines, or the reason that the command can't be exported.
@@ -119,6 +121,10 @@ fn tool(invocation: &Invocation, servers: &str, ran: SimDuration, is_beside: boo
     if tool.contains("avro") || args.iter().any(|word| word.contains("io.confluent.")) {
         return Err("Apache's image doesn't have Confluent's Avro tools and classes");
     }
+    let is_share_config = |word: &String| word.starts_with("share.") || word.contains("errors.deadletterqueue.");
+    if tool.contains("share-") || args.iter().any(is_share_config) {
+        return Err(NO_SHARE_GROUPS);
+    }
     let args = invocation.args_before_4_2().ok_or("one of its flags needs Kafka 4.2, and the image is older")?;
     let given = invocation.bootstrap_server().map_or(0..0, |(words, _)| words);
     let mut words: Vec<String> = Vec::new();
@@ -177,6 +183,7 @@ impl Writer<'_> {
     fn change(&mut self, command: Command) -> Lines {
         match command {
             Command::Producer { name, topic, config, workload } => Ok(self.producer(name, topic, &config, workload)),
+            Command::Consumer { config, .. } if config.share.enabled => Err(NO_SHARE_GROUPS),
             Command::Consumer { name, reads, config } => self.consumer(name, reads, &config),
             Command::Send { producer, key, value, partition, topic, timestamp_ms, headers } => {
                 let found = self.producers.iter().rfind(|it| it.name == producer);

@@ -3,6 +3,7 @@
 //! Client configs use Kafka's names. Settings for the simulated application use the script's flag names.
 
 use crate::base::SimDuration;
+use crate::client::ShareConfig;
 use crate::client::assignor::Assignor;
 use crate::client::{
     Commits, CommonClientConfigs, Consumer, ConsumerConfig, GroupProtocol, Keys, OffsetReset, Producer, ProducerConfig,
@@ -29,6 +30,7 @@ const CONSUMER_APPLICATION: &[SettingDoc] = &[
     ("--assign", "Application setting", "The partitions to read."),
     ("--work", "Application setting", "How long the application takes to process each record."),
     ("--commit", "Application setting", "When the application commits offsets: never, sync, async, each, or first."),
+    ("--renew", "Application setting", "How often a share consumer renews its locks while it works."),
     ("--poison", "Application setting", "A record value that always makes the application fail."),
     ("--dies", "Application setting", "When the process crashes: before-commit:N or after-commit:N."),
 ];
@@ -134,6 +136,16 @@ const CONSUMER: &[SettingDoc] = &[
     ("max.poll.records", "Int", "The maximum number of records that one poll returns."),
     ("partition.assignment.strategy", "List", "The assignors that the consumer supports, in order of preference."),
     ("session.timeout.ms", "Int", "A member that sends no heartbeat for this long is removed from its group."),
+    (
+        "share.acknowledgement.mode",
+        "String",
+        "Whether a share consumer’s next poll accepts its records (implicit), or the application acknowledges each one (explicit).",
+    ),
+    (
+        "share.acquire.mode",
+        "String",
+        "Whether a share consumer acquires whole batches (batch_optimized) or at most max.poll.records (record_limit).",
+    ),
 ];
 
 /// Returns every setting of a producer or a consumer.
@@ -149,6 +161,8 @@ pub(super) fn known(of_producer: bool) -> Vec<KnownConfig> {
     };
     defaults.extend([("--keys", "none".into()), ("--value-size", size_text(Workload::VALUE_SIZE))]);
     defaults.extend([("--work", SimDuration::ZERO.to_string()), ("--commit", commits_text(Commits::Never).into())]);
+    defaults
+        .extend([("share.acknowledgement.mode", "implicit".into()), ("share.acquire.mode", "batch_optimized".into())]);
     let default = |of: &str| defaults.iter().find(|(name, _)| *name == of).map(|(_, value)| value.clone());
     let known = |(name, kind, meaning): &SettingDoc| KnownConfig {
         name: (*name).into(),
@@ -211,6 +225,7 @@ pub(crate) fn consumer(of: &Consumer) -> Vec<(&'static str, String)> {
         Reads::Partitions(all) => ("--assign", all.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
     });
     all.extend([("--work", application.work.to_string()), ("--commit", commits_text(application.commits).into())]);
+    all.extend(of.config().share.renew.map(|interval| ("--renew", interval.to_string())));
     all.extend(application.poison.clone().map(|value| ("--poison", value)));
     all.extend(
         application.dies.map(|death| {
@@ -329,6 +344,13 @@ pub fn consumer_configs(config: &ConsumerConfig) -> Vec<(&'static str, String)> 
     ];
     for (name, value) in own.into_iter().filter_map(|(name, value)| Some((name, value.clone()?))) {
         all.insert(0, (name, value));
+    }
+    if config.share.enabled {
+        let is_unused = |name: &str| matches!(name, "auto.commit.interval.ms" | "exclude.internal.topics");
+        all.retain(|(name, _)| !ShareConfig::NOT_ALLOWED.contains(name) && !is_unused(name));
+        let acknowledgment = if config.acknowledges_explicitly() { "explicit" } else { "implicit" };
+        let acquire = if config.share.record_limit { "record_limit" } else { "batch_optimized" };
+        all.extend([("share.acknowledgement.mode", acknowledgment.into()), ("share.acquire.mode", acquire.into())]);
     }
     all
 }

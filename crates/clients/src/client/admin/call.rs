@@ -52,11 +52,17 @@ pub(super) enum Pause {
 impl Call {
     /// Creates a call that accepts any response. `name` appears in error messages, for example `listTopics`.
     pub fn new<R: Request + Into<RequestKind>>(name: impl Into<String>, route: Route, request: R) -> Self {
+        let api = ApiKey::try_from(R::KEY).expect("every request type has an API key");
+        Self::of_api(name.into(), route, api, request.into())
+    }
+
+    /// Like [`Call::new`], for a request whose type doesn't determine its API.
+    pub(super) fn of_api(name: String, route: Route, api: ApiKey, request: RequestKind) -> Self {
         Self {
-            name: name.into(),
+            name,
             route,
-            api: ApiKey::try_from(R::KEY).expect("every request type has an API key"),
-            request: request.into(),
+            api,
+            request,
             timed: None,
             check: |_| Ok(()),
             min_version: 0,

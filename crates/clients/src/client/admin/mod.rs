@@ -50,7 +50,7 @@ pub use credentials::{NewCredential, UserCredentials};
 pub use elections::ElectionType;
 pub use engine::AdminClient;
 pub use features::{FeatureMetadata, FeatureUpdate, UpgradeType};
-pub use groups::{CommittedOffset, GroupDescription, GroupFilter, GroupListing, GroupMember};
+pub use groups::{CommittedOffset, GroupDescription, GroupFilter, GroupListing, GroupMember, SharePartitionOffsets};
 pub use log_dirs::{LogDir, LogDirReplica, PartitionReplica, ReplicaLogDir};
 pub use offsets::ListedOffset;
 pub use producers::{AbortedProducer, ActiveProducer};

@@ -1,11 +1,12 @@
-//! Implements `kafka-console-consumer.sh` (`ConsoleConsumer`), which prints records as they arrive.
+//! Implements `kafka-console-consumer.sh` (`ConsoleConsumer`) and `kafka-console-share-consumer.sh`
+//! (`ConsoleShareConsumer`), which print records as they arrive.
 
 use super::avro;
 use super::formatter::Formatter;
 use super::{Properties, died, get, merged, put, read_options};
 use crate::base::{Endpoint, SimDuration, TopicPartition};
 use crate::client::admin::Throwable;
-use crate::client::{ConsumerRecord, Reads, SeekTo, compile_pattern};
+use crate::client::{Consumer, ConsumerRecord, Reads, SeekTo, compile_pattern};
 use crate::machine::Ctx;
 use crate::tools::consuming::{Plan, Reader};
 use crate::tools::files::Files;
@@ -13,50 +14,103 @@ use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, swit
 use crate::tools::out::Out;
 use crate::tools::{NotBuilt, Refusal, ToolOutput, servers};
 use crate::wire::mirror_records;
+use crate::wire::share::AcknowledgeType;
+
+// The options that both tools have.
+const COMMAND_CONFIG: Spec =
+    valued("command-config", "<String: config file>", "File of consumer configs. --command-property overrides it.");
+const COMMAND_PROPERTY: Spec =
+    valued("command-property", "<String: consumer_prop>", "Consumer config as KEY=VALUE. Can be repeated.");
+const CONSUMER_PROPERTY: Spec =
+    valued("consumer-property", "<String: consumer_prop>", "Old name of --command-property.");
+const ENABLE_SYSTEST_EVENTS: Spec = switch("enable-systest-events", "Print a message when the consumer has closed.");
+const FORMATTER: Spec = valued(
+    "formatter",
+    "<String: class>",
+    "Class that prints records: the default formatter, NoOpMessageFormatter, or a MirrorMaker formatter.",
+);
+const FORMATTER_CONFIG: Spec = valued(
+    "formatter-config",
+    "<String: config file>",
+    "File of formatter settings. --formatter-property overrides it.",
+);
+const FORMATTER_PROPERTY: Spec = valued(
+    "formatter-property",
+    "<String: prop>",
+    "Formatter setting, such as print.key=true, print.partition=true, or key.separator=:",
+);
+const KEY_DESERIALIZER: Spec = valued(
+    "key-deserializer",
+    "<String: deserializer for key>",
+    "Deserializer class for keys, such as …LongDeserializer.",
+);
+const MAX_MESSAGES: Spec = valued("max-messages", "<Integer: num_messages>", "Exit after this many records.");
+const PROPERTY: Spec = valued("property", "<String: prop>", "Old name of --formatter-property.");
+const TOPIC: Spec = valued("topic", "<String: topic>", "Topic to read from.");
+const VALUE_DESERIALIZER: Spec =
+    valued("value-deserializer", "<String: deserializer for values>", "Deserializer class for values.");
 
 const OPTIONS: &[Spec] = &[
     BOOTSTRAP_SERVER,
-    valued("command-config", "<String: config file>", "File of consumer configs. --command-property overrides it."),
-    valued("command-property", "<String: consumer_prop>", "Consumer config as KEY=VALUE. Can be repeated."),
-    valued("consumer-property", "<String: consumer_prop>", "Old name of --command-property."),
+    COMMAND_CONFIG,
+    COMMAND_PROPERTY,
+    CONSUMER_PROPERTY,
     valued("consumer.config", "<String: config file>", "Old name of --command-config."),
-    switch("enable-systest-events", "Print a message when the consumer has closed."),
-    valued(
-        "formatter",
-        "<String: class>",
-        "Class that prints records: the default formatter, NoOpMessageFormatter, or a MirrorMaker formatter.",
-    ),
-    valued(
-        "formatter-config",
-        "<String: config file>",
-        "File of formatter settings. --formatter-property overrides it.",
-    ),
-    valued(
-        "formatter-property",
-        "<String: prop>",
-        "Formatter setting, such as print.key=true, print.partition=true, or key.separator=:",
-    ),
+    ENABLE_SYSTEST_EVENTS,
+    FORMATTER,
+    FORMATTER_CONFIG,
+    FORMATTER_PROPERTY,
     switch("from-beginning", "Start at the earliest record if the group has no committed offset."),
     valued("group", "<String: consumer group id>", "Consumer group to join (default: a new group)."),
     HELP,
     valued("include", "<String: Java regex (String)>", "Read all topics that match this regular expression."),
     valued("isolation-level", "<String>", "read_uncommitted (the default) or read_committed."),
-    valued(
-        "key-deserializer",
-        "<String: deserializer for key>",
-        "Deserializer class for keys, such as …LongDeserializer.",
-    ),
-    valued("max-messages", "<Integer: num_messages>", "Exit after this many records."),
+    KEY_DESERIALIZER,
+    MAX_MESSAGES,
     valued("offset", "<String: consume offset>", "Where to start in --partition: an offset, earliest, or latest."),
     valued("partition", "<Integer: partition>", "Read only this partition. Starts at the end unless you set --offset."),
-    valued("property", "<String: prop>", "Old name of --formatter-property."),
+    PROPERTY,
     switch("skip-message-on-error", "Skip records that can't be printed instead of exiting."),
     valued("timeout-ms", "<Long: timeout_ms>", "Exit if no record arrives for this many milliseconds."),
-    valued("topic", "<String: topic>", "Topic to read from."),
-    valued("value-deserializer", "<String: deserializer for values>", "Deserializer class for values."),
+    TOPIC,
+    VALUE_DESERIALIZER,
     VERSION,
 ];
 
+const SHARE_OPTIONS: &[Spec] = &[
+    BOOTSTRAP_SERVER,
+    COMMAND_CONFIG,
+    COMMAND_PROPERTY,
+    valued("consumer-config", "<String: config file>", "Old name of --command-config."),
+    CONSUMER_PROPERTY,
+    ENABLE_SYSTEST_EVENTS,
+    FORMATTER,
+    FORMATTER_CONFIG,
+    FORMATTER_PROPERTY,
+    valued("group", "<String: share group id>", "Share group to join (default: console-share-consumer)."),
+    HELP,
+    KEY_DESERIALIZER,
+    MAX_MESSAGES,
+    PROPERTY,
+    switch("reject", "Reject each record instead of accepting it."),
+    switch("reject-message-on-error", "Reject records that can't be printed instead of exiting."),
+    switch("release", "Release each record instead of accepting it."),
+    valued("timeout-ms", "<Integer: timeout_ms>", "Exit if no record arrives for this many milliseconds."),
+    TOPIC,
+    VALUE_DESERIALIZER,
+    VERSION,
+];
+
+/// The share consumer's options that Kafka 4.2 renamed, by their old and new names.
+const RENAMED: [(&str, &str); 3] = [
+    ("consumer-property", "command-property"),
+    ("consumer-config", "command-config"),
+    ("property", "formatter-property"),
+];
+
+const ABOUT_SHARE: &str =
+    "This tool helps to read data from Kafka topics using share groups and outputs it to standard output.";
+const SHARE_LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
 const ABOUT: &str = "This tool helps to read data from Kafka topics and outputs it to standard output.";
 const LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 const FORMATTERS: &str = "org.apache.kafka.tools.consumer.";
@@ -69,6 +123,12 @@ struct ConsoleConsumer {
     formatter: Option<Formatter>,
     processed: u64,
     has_reported: bool,
+    is_share: bool,
+    /// The warnings that have yet to be printed.
+    warnings: String,
+    /// A share consumer's delivery count for each record that it's about to read.
+    deliveries: Vec<i16>,
+    acknowledgments: Vec<AcknowledgeType>,
 }
 
 pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
@@ -84,6 +144,33 @@ pub(in crate::tools) fn read_avro(args: &[String], files: &Files, _: bool) -> Re
     }
 }
 
+/// Parses the arguments of `kafka-console-share-consumer.sh`.
+pub(in crate::tools) fn read_share(args: &[String], files: &Files, _: bool) -> Result<Box<dyn Reader>, Refusal> {
+    let options = read_options(SHARE_OPTIONS, args)?;
+    options.help_or_version(ABOUT_SHARE).map_or(Ok(()), Err)?;
+    if !options.has("topic") {
+        return Err(options.usage("--topic is a required argument").into());
+    }
+    if options.has("reject") && options.has("release") {
+        return Err(options.usage("At most one of --reject and --release may be specified.").into());
+    }
+    let mut warnings = String::new();
+    for (old, new) in RENAMED.into_iter().filter(|(old, _)| options.has(old)) {
+        options.not_both(old, new)?;
+        warnings +=
+            &format!("Option --{old} is deprecated and will be removed in a future version. Use --{new} instead.\n");
+    }
+    check_formatter(&options, args)?;
+    let mut tool = ConsoleConsumer::new(options, files, "consumer-config")?;
+    for name in ["group.id", "client.id"] {
+        if get(&tool.properties, name).is_none() {
+            put(&mut tool.properties, name, "console-share-consumer");
+        }
+    }
+    put(&mut tool.properties, "share.acknowledgement.mode", "explicit");
+    Ok(Box::new(ConsoleConsumer { is_share: true, warnings, ..tool }))
+}
+
 fn read_either(args: &[String], files: &Files, is_avro: bool) -> Result<Box<dyn Reader>, Refusal> {
     let options = read_options(OPTIONS, args)?;
     options.help_or_version(if is_avro { avro::ABOUT_CONSUMER } else { ABOUT }).map_or(Ok(()), Err)?;
@@ -92,22 +179,12 @@ fn read_either(args: &[String], files: &Files, is_avro: bool) -> Result<Box<dyn 
     options.int("partition").map_err(|thrown| died(&thrown))?;
     options.long("timeout-ms").map_err(|thrown| died(&thrown))?;
     options.not_both("consumer.config", "command-config")?;
-    let (file, words) =
-        (options.spelling("command-config", "consumer.config"), ["consumer-property", "command-property"]);
-    let mut properties = merged(&options, files, file, &words).map_err(|thrown| died(&thrown))?;
-    set_group(&options, &mut properties)?;
-    set_reset(&options, &mut properties)?;
-    let mut printing = merged(&options, files, "formatter-config", &["property", "formatter-property"])
-        .map_err(|thrown| died(&thrown))?;
-    for (option, setting) in [("key-deserializer", "key.deserializer"), ("value-deserializer", "value.deserializer")] {
-        if let Some(class) = options.all(option).next() {
-            put(&mut printing, setting, class);
-        }
-    }
+    let mut tool = ConsoleConsumer::new(options, files, "consumer.config")?;
+    set_reset(&tool.options, &mut tool.properties)?;
     if is_avro {
-        avro::deserialize(&printing, &mut properties);
+        avro::deserialize(&tool.printing, &mut tool.properties);
     }
-    Ok(Box::new(ConsoleConsumer { options, properties, printing, formatter: None, processed: 0, has_reported: false }))
+    Ok(Box::new(tool))
 }
 
 /// Validates the combination of options (`ConsoleConsumerOptions.checkRequiredArgs`).
@@ -150,12 +227,12 @@ fn check_formatter(options: &Options, args: &[String]) -> Result<(), Refusal> {
 }
 
 /// Sets `group.id`. It can be given in several places, and they must all agree.
-fn set_group(options: &Options, properties: &mut Properties) -> Result<(), ToolOutput> {
+fn set_group(options: &Options, file: &str, properties: &mut Properties) -> Result<(), ToolOutput> {
     let (named, set) = (options.all("group").next(), get(properties, "group.id").map(str::to_owned));
     if let (Some(named), Some(set)) = (named, &set)
         && named != set
     {
-        let places = "(directly using '--group', via '--consumer-property', or via '--consumer.config')";
+        let places = format!("(directly using '--group', via '--consumer-property', or via '--{file}')");
         let found = format!("Detected group ids: '{named}', '{set}'");
         return Err(
             options.usage(&format!("The group ids provided in different places {places} do not match. {found}"))
@@ -186,6 +263,55 @@ fn set_reset(options: &Options, properties: &mut Properties) -> Result<(), ToolO
 }
 
 impl ConsoleConsumer {
+    /// Collects the consumer's and the formatter's properties. `old_file` is the tool's old name for `--command-config`.
+    fn new(options: Options, files: &Files, old_file: &'static str) -> Result<Self, ToolOutput> {
+        let (file, words) = (options.spelling("command-config", old_file), ["consumer-property", "command-property"]);
+        let mut properties = merged(&options, files, file, &words).map_err(|thrown| died(&thrown))?;
+        set_group(&options, old_file, &mut properties)?;
+        let mut printing = merged(&options, files, "formatter-config", &["property", "formatter-property"])
+            .map_err(|thrown| died(&thrown))?;
+        for (option, setting) in
+            [("key-deserializer", "key.deserializer"), ("value-deserializer", "value.deserializer")]
+        {
+            if let Some(class) = options.all(option).next() {
+                put(&mut printing, setting, class);
+            }
+        }
+        Ok(Self {
+            options,
+            properties,
+            printing,
+            formatter: None,
+            processed: 0,
+            has_reported: false,
+            is_share: false,
+            warnings: String::new(),
+            deliveries: Vec::new(),
+            acknowledgments: Vec::new(),
+        })
+    }
+
+    /// Adds the properties that `kafka-console-consumer.sh` sets itself.
+    fn with_defaults(&self, mut properties: Properties, luck: u64) -> Result<Properties, Throwable> {
+        let isolation = self.options.one("isolation-level")?.unwrap_or("read_uncommitted");
+        put(&mut properties, "isolation.level", isolation);
+        if get(&properties, "group.id").is_none() {
+            put(&mut properties, "group.id", &format!("console-consumer-{luck}"));
+            // A generated group ID is never reused, so there's no point in committing offsets.
+            if get(&properties, "enable.auto.commit").is_none() {
+                put(&mut properties, "enable.auto.commit", "false");
+            }
+        }
+        if get(&properties, "client.id").is_none() {
+            put(&mut properties, "client.id", "console-consumer");
+        }
+        Ok(properties)
+    }
+
+    fn logger(&self) -> &'static str {
+        if self.is_share { SHARE_LOGGER } else { LOGGER }
+    }
+
     fn report(&mut self, out: &mut Out) {
         self.has_reported = true;
         out.error_line(format_args!("Processed a total of {} messages", self.processed));
@@ -220,19 +346,10 @@ impl Reader for ConsoleConsumer {
         if let Some(servers) = self.options.one("bootstrap-server")? {
             put(&mut properties, "bootstrap.servers", servers);
         }
-        let isolation = self.options.one("isolation-level")?.unwrap_or("read_uncommitted");
-        put(&mut properties, "isolation.level", isolation);
-        if get(&properties, "group.id").is_none() {
-            put(&mut properties, "group.id", &format!("console-consumer-{luck}"));
-            // A generated group ID is never reused, so there's no point in committing offsets.
-            if get(&properties, "enable.auto.commit").is_none() {
-                put(&mut properties, "enable.auto.commit", "false");
-            }
-        }
-        if get(&properties, "client.id").is_none() {
-            put(&mut properties, "client.id", "console-consumer");
-        }
-        let mut config = servers::consumer_config(&properties, brokers)?;
+        let mut config = match self.is_share {
+            true => servers::share_consumer_config(&properties, brokers)?,
+            false => servers::consumer_config(&self.with_defaults(properties, luck)?, brokers)?,
+        };
         config.application.long_polls = true;
         let (reads, seek) = self.reads()?;
         let timeout = self.options.long("timeout-ms")?.and_then(|ms| u64::try_from(ms).ok());
@@ -240,30 +357,56 @@ impl Reader for ConsoleConsumer {
         Ok(Plan { reads, config, seek, at_most, whole_polls: false, timeout: timeout.map(SimDuration::from_millis) })
     }
 
+    fn look(&mut self, consumer: &Consumer, _: &Ctx<'_>, out: &mut Out) {
+        out.print(std::mem::take(&mut self.warnings));
+        self.deliveries = consumer.held().map(|(.., count)| count).collect();
+    }
+
+    fn take_acknowledgments(&mut self) -> Vec<AcknowledgeType> {
+        std::mem::take(&mut self.acknowledgments)
+    }
+
     fn read(&mut self, records: Vec<ConsumerRecord>, ctx: &Ctx<'_>, out: &mut Out) -> Result<(), i32> {
         let is_silent = self.options.all("formatter").any(|class| class.ends_with(".NoOpMessageFormatter"));
         let formatter =
             self.formatter.take().unwrap_or_else(|| Formatter::new(&self.printing, ctx.wall_clock_ms(), out));
         let of_mirror = self.options.all("formatter").find_map(mirror_records::formatter);
-        let print = |record: &ConsumerRecord, out: &mut Out| match of_mirror.map(|text| text(&record.record)) {
+        let print = |record: &ConsumerRecord, delivery, out: &mut Out| match of_mirror.map(|text| text(&record.record))
+        {
             Some(Some(text)) => {
                 out.print(format_args!("{text}\n"));
                 Ok(())
             }
             Some(None) => Err(Throwable::bare("org.apache.kafka.common.protocol.types.SchemaException")),
-            None => formatter.print(record, out),
+            None => formatter.print(record, delivery, out),
         };
         let mut result = Ok(());
-        for record in records {
+        let kind = match () {
+            () if self.options.has("reject") => AcknowledgeType::Reject,
+            () if self.options.has("release") => AcknowledgeType::Release,
+            () => AcknowledgeType::Accept,
+        };
+        for (at, record) in records.iter().enumerate() {
             self.processed += 1;
-            let Err(thrown) = (if is_silent { Ok(()) } else { print(&record, out) }) else { continue };
-            if !self.options.has("skip-message-on-error") {
+            let delivery = self.deliveries.get(at).copied();
+            let Err(thrown) = (if is_silent { Ok(()) } else { print(record, delivery, out) }) else {
+                self.acknowledgments.extend(delivery.map(|_| kind));
+                continue;
+            };
+            if !self.options.has("skip-message-on-error") && !self.options.has("reject-message-on-error") {
                 self.report(out);
-                unknown_error(&thrown, ctx, out);
+                unknown_error(&thrown, self.logger(), ctx, out);
                 result = Err(1);
                 break;
             }
-            out.log(ctx.wall_clock_ms(), "ERROR", "Error processing message, skipping this message: ", LOGGER);
+            self.acknowledgments.extend(delivery.map(|_| AcknowledgeType::Reject));
+            let what = if self.is_share { "rejecting" } else { "skipping" };
+            out.log(
+                ctx.wall_clock_ms(),
+                "ERROR",
+                format_args!("Error processing message, {what} this message: "),
+                self.logger(),
+            );
             out.error(thrown.stack_trace());
         }
         self.formatter = Some(formatter);
@@ -271,17 +414,17 @@ impl Reader for ConsoleConsumer {
     }
 
     fn late(&mut self, ctx: &Ctx<'_>, out: &mut Out) {
-        terminating(&Throwable::bare("org.apache.kafka.common.errors.TimeoutException"), ctx, out);
+        terminating(&Throwable::bare("org.apache.kafka.common.errors.TimeoutException"), self.logger(), ctx, out);
     }
 
     fn thrown(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
         if thrown.class() != avro::SERIALIZATION {
-            return terminating(thrown, ctx, out);
+            return terminating(thrown, self.logger(), ctx, out);
         }
         // Confluent's formatter sees the record after it has been counted.
         self.processed += 1;
         self.report(out);
-        unknown_error(thrown, ctx, out);
+        unknown_error(thrown, self.logger(), ctx, out);
     }
 
     fn not_begun(&mut self, thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
@@ -289,7 +432,7 @@ impl Reader for ConsoleConsumer {
         if thrown.message().ends_with("option max-messages") {
             self.report(out);
         }
-        unknown_error(thrown, ctx, out);
+        unknown_error(thrown, self.logger(), ctx, out);
     }
 
     fn ended(&mut self, _: &Ctx<'_>, out: &mut Out) {
@@ -302,13 +445,13 @@ impl Reader for ConsoleConsumer {
     }
 }
 
-fn terminating(thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
-    out.log(ctx.wall_clock_ms(), "ERROR", "Error processing message, terminating consumer process: ", LOGGER);
+fn terminating(thrown: &Throwable, logger: &str, ctx: &Ctx<'_>, out: &mut Out) {
+    out.log(ctx.wall_clock_ms(), "ERROR", "Error processing message, terminating consumer process: ", logger);
     out.error(with_null(thrown));
 }
 
-fn unknown_error(thrown: &Throwable, ctx: &Ctx<'_>, out: &mut Out) {
-    out.log(ctx.wall_clock_ms(), "ERROR", "Unknown error when running consumer: ", LOGGER);
+fn unknown_error(thrown: &Throwable, logger: &str, ctx: &Ctx<'_>, out: &mut Out) {
+    out.log(ctx.wall_clock_ms(), "ERROR", "Unknown error when running consumer: ", logger);
     out.error(with_null(thrown));
 }
 

@@ -78,13 +78,16 @@ impl Formatter {
         }
     }
 
-    /// Prints a record.
+    /// Prints a record. Only a share consumer's record has a delivery count.
     ///
     /// # Errors
     /// Fails if a deserializer can't read the record. The parts before the failure are still printed.
-    pub(super) fn print(&self, record: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
+    pub(super) fn print(&self, record: &ConsumerRecord, delivery: Option<i16>, out: &mut Out) -> Result<(), Throwable> {
         for (at, part) in self.parts.iter().enumerate() {
-            self.part(*part, record, out)?;
+            match (part, delivery) {
+                (Part::Delivery, Some(count)) => out.print(format_args!("Delivery:{count}")),
+                _ => self.part(*part, record, out)?,
+            }
             out.print(if at + 1 < self.parts.len() { &self.key_separator } else { &self.line_separator });
         }
         Ok(())

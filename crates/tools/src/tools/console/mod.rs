@@ -1,4 +1,4 @@
-//! Implements `kafka-console-producer.sh` and `kafka-console-consumer.sh`.
+//! Implements `kafka-console-producer.sh`, `kafka-console-consumer.sh`, and `kafka-console-share-consumer.sh`.
 
 pub(super) mod avro;
 pub(super) mod consumer;

@@ -11,7 +11,16 @@ use crate::wire::ErrorCode;
 
 pub(super) fn delete_groups(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
     let ids = tool.groups(admin)?;
-    let results = hash_order(admin.delete_consumer_groups(&ids, tool.timeout()?)?.into_iter().collect());
+    print_deleted(
+        "consumer",
+        hash_order(admin.delete_consumer_groups(&ids, tool.timeout()?)?.into_iter().collect()),
+        out,
+    );
+    Ok(())
+}
+
+/// Prints the results of deleting groups. `kind` is `consumer` or `share`.
+pub(super) fn print_deleted(kind: &str, results: Vec<(String, Result<(), Throwable>)>, out: &mut Out) {
     let (mut done, mut failed) = (Vec::new(), Vec::new());
     for (id, result) in results {
         match result {
@@ -21,17 +30,15 @@ pub(super) fn delete_groups(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, ou
     }
     let done = done.join(", ");
     if failed.is_empty() {
-        out.line(format_args!("Deletion of requested consumer groups ({done}) was successful."));
-        return Ok(());
+        return out.line(format_args!("Deletion of requested {kind} groups ({done}) was successful."));
     }
-    print_error("Deletion of some consumer groups failed:", out);
+    print_error(&format!("Deletion of some {kind} groups failed:"), out);
     for (id, why) in failed {
         out.line(format_args!("* Group '{id}' could not be deleted due to: {why}"));
     }
     if !done.is_empty() {
-        out.line(format_args!("\nThese consumer groups were deleted successfully: {done}"));
+        out.line(format_args!("\nThese {kind} groups were deleted successfully: {done}"));
     }
-    Ok(())
 }
 
 /// The exception for each partition, or `None` if its offset was deleted.

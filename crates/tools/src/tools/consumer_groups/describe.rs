@@ -268,7 +268,7 @@ fn member_cells(group: &GroupDescription, member: &GroupMember) -> Vec<String> {
 }
 
 /// Formats an assignment as `orders:0,1;payments:2`.
-fn assignment(partitions: &SortedSet<TopicPartition>) -> String {
+pub(super) fn assignment(partitions: &SortedSet<TopicPartition>) -> String {
     let mut topics: SortedMap<&str, Vec<String>> = SortedMap::new();
     for tp in partitions {
         topics.entry(&tp.topic).or_default().push(tp.partition.to_string());

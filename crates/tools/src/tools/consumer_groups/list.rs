@@ -23,7 +23,7 @@ fn consumer_groups() -> GroupFilter {
 }
 
 /// Sorts listings in the order of a `HashMap` keyed by group ID.
-fn in_map(groups: Vec<GroupListing>) -> Vec<GroupListing> {
+pub(super) fn in_map(groups: Vec<GroupListing>) -> Vec<GroupListing> {
     let by_id = groups.into_iter().map(|group| (group.group_id.clone(), group)).collect();
     hash_order(by_id).into_iter().map(|(_, group)| group).collect()
 }
@@ -59,7 +59,7 @@ pub(super) fn list(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut O
 }
 
 /// Parses a list such as `stable,empty`, and normalizes the capitalization.
-fn wanted(list: Option<&str>, valid: &[&str], what: &str) -> Result<Vec<String>, Throwable> {
+pub(super) fn wanted(list: Option<&str>, valid: &[&str], what: &str) -> Result<Vec<String>, Throwable> {
     let Some(list) = list.filter(|list| !list.is_empty()) else { return Ok(Vec::new()) };
     let mut wanted = Vec::new();
     for word in split(list, ',') {

@@ -1,10 +1,11 @@
-//! Implements `kafka-consumer-groups.sh` (`ConsumerGroupCommand`).
+//! Implements `kafka-consumer-groups.sh` (`ConsumerGroupCommand`), and `kafka-share-groups.sh` on top of it (`share`).
 
 mod delete;
 mod describe;
 mod list;
 mod regex;
 mod reset;
+pub(super) mod share;
 mod table;
 
 use super::files::{Files, command_config, set_up};
@@ -18,6 +19,28 @@ use crate::base::SimDuration;
 use crate::client::admin::{Admin, AdminConfig, Step, Stop, Throwable};
 use std::sync::Arc;
 
+// The options that `kafka-share-groups.sh` also has.
+const DRY_RUN: Spec = switch("dry-run", "With --reset-offsets: preview the new offsets without committing them.");
+const EXECUTE: Spec = switch("execute", "With --reset-offsets: commit the new offsets.");
+const EXPORT: Spec = switch("export", "With --reset-offsets: print the new offsets as CSV.");
+const FROM_FILE: Spec = valued(
+    "from-file",
+    "<String: CSV file>",
+    "With --reset-offsets: reset to the offsets in a CSV file. Use /dev/stdin with `<<END` for inline text.",
+);
+const TIMEOUT: Spec =
+    valued("timeout", "<Long: ms>", "Timeout for each request in milliseconds, including retries (default: 30000).");
+const TO_DATETIME: Spec = valued(
+    "to-datetime",
+    "<String: YYYY-MM-DDThh:mm:ss.sss>",
+    "With --reset-offsets: reset to the offset at this date and time.",
+);
+const TO_EARLIEST: Spec = switch("to-earliest", "With --reset-offsets: reset to the earliest offset.");
+const TO_LATEST: Spec = switch("to-latest", "With --reset-offsets: reset to the latest offset.");
+const TO_OFFSET: Spec = valued("to-offset", "<Long: offset>", "With --reset-offsets: reset to this offset.");
+const TOPIC: Spec =
+    valued("topic", "<String: topic>", "Topic to select, or topic:0,1,2 for specific partitions. Can be repeated.");
+
 const OPTIONS: &[Spec] = &[
     switch("all-groups", "Select all consumer groups."),
     switch("all-topics", "With --reset-offsets: reset every partition that has a committed offset."),
@@ -27,14 +50,10 @@ const OPTIONS: &[Spec] = &[
     switch("delete", "Delete groups."),
     switch("delete-offsets", "Delete a group's committed offsets."),
     switch("describe", "Show a group's offsets and lag, members, or state."),
-    switch("dry-run", "With --reset-offsets: preview the new offsets without committing them."),
-    switch("execute", "With --reset-offsets: commit the new offsets."),
-    switch("export", "With --reset-offsets: print the new offsets as CSV."),
-    valued(
-        "from-file",
-        "<String: CSV file>",
-        "With --reset-offsets: reset to the offsets in a CSV file. Use /dev/stdin with `<<END` for inline text.",
-    ),
+    DRY_RUN,
+    EXECUTE,
+    EXPORT,
+    FROM_FILE,
     valued("group", "<String: consumer group>", "Consumer group to select. Can be repeated."),
     HELP,
     switch("list", "List consumer groups."),
@@ -48,17 +67,13 @@ const OPTIONS: &[Spec] = &[
     ),
     optional("state", "With --describe: show the group's state. With --list: show states, or filter by them.")
         .available_if(&["describe", "list"]),
-    valued("timeout", "<Long: ms>", "Timeout for each request in milliseconds, including retries (default: 30000)."),
+    TIMEOUT,
     switch("to-current", "With --reset-offsets: reset to the current committed offset."),
-    valued(
-        "to-datetime",
-        "<String: YYYY-MM-DDThh:mm:ss.sss>",
-        "With --reset-offsets: reset to the offset at this date and time.",
-    ),
-    switch("to-earliest", "With --reset-offsets: reset to the earliest offset."),
-    switch("to-latest", "With --reset-offsets: reset to the latest offset."),
-    valued("to-offset", "<Long: offset>", "With --reset-offsets: reset to this offset."),
-    valued("topic", "<String: topic>", "Topic to select, or topic:0,1,2 for specific partitions. Can be repeated."),
+    TO_DATETIME,
+    TO_EARLIEST,
+    TO_LATEST,
+    TO_OFFSET,
+    TOPIC,
     optional("type", "With --list: show group types, or filter by them.").available_if(&["list"]),
     valued("validate-regex", "<String: regex>", "Check whether a regular expression is valid."),
     switch("verbose", "With --describe: show more columns.").available_if(&["describe"]),
@@ -84,18 +99,23 @@ const LOGGER: &str = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand
 struct ConsumerGroups {
     options: Options,
     files: Files,
+    /// Whether the tool is `kafka-share-groups.sh`.
+    is_share: bool,
 }
 
-pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
-    let options = Options::read(OPTIONS, args).map_err(|why| match why {
+fn read_options(specs: &'static [Spec], args: &[String]) -> Result<Options, Refusal> {
+    Options::read(specs, args).map_err(|why| match why {
         // Kafka's tool doesn't catch this, so the JVM reports it.
         OptionParseError::Refused(thrown) => {
             let stderr = format!("Exception in thread \"main\" {}", thrown.stack_trace());
             Refusal::Ends(ToolOutput { stdout: String::new(), stderr, exit: 1 })
         }
         unbuilt => unreadable(unbuilt),
-    })?;
-    let tool = ConsumerGroups { options, files: files.clone() };
+    })
+}
+
+pub(super) fn read(args: &[String], files: &Files) -> Result<Arc<dyn Program>, Refusal> {
+    let tool = ConsumerGroups { options: read_options(OPTIONS, args)?, files: files.clone(), is_share: false };
     if let Err(mut ends) = tool.check() {
         ends.stderr.insert_str(0, &tool.warning());
         return Err(ends.into());
@@ -116,28 +136,30 @@ impl ConsumerGroups {
 
     /// Runs the checks of `ConsumerGroupCommandOptions.checkArgs`, then checks that there's exactly one action.
     fn check(&self) -> Result<(), ToolOutput> {
-        let options = &self.options;
         self.check_before_reset()?;
-        if options.has("reset-offsets") {
+        if self.options.has("reset-offsets") {
             self.check_reset()?;
         }
+        self.check_action(&ACTIONS)
+    }
+
+    fn check_action(&self, actions: &[&str]) -> Result<(), ToolOutput> {
+        let options = &self.options;
         options.invalid("group", &["all-groups"])?;
         options.invalid("group", &["list"])?;
         options.invalid("topic", &["list", "describe"])?;
-        if ACTIONS.iter().filter(|action| options.has(action)).count() == 1 {
+        if actions.iter().filter(|action| options.has(action)).count() == 1 {
             return Ok(());
         }
-        let actions = ACTIONS.map(|action| format!("--{action}")).join(", ");
-        Err(options.usage(&format!("Command must include exactly one action: {actions}")))
+        let actions = actions.join(", --");
+        Err(options.usage(&format!("Command must include exactly one action: --{actions}")))
     }
 
-    fn check_before_reset(&self) -> Result<(), ToolOutput> {
+    fn check_describe(&self) -> Result<(), ToolOutput> {
         let options = &self.options;
         let has = |name: &str| options.has(name);
-        options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
-        let scoped = has("group") || has("all-groups");
         if has("describe") {
-            if !scoped {
+            if !has("group") && !has("all-groups") {
                 return Err(options.usage("Option [describe] takes one of these options: [all-groups], [group]"));
             }
             if ["members", "offsets", "state"].iter().filter(|option| has(option)).count() > 1 {
@@ -148,7 +170,15 @@ impl ConsumerGroups {
                 return Err(options.usage("Option [describe] does not take a value for [state]"));
             }
         }
-        if has("delete") && !scoped {
+        Ok(())
+    }
+
+    fn check_before_reset(&self) -> Result<(), ToolOutput> {
+        let options = &self.options;
+        let has = |name: &str| options.has(name);
+        options.help_or_version(ABOUT).map_or(Ok(()), Err)?;
+        self.check_describe()?;
+        if has("delete") && !has("group") && !has("all-groups") {
             return Err(options.usage("Option [delete] takes one of these options: [all-groups], [group]"));
         }
         if has("delete") && has("topic") {
@@ -205,6 +235,7 @@ impl Program for ConsumerGroups {
         out.error(self.warning());
         let has = |name: &str| self.options.has(name);
         match () {
+            () if self.is_share => share::run(self, admin, out)?,
             () if has("list") => list::list(self, admin, out)?,
             () if has("describe") => describe::describe(self, admin, out)?,
             () if has("delete") => delete::delete_groups(self, admin, out)?,
@@ -220,7 +251,8 @@ impl Program for ConsumerGroups {
             out.error(self.options.usage(thrown.message()).stderr);
             return 1;
         }
-        print_error(&format!("Executing consumer group command failed due to {}", thrown.message()), out);
+        let kind = if self.is_share { "share" } else { "consumer" };
+        print_error(&format!("Executing {kind} group command failed due to {}", thrown.message()), out);
         out.error(thrown.stack_trace());
         // Kafka's tool prints the error but still exits with 0.
         0

@@ -55,7 +55,7 @@ fn print(plans: &[(String, Plan)], out: &mut Out) {
 }
 
 /// Formats the plans as CSV. With more than one group, each line starts with the group ID.
-fn exported(tool: &ConsumerGroups, plans: &[(String, Plan)]) -> String {
+pub(super) fn exported(tool: &ConsumerGroups, plans: &[(String, Plan)]) -> String {
     let single = tool.options.all("group").count() == 1;
     let mut text = String::new();
     for (id, plan) in plans {
@@ -85,7 +85,7 @@ fn reset_inactive(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_, '_>,
 }
 
 /// Returns the partitions to reset, in the order that Java visits them.
-fn partitions(
+pub(super) fn partitions(
     tool: &ConsumerGroups,
     group: &str,
     admin: &mut Admin<'_, '_>,
@@ -135,7 +135,7 @@ pub(super) fn partitions_of_argument(argument: &str) -> Result<Vec<TopicPartitio
 }
 
 /// Returns each partition's new offset (`prepareOffsetsToReset`).
-fn planned(
+pub(super) fn planned(
     tool: &ConsumerGroups,
     group: &str,
     partitions: &[TopicPartition],
@@ -174,6 +174,10 @@ fn planned(
 }
 
 fn committed(tool: &ConsumerGroups, group: &str, admin: &mut Admin<'_, '_>) -> Step<SortedMap<TopicPartition, i64>> {
+    if tool.is_share {
+        let offsets = admin.list_share_group_offsets(group, tool.timeout()?)?;
+        return Ok(offsets.into_iter().filter_map(|it| Some((it.partition, it.start_offset?))).collect());
+    }
     let committed = unchecked(admin.list_consumer_group_offsets(group, tool.timeout()?))?;
     Ok(committed.into_iter().filter_map(|(tp, committed)| Some((tp, committed?.offset))).collect())
 }
@@ -302,7 +306,10 @@ fn in_range(tool: &ConsumerGroups, wanted: Plan, admin: &mut Admin<'_, '_>, out:
         };
         if moved != offset {
             let text = format!("New offset ({offset}) is {why} for topic partition {tp}. Value will be set to {moved}");
-            out.log(now_ms, "WARN", text, LOGGER);
+            match tool.is_share {
+                true => out.log(now_ms, "WARN", text + ".", "org.apache.kafka.tools.GroupOffsetsResetter"),
+                false => out.log(now_ms, "WARN", text, LOGGER),
+            }
         }
         plan.push((tp, moved));
     }

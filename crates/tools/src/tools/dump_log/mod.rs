@@ -34,7 +34,7 @@ const OPTIONS: &[Spec] = &[
     switch("offsets-decoder", "Decode and show the records as __consumer_offsets data."),
     switch("print-data-log", "Show the contents of each record."),
     switch("remote-log-metadata-decoder", "Decode the records as remote storage metadata.").unbuilt(),
-    switch("share-group-state-decoder", "Decode the records as share group state.").unbuilt(),
+    switch("share-group-state-decoder", "Decode and show the records as __share_group_state data."),
     switch("skip-record-metadata", "Show only each record's key and value."),
     switch("transaction-log-decoder", "Decode the records as transaction state.").unbuilt(),
     optional("value-decoder-class", "Decoder class for values.").unbuilt(),
@@ -102,7 +102,10 @@ impl DumpLog {
             let Some(header) = records::header(batch).ok().filter(|_| position + batch.len() <= most) else { break };
             let is_valid = records::check_crc(batch).is_ok();
             out.line(batch_line(&header, position, is_valid));
-            if ["print-data-log", "deep-iteration", "offsets-decoder"].iter().any(|flag| self.options.has(flag)) {
+            if ["print-data-log", "deep-iteration", "offsets-decoder", "share-group-state-decoder"]
+                .iter()
+                .any(|flag| self.options.has(flag))
+            {
                 self.records(&header, batch, out);
             }
             position += batch.len();
@@ -112,7 +115,8 @@ impl DumpLog {
 
     fn records(&self, header: &BatchHeader, batch: &Bytes, out: &mut Out) {
         let text = |part: &Option<Bytes>| part.as_ref().map(|part| String::from_utf8_lossy(part).into_owned());
-        let decodes = self.options.has("offsets-decoder");
+        let is_share_state = self.options.has("share-group-state-decoder");
+        let decodes = is_share_state || self.options.has("offsets-decoder");
         let size = |part: &Option<Bytes>| part.as_ref().map_or(-1, |part| part.len() as i64);
         for (offset, record) in &records::decode(batch).unwrap_or_default() {
             let delta = (offset - header.base_offset) as i32;
@@ -136,7 +140,7 @@ impl DumpLog {
             }
             if (decodes || self.options.has("print-data-log")) && !header.is_control() {
                 let (key, value) = match decodes {
-                    true => offsets::decoded(*offset, record),
+                    true => offsets::decoded(*offset, record, is_share_state),
                     false => (text(&record.key), text(&record.value)),
                 };
                 line += &key.map_or_else(String::new, |key| format!("{before}key: {key}"));

@@ -1,4 +1,5 @@
-//! Implements `--offsets-decoder`, which prints `__consumer_offsets` records as JSON (`OffsetsMessageParser`).
+//! Implements `--offsets-decoder` and `--share-group-state-decoder`, which print the records of `__consumer_offsets` and
+//! `__share_group_state` as JSON (`OffsetsMessageParser`).
 
 use crate::base::{TopicPartition, uuid_text};
 use crate::tools::java::Json;
@@ -6,6 +7,7 @@ use crate::wire::FrameError;
 use crate::wire::consumer_protocol::{Assignment, Subscription};
 use crate::wire::inspect::{Field, Value, coordinator_key, coordinator_value};
 use crate::wire::records::Record;
+use crate::wire::share_records::SHARE_STATE_TYPES;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
@@ -14,14 +16,22 @@ use bytes::Bytes;
 const GROUP_METADATA: i16 = 2;
 
 /// Returns the key and value that the tool prints for a record.
-pub(super) fn decoded(offset: i64, record: &Record) -> (Option<String>, Option<String>) {
+pub(super) fn decoded(offset: i64, record: &Record, is_share_state: bool) -> (Option<String>, Option<String>) {
     let Some(key) = &record.key else { return (None, None) };
+    // Both topics number their record types from 0, so the schema has the share coordinator's at an offset.
+    let shift = if is_share_state { SHARE_STATE_TYPES } else { 0 };
+    let mut key = key.to_vec();
+    if let Some(kind) = key.first_chunk_mut() {
+        *kind = i16::from_be_bytes(*kind).wrapping_add(shift).to_be_bytes();
+    }
+    let key = &Bytes::from(key);
     match coordinator_key(key).and_then(|(kind, fields)| Ok((kind, fields, value(kind, record.value.as_ref())?))) {
         Ok((kind, fields, value)) => {
-            let key = wrapped("type", kind, object(&fields, key));
+            let key = wrapped("type", kind - shift, object(&fields, key));
             (Some(key), Some(value.unwrap_or_else(|| "<DELETE>".into())))
         }
         Err(FrameError::UnknownApi(kind)) => {
+            let kind = kind.wrapping_sub(shift);
             (Some(format!("Unknown record type {kind} at offset {offset}, skipping.")), None)
         }
         Err(error) => (Some(format!("Error at offset {offset}, skipping. {error}")), None),

@@ -4,6 +4,7 @@
 mod delete;
 mod describe;
 mod offsets;
+mod share;
 
 use super::{Admin, Call, Route, Step, Throwable, body, caught, check, text};
 use crate::base::{SimDuration, SortedSet};
@@ -11,6 +12,7 @@ use crate::wire::messages::{GroupId, ListGroupsRequest, MetadataRequest};
 use crate::wire::{ErrorCode, ResponseKind};
 
 pub use offsets::CommittedOffset;
+pub use share::SharePartitionOffsets;
 
 /// An entry in a ListGroups response.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -20,21 +20,21 @@ pub struct ShareConfig {
     pub renew: Option<SimDuration>,
 }
 
-/// The configs that a share consumer rejects, in the order of Kafka's error message.
-const NOT_FOR_SHARE_GROUPS: [&str; 10] = [
-    "auto.offset.reset",
-    "enable.auto.commit",
-    "group.instance.id",
-    "isolation.level",
-    "partition.assignment.strategy",
-    "interceptor.classes",
-    "session.timeout.ms",
-    "heartbeat.interval.ms",
-    "group.protocol",
-    "group.remote.assignor",
-];
-
 impl ShareConfig {
+    /// The configs that a share consumer rejects, in the order of Kafka's error message.
+    pub const NOT_ALLOWED: [&'static str; 10] = [
+        "auto.offset.reset",
+        "enable.auto.commit",
+        "group.instance.id",
+        "isolation.level",
+        "partition.assignment.strategy",
+        "interceptor.classes",
+        "session.timeout.ms",
+        "heartbeat.interval.ms",
+        "group.protocol",
+        "group.remote.assignor",
+    ];
+
     /// Sets `share.acknowledgement.mode` or `share.acquire.mode`.
     pub(in super::super) fn set(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         let is_acquire = name == "share.acquire.mode";
@@ -60,7 +60,7 @@ impl ShareConfig {
     /// Returns Kafka's message, which lists those configs.
     pub fn check_properties(properties: &[(String, String)]) -> Result<(), ConfigError> {
         let is_set = |name: &&str| properties.iter().any(|(set, _)| set == name);
-        let set: Vec<&str> = NOT_FOR_SHARE_GROUPS.into_iter().filter(is_set).collect();
+        let set: Vec<&str> = Self::NOT_ALLOWED.into_iter().filter(is_set).collect();
         match set.is_empty() {
             true => Ok(()),
             false => Err(ConfigError(format!("{} cannot be set when using a share group.", set.join(", ")))),
