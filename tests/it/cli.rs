@@ -315,7 +315,8 @@ fn an_invalid_script_exits_with_2_and_reports_line_and_column() {
             "1:12: unknown guarantee `gravity`: expected one of acked-lost, committed-stable, hw-monotonic, no-divergence, \
              one-leader-per-epoch, isr-within-replicas, metadata-agrees, offsets-monotonic, one-owner, \
              committed-within-polled, order-per-key, aborted-unread, transactions-whole, fenced-silent, copied-once, \
-             newest-kept, connect-at-least-once, mirror-skips-nothing, counted-once",
+             newest-kept, connect-at-least-once, mirror-skips-nothing, counted-once, share-one-lock, \
+             share-finished-stays, share-delivery-limit, share-skips-nothing",
         ),
         ("expect output matches \"a(\"", "1:23: invalid regular expression `a(`: found open group without closing ')'"),
         ("expect laws hold 7", "1:18: expected `and`, `or`, or the end of the command, found `7`"),

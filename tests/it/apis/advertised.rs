@@ -1,13 +1,13 @@
-//! Tests that a broker serves every API it advertises, and that docs/guides/gateway.md lists the APIs it doesn't serve.
+//! Tests that a broker serves every API it advertises.
 
 use super::Client;
 use kafka_terrarium::base::SimDuration;
 use kafka_terrarium::script::{Runner, Script};
 use kafka_terrarium::wire::messages::ProduceRequest;
 use kafka_terrarium::wire::{ApiKey, BROKER_APIS, Request, RequestKind, Response, api_name};
-use std::collections::BTreeSet;
 
 /// The APIs that a real Kafka 4.1.1 broker advertised with default configs: name, minimum version, and maximum version.
+/// The share APIs have the versions that Kafka 4.4.0 advertised.
 const KAFKAS: [(&str, i16, i16); 73] = [
     ("Produce", 0, 13),
     ("Fetch", 4, 18),
@@ -70,16 +70,16 @@ const KAFKAS: [(&str, i16, i16); 73] = [
     ("DescribeTopicPartitions", 0, 0),
     ("ShareGroupHeartbeat", 1, 1),
     ("ShareGroupDescribe", 1, 1),
-    ("ShareFetch", 1, 1),
-    ("ShareAcknowledge", 1, 1),
+    ("ShareFetch", 1, 2),
+    ("ShareAcknowledge", 1, 2),
     ("AddRaftVoter", 0, 0),
     ("RemoveRaftVoter", 0, 0),
     ("InitializeShareGroupState", 0, 0),
     ("ReadShareGroupState", 0, 0),
-    ("WriteShareGroupState", 0, 0),
+    ("WriteShareGroupState", 0, 1),
     ("DeleteShareGroupState", 0, 0),
-    ("ReadShareGroupStateSummary", 0, 0),
-    ("DescribeShareGroupOffsets", 0, 0),
+    ("ReadShareGroupStateSummary", 0, 1),
+    ("DescribeShareGroupOffsets", 0, 1),
     ("AlterShareGroupOffsets", 0, 0),
     ("DeleteShareGroupOffsets", 0, 0),
 ];
@@ -156,23 +156,26 @@ fn nothing(api: ApiKey) -> RequestKind {
         DescribeUserScramCredentials,
         AlterUserScramCredentials,
         AddRaftVoter,
-        RemoveRaftVoter
+        RemoveRaftVoter,
+        ShareGroupHeartbeat,
+        ShareGroupDescribe,
+        ShareFetch,
+        ShareAcknowledge,
+        InitializeShareGroupState,
+        ReadShareGroupState,
+        WriteShareGroupState,
+        DeleteShareGroupState,
+        ReadShareGroupStateSummary,
+        DescribeShareGroupOffsets,
+        AlterShareGroupOffsets,
+        DeleteShareGroupOffsets
     )
 }
 
 #[test]
-fn version_ranges_match_kafka_and_the_docs_list_the_missing_apis() {
-    let served: BTreeSet<String> = BROKER_APIS.iter().map(|range| api_name(range.api)).collect();
-    for range in BROKER_APIS {
-        let ours = (api_name(range.api), range.min, range.max);
-        assert!(KAFKAS.iter().any(|(name, min, max)| (*name, *min, *max) == (&ours.0, ours.1, ours.2)), "{ours:?}");
-    }
-    let document = include_str!("../../../docs/guides/gateway.md");
-    let (_, list) = document.split_once("| APIs | Reason |").expect("the table");
-    let table = list.split("\n\n").next().expect("its rows");
-    let named: BTreeSet<String> = table.split('`').skip(1).step_by(2).map(str::to_owned).collect();
-    let rest = KAFKAS.iter().map(|(name, ..)| (*name).to_owned()).filter(|name| !served.contains(name));
-    assert_eq!(named, rest.collect());
+fn brokers_advertise_the_same_apis_and_versions_as_kafka() {
+    let ours: Vec<_> = BROKER_APIS.iter().map(|range| (api_name(range.api), range.min, range.max)).collect();
+    assert_eq!(ours, KAFKAS.map(|(name, min, max)| (name.to_owned(), min, max)));
 }
 
 #[test]

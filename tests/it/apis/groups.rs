@@ -209,7 +209,7 @@ fn find_coordinator_creates_the_offsets_topic() {
 }
 
 #[test]
-fn only_groups_and_transactions_have_coordinators() {
+fn only_groups_transactions_and_share_partitions_have_coordinators() {
     let mut client = connect().with_coordinator();
     assert_eq!(client.find(6, 1, "t").0, ErrorCode::COORDINATOR_NOT_AVAILABLE, "its topic is being created");
     client.wait(1_000);
@@ -221,7 +221,9 @@ fn only_groups_and_transactions_have_coordinators() {
     assert_eq!(client.find(6, 2, "t"), (ErrorCode::INVALID_REQUEST, -1, Some(String::new())));
     let share_key = "g:AAAAAAAAAAAAAAAAAAAAAQ:0";
     assert_eq!(client.find(5, 2, share_key).0, ErrorCode::INVALID_REQUEST);
-    assert_eq!(client.find(6, 2, share_key).0, ErrorCode::UNSUPPORTED_VERSION);
+    assert_eq!(client.find(6, 2, share_key).0, ErrorCode::COORDINATOR_NOT_AVAILABLE);
+    client.wait(1_000);
+    assert_eq!(client.find(6, 2, share_key).1, 1);
     assert_eq!(client.find(3, 0, "g"), (ErrorCode::NONE, 1, Some("NONE".to_owned())));
     assert_eq!(client.find(4, 0, "g"), (ErrorCode::NONE, 1, Some(String::new())));
 }

@@ -8,6 +8,7 @@ mod groups;
 mod limits;
 mod logins;
 mod quotas;
+mod shares;
 mod switched_off;
 mod transactions;
 

@@ -21,7 +21,7 @@ fn connect() -> Client {
 }
 
 /// Writes `count` records in a producer's transaction, or non-transactional records if the epoch is -1.
-fn write(client: &mut Client, (producer_id, epoch): (i64, i16), base_sequence: i32, count: usize) -> i64 {
+pub(super) fn write(client: &mut Client, (producer_id, epoch): (i64, i16), base_sequence: i32, count: usize) -> i64 {
     let records = vec![Record { timestamp_ms: WRITTEN_MS, value: Some("v".into()), ..Record::default() }; count];
     let batch = records::build(&records);
     let stamp = ProducerStamp { producer_id, epoch, base_sequence };
@@ -35,7 +35,12 @@ fn write(client: &mut Client, (producer_id, epoch): (i64, i16), base_sequence: i
     answer.base_offset
 }
 
-fn markers((producer_id, epoch): (i64, i16), is_commit: bool, coordinator_epoch: i32, partition: i32) -> RequestKind {
+pub(super) fn markers(
+    (producer_id, epoch): (i64, i16),
+    is_commit: bool,
+    coordinator_epoch: i32,
+    partition: i32,
+) -> RequestKind {
     let topic = WritableTxnMarkerTopic::default().with_name(orders()).with_partition_indexes(vec![partition]);
     let marker = WritableTxnMarker::default()
         .with_producer_id(ProducerId(producer_id))
@@ -46,7 +51,7 @@ fn markers((producer_id, epoch): (i64, i16), is_commit: bool, coordinator_epoch:
     RequestKind::WriteTxnMarkers(WriteTxnMarkersRequest::default().with_markers(vec![marker]))
 }
 
-fn end(client: &mut Client, markers: RequestKind) -> ErrorCode {
+pub(super) fn end(client: &mut Client, markers: RequestKind) -> ErrorCode {
     let ResponseKind::WriteTxnMarkers(answer) = client.ask(ApiKey::WriteTxnMarkers, 1, markers) else { panic!() };
     ErrorCode(answer.markers[0].topics[0].partitions[0].error_code)
 }

@@ -7,6 +7,7 @@ mod copiers;
 mod jepsen;
 mod losses;
 mod reports;
+mod shares;
 mod transactions;
 
 use kafka_terrarium::base::SimTime;

@@ -251,7 +251,7 @@ impl Controller {
         for (name, value) in configs {
             let Some((kind, rest)) = name.split_once('.') else { continue };
             if &**name == "errors.deadletterqueue.topic.name" && value.trim().starts_with("__") {
-                return Err("DLQ topic name must not start with '__'".into());
+                return Err(format!("{name}: DLQ topic name must not start with '__'"));
             }
             let Ok(value) = value.trim().parse::<i64>() else { continue };
             let bound = |end: &str| number(&format!("group.share.{end}.{rest}")).filter(|_| kind == "share");

@@ -167,7 +167,15 @@ impl Controller {
             let value = set.get(key.name).cloned().or(default).or_else(|| key.default.map(Arc::from));
             let value = value.map(|value| printed(key.kind, &value));
             let source = if set.contains_key(key.name) { ConfigSource::Group } else { ConfigSource::Default };
-            let synonyms = vec![Synonym::own(key.name, (source, value.clone()))];
+            let mut synonyms = vec![Synonym::own(key.name, (source, value.clone()))];
+            // The configs of share groups follow Kafka 4.4, which also lists where their defaults come from.
+            if key.name.starts_with("share.") || key.name.starts_with("errors.") {
+                synonyms.truncate(usize::from(set.contains_key(key.name)));
+                match behind {
+                    Some(behind) => synonyms.extend(self.broker_config_synonyms(behind.name)),
+                    None => synonyms.push(Synonym::own(key.name, (ConfigSource::Default, key.default.map(Arc::from)))),
+                }
+            }
             let (read_only, is_built) = (false, config_defs::is_built_for(ResourceType::Group, key.name));
             DescribedConfig { name: key.name.into(), kind: Some(key.kind), value, synonyms, read_only, is_built }
         };

@@ -29,6 +29,11 @@ pub trait Evidence {
         false
     }
 
+    /// Returns a share group's delivery limit, according to the broker on `host`.
+    fn delivery_limit(&self, _host: HostId, _group: &str) -> Option<i16> {
+        None
+    }
+
     /// Returns a topic's `unclean.leader.election.enable` setting.
     fn allows_unclean_election(&self, topic: &str) -> bool;
 }

@@ -25,6 +25,10 @@
 //! | `counted-once` | A Streams application with `exactly_once_v2` counts each record exactly once. |
 //! | `connect-at-least-once` | A connector never stores an offset ahead of the records it has delivered. |
 //! | `mirror-skips-nothing` | A group's translated offset never skips a record that the group hasn't read. |
+//! | `share-one-lock` | A leader never lets a share group acquire a record that it has already locked. |
+//! | `share-finished-stays` | Once a record is saved as finished, neither that leader nor a later one delivers it. |
+//! | `share-delivery-limit` | A record never becomes available again after its last allowed delivery. |
+//! | `share-skips-nothing` | A share group's start offset only passes finished records, except in a reset. |
 //!
 //! Kafka can be configured to lose records. Such a loss still violates `acked-lost`, and the violation names the
 //! setting that allowed it ([`Allowance`]). A loss that nothing allowed is reported separately
@@ -47,10 +51,12 @@ mod groups;
 pub mod jepsen;
 mod loss;
 mod mirrors;
+mod offsets;
 mod order;
 mod partition;
 mod quorum;
 mod readers;
+mod shares;
 mod transactions;
 mod verdicts;
 mod window;
@@ -62,11 +68,13 @@ pub use connectors::CONNECT_LAW;
 pub use evidence::Evidence;
 pub use loss::{Allowance, Loss};
 pub use mirrors::Failover;
-pub use verdicts::{Breach, LAWS, LOSS_LAW, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
+pub(crate) use offsets::Offsets;
+pub use verdicts::{Breach, LAWS, LOSS_LAW, METADATA_LAW, MIRROR_LAW, SHARE_LAWS, STREAMS_LAW};
 
 use crate::base::{EventId, HostId, OrdMap, SimDuration, SimTime, TopicPartition};
-use crate::machine::{Fact, MirrorFact};
+use crate::machine::{Fact, MirrorFact, SharePartitionEvent, qualified, split_topic};
 use crate::wire::records;
+use crate::wire::share::SHARE_STATE_TOPIC;
 use compaction::Cleanings;
 use copies::Copies;
 use counts::Counts;
@@ -107,6 +115,7 @@ pub struct Laws {
     counts: Counts,
     connectors: connectors::Connectors,
     mirrors: Mirrors,
+    shares: shares::Shares,
 }
 
 /// A guarantee and its status.
@@ -254,6 +263,11 @@ impl Laws {
         self.connectors.is_used
     }
 
+    /// Returns `true` if any share group has had state.
+    pub fn has_shares(&self) -> bool {
+        self.shares.is_used
+    }
+
     /// Returns how many records a connector has copied, and how many of those were duplicates.
     pub fn copied(&self, connector: &str) -> (u64, u64) {
         self.connectors.counts(connector)
@@ -385,6 +399,17 @@ impl Laws {
                 let lost = matches!(fact, MirrorFact::Checkpoint { to, .. } if self.may_have_lost(&to.topic));
                 self.mirrors.observe(fact, lost, &mut self.verdicts);
             }
+            Fact::SharePartition { group, partition: tp, event } => {
+                // A leader may still be serving a topic that has been deleted and created again.
+                let log = evidence.node(host).and_then(|broker| evidence.log(broker, tp));
+                let is_former = log.is_some_and(|log| log.topic_id() != self.topics.get(&tp.topic).copied());
+                if !(is_former && matches!(event, SharePartitionEvent::Loaded { .. })) {
+                    let may_have_lost = matches!(event, SharePartitionEvent::Loaded { .. })
+                        && self.may_have_lost(&qualified(split_topic(&tp.topic).0, SHARE_STATE_TOPIC));
+                    let from = shares::Source { host, group, tp, may_have_lost };
+                    self.shares.observe(&from, event, evidence, &mut self.verdicts);
+                }
+            }
             Fact::TopicDeleted { topic } => self.forget(topic),
             Fact::PartitionChanged { .. } => self.partition_changed(fact, evidence),
             _ => {}
@@ -496,6 +521,7 @@ impl Laws {
         self.copies.forget(topic);
         self.cleanings.forget(topic);
         self.mirrors.forget(topic);
+        self.shares.forget(topic);
     }
 
     /// Handles the start or end of a log compaction.

@@ -27,9 +27,13 @@ pub(super) enum Law {
     ConnectAtLeastOnce,
     MirrorSkipsNothing,
     CountedOnce,
+    OneLock,
+    FinishedStays,
+    DeliveryLimit,
+    ShareSkipsNothing,
 }
 
-pub(super) const COUNT: usize = 19;
+pub(super) const COUNT: usize = 23;
 
 /// The ID of the guarantee that no acknowledged record is lost.
 pub const LOSS_LAW: &str = "acked-lost";
@@ -42,6 +46,9 @@ pub const MIRROR_LAW: &str = "mirror-skips-nothing";
 
 /// Shown only when there is a Streams application.
 pub const STREAMS_LAW: &str = "counted-once";
+
+/// The prefix of the guarantees that are shown only when there is a share group.
+pub const SHARE_LAWS: &str = "share-";
 
 /// The ID and title of every guarantee, in the same order as `Law`. Each title must match its card in `terms.txt`.
 pub const LAWS: [(&str, &str); COUNT] = [
@@ -64,6 +71,10 @@ pub const LAWS: [(&str, &str); COUNT] = [
     (super::CONNECT_LAW, "Connectors never skip records"),
     (MIRROR_LAW, "Failover never skips records"),
     (STREAMS_LAW, "Streams counts each record once"),
+    ("share-one-lock", "One lock per record"),
+    ("share-finished-stays", "Finished records stay finished"),
+    ("share-delivery-limit", "Deliveries stop at the limit"),
+    ("share-skips-nothing", "Share groups never skip records"),
 ];
 
 /// The first violation of a guarantee.

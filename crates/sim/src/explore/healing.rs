@@ -3,7 +3,7 @@
 //! Where real Kafka doesn't recover automatically, this module either does what an operator would do or exempts the
 //! case from the checks.
 
-use super::{Explorer, client_hosts, has_disk, node_hosts, patience};
+use super::{Explorer, client_hosts, has_disk, node_hosts, patience, shares};
 use crate::base::{HostId, SimDuration, Sort, SortedMap, SortedSet, TopicPartition};
 use crate::broker::{Broker, BrokerProcess};
 use crate::check::newest_committed;
@@ -45,13 +45,18 @@ pub(super) fn heal(explorer: &mut Explorer<'_>) -> Vec<String> {
     close_producers(explorer);
     become_whole(explorer);
     let world = explorer.world();
-    [in_service(world), clients(world), replicas(world), laws(world)].concat()
+    [in_service(world), clients(world), shares::behind(world, explorer.script), replicas(world), laws(world)].concat()
 }
 
 /// Waits for a full recovery, allowing extra time if the clients' settings call for it.
 fn become_whole(explorer: &mut Explorer<'_>) {
-    let is_whole =
-        |world: &World| in_service(world).is_empty() && clients(world).is_empty() && replicas(world).is_empty();
+    let script = &explorer.script.clone();
+    let is_whole = |world: &World| {
+        in_service(world).is_empty()
+            && clients(world).is_empty()
+            && shares::behind(world, script).is_empty()
+            && replicas(world).is_empty()
+    };
     let looks = |time: SimDuration| time.0.div_ceil(LOOK_EVERY.0) + LAST_LOOKS;
     if wait_until(explorer, MAX_LOOKS, is_whole) {
         return;
@@ -286,7 +291,7 @@ fn in_service(world: &World) -> Vec<String> {
     problems
 }
 
-fn partitions(world: &World) -> Vec<TopicPartition> {
+pub(super) fn partitions(world: &World) -> Vec<TopicPartition> {
     let all =
         |topic: crate::sim::TopicInfo| (0..topic.partitions).map(move |n| TopicPartition::new(topic.name.clone(), n));
     world.topics().into_iter().flat_map(all).collect()
@@ -343,7 +348,8 @@ fn follows_a_deleted_topic(world: &World, consumer: &Consumer, tp: &TopicPartiti
 /// Reports a group's partitions unless each has exactly one owner that is running and caught up.
 fn groups(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
-    let names: SortedSet<&str> = world.consumers().filter_map(|(_, consumer)| consumer.group()).collect();
+    let names: SortedSet<&str> =
+        world.consumers().filter(|(_, it)| !it.is_share()).filter_map(|(_, it)| it.group()).collect();
     for group in names {
         let members: Vec<_> = world.consumers().filter(|(_, consumer)| consumer.group() == Some(group)).collect();
         if members.iter().any(|(_, consumer)| waits_for_lost_epoch(world, consumer.name())) {

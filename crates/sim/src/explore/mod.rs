@@ -16,6 +16,7 @@ mod healing;
 mod patience;
 mod search;
 mod setting;
+mod shares;
 mod sick;
 mod walk;
 
@@ -37,6 +38,9 @@ use walk::Walk;
 
 /// Seeds that end in this digit get a ZooKeeper cluster.
 const ON_ZOOKEEPER: u64 = 6;
+
+/// Seeds that end in these digits get share groups.
+const WITH_SHARE_GROUPS: [u64; 2] = [0, 7];
 
 /// The result of exploring one seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,6 +68,9 @@ pub(crate) struct Explorer<'a> {
 pub fn explore(seed: u64, script: &mut String) -> Finding {
     let mut rng = Rng::stream(seed, "explore");
     *script = setting::setting(&mut rng, seed % 10 == ON_ZOOKEEPER);
+    if WITH_SHARE_GROUPS.contains(&(seed % 10)) {
+        shares::add(&mut rng, script);
+    }
     let setting = Script::parse(script).unwrap_or_else(|error| panic!("{error}\n{script}"));
     let mut runner = Runner::new(setting, seed);
     runner.finish();

@@ -42,7 +42,7 @@ pub(super) fn time_to_let_go(world: &World) -> SimDuration {
 /// Returns the time every consumer needs to catch up, assuming nothing more is produced.
 pub(super) fn time_to_read(world: &World) -> SimDuration {
     let times = world.consumers().map(|(_, consumer)| time_of(world, consumer));
-    times.max().unwrap_or_default()
+    times.max().unwrap_or_default() + super::shares::time_to_finish(world)
 }
 
 fn time_of(world: &World, consumer: &Consumer) -> SimDuration {

@@ -1,6 +1,6 @@
 //! Injects a random sequence of faults and admin operations.
 
-use super::{Explorer, chance, client_hosts, has_disk, node_hosts, one_of};
+use super::{Explorer, chance, client_hosts, has_disk, node_hosts, one_of, shares};
 use crate::base::{EventId, Rng, SimDuration, uuid_text};
 use crate::machine::TransactionCall;
 use crate::sim::TraceKind;
@@ -64,6 +64,8 @@ enum Kind {
     Voters,
     Reassign,
     Quota,
+    /// Only in clusters with share groups.
+    Share,
 }
 
 const KINDS: [Kind; 21] = [
@@ -97,7 +99,10 @@ impl<'a, 'b> Walk<'a, 'b> {
         // Every walk includes the steps that end faults.
         let ends = [Kind::Start, Kind::Resume, Kind::Heal];
         let chosen = KINDS.into_iter().filter(|kind| ends.contains(kind) || chance(rng, share));
-        let kinds = chosen.collect();
+        let mut kinds: Vec<Kind> = chosen.collect();
+        if explorer.world().consumers().any(|(_, consumer)| consumer.is_share()) {
+            kinds.extend([Kind::Share, Kind::Share, Kind::Client]);
+        }
         Self { rng, explorer, longest_ms, kinds, next_topic: 10, crashed: Vec::new() }
     }
 
@@ -150,6 +155,7 @@ impl<'a, 'b> Walk<'a, 'b> {
             Kind::Voters => self.voters(),
             Kind::Reassign => self.reassign(),
             Kind::Quota => self.quota(),
+            Kind::Share => self.share(),
         };
         if let Some(line) = line {
             self.explorer.act(&line);
@@ -325,6 +331,27 @@ impl<'a, 'b> Walk<'a, 'b> {
             _ => &format!("consumer_byte_rate={rate}"),
         };
         Some(format!("kafka-configs.sh --alter {whom} --add-config {quota}"))
+    }
+
+    /// Picks a command for a share group. Most need an empty group, so its members sometimes crash and time out first.
+    fn share(&mut self) -> Option<String> {
+        let is_member = |client: &String| client.starts_with("consumer s0m");
+        match self.rng.below(4) {
+            0 => {
+                for member in self.clients().into_iter().filter(is_member) {
+                    self.explorer.act(&format!("crash {member}"));
+                    self.crashed.push(member);
+                }
+                self.explorer.pass(SimDuration::from_secs(50));
+                self.explorer.act(&shares::admin(self.rng));
+                self.explorer.pass(SimDuration::from_millis(self.rng.below(3_000)));
+                for member in self.crashed.extract_if(.., |client| is_member(client)) {
+                    self.explorer.act(&format!("restart {member}"));
+                }
+                None
+            }
+            _ => Some(shares::admin(self.rng)),
+        }
     }
 
     /// Picks a random admin operation.

@@ -6,7 +6,7 @@ use super::world::World;
 use crate::base::{HostId, SimDuration, SimTime, Sort, SortedSet, TopicPartition};
 use crate::broker::Broker;
 use crate::broker::group::{GroupShard, coordinator_partition};
-use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, Loss, METADATA_LAW, MIRROR_LAW, STREAMS_LAW};
+use crate::check::{Breach, CONNECT_LAW, Evidence, LawReport, Loss, METADATA_LAW, MIRROR_LAW, SHARE_LAWS, STREAMS_LAW};
 use crate::client::{Consumer, Producer};
 use crate::cluster::{Controller, PartitionRegistration};
 use crate::machine::qualified;
@@ -483,6 +483,7 @@ impl World {
     pub fn laws(&self) -> Vec<LawReport> {
         let mut laws = self.law_state().report();
         laws.retain(|law| self.law_state().has_connect() || law.name != CONNECT_LAW);
+        laws.retain(|law| self.law_state().has_shares() || !law.name.starts_with(SHARE_LAWS));
         laws.retain(|law| !self.spec().has_zookeeper() || law.name != METADATA_LAW);
         laws.retain(|law| self.spec().second.is_some() || law.name != MIRROR_LAW);
         laws.retain(|law| law.name != STREAMS_LAW || self.processes::<Instance>().next().is_some());
@@ -530,6 +531,12 @@ impl Evidence for World {
 
     fn is_starting(&self, broker: i32) -> bool {
         self.host_of_node(broker).is_some_and(|host| self.is_running(host)) && !self.takes_connections(broker)
+    }
+
+    fn delivery_limit(&self, host: HostId, group: &str) -> Option<i16> {
+        let Node::Server(server) = &self.host(host).node else { return None };
+        let prefix = self.prefix(self.cluster_of(host)).map_or(0, |prefix| prefix.len() + 1);
+        Some(server.broker()?.share_delivery_limit(&group[prefix..]))
     }
 
     fn allows_unclean_election(&self, topic: &str) -> bool {

@@ -1,0 +1,111 @@
+//! Adds share groups to a random cluster, and checks that they recover.
+
+use super::healing::{leaders_log, partitions};
+use super::{chance, one_of};
+use crate::base::{Rng, SimDuration};
+use crate::sim::World;
+use crate::storage::Log;
+
+/// The maximum number of hops from one ShareFetch to the next, which waits for the share coordinator's followers.
+const HOPS_OF_FETCH: u64 = 10;
+
+/// Adds one or two share groups on the topic `t0`, and their settings, to a setup script.
+pub(super) fn add(rng: &mut Rng, script: &mut String) {
+    let mut settings = format!(
+        " --set share.coordinator.state.topic.num.partitions={} --set group.share.min.record.lock.duration.ms=1000",
+        1 + rng.below(3)
+    );
+    for setting in [
+        "share.coordinator.snapshot.update.records.per.snapshot=5",
+        "share.coordinator.state.topic.prune.interval.ms=10000",
+        "errors.deadletterqueue.auto.create.topics.enable=true",
+    ] {
+        if chance(rng, 50) {
+            settings += &format!(" --set {setting}");
+        }
+    }
+    script.insert_str(script.find('\n').expect("the script starts with its cluster"), &settings);
+    if chance(rng, 50) {
+        *script += "kafka-topics.sh --create --topic dlq.t0 --partitions 2 --replication-factor 1 \
+                    --config errors.deadletterqueue.group.enable=true\n";
+    }
+    // The values are cut off after the counter's first digit, so `q #1` comes in runs.
+    *script += "producer q --topic t0 --rate 5/s --value-size 4 --keys uniform:20 \
+                --producer-property delivery.timeout.ms=20000 --producer-property request.timeout.ms=4000\n";
+    for group in 0..1 + rng.below(2) {
+        let mut configs = format!("share.auto.offset.reset={}", one_of(rng, &["earliest", "earliest", "latest"]));
+        for config in [
+            "share.record.lock.duration.ms=3000",
+            "share.delivery.count.limit=2",
+            "share.partition.max.record.locks=100",
+            "share.isolation.level=read_committed",
+            "errors.deadletterqueue.topic.name=dlq.t0",
+            "errors.deadletterqueue.copy.record.enable=true",
+        ] {
+            if chance(rng, 50) {
+                configs += &format!(",{config}");
+            }
+        }
+        *script +=
+            &format!("kafka-configs.sh --alter --entity-type groups --entity-name s{group} --add-config {configs}\n");
+        let failure = one_of(rng, &["", "release", "release", "reject"]);
+        for member in 0..1 + rng.below(4) {
+            *script += &format!("consumer s{group}m{member} --topic t0 --group s{group} --share");
+            *script += one_of(rng, &["", " --work 2ms", " --work 20ms", " --work 20ms --renew 1s"]);
+            *script += one_of(rng, &["", "", " --commit sync", " --commit async", " --commit each"]);
+            *script += one_of(rng, &["", " --command-property max.poll.records=5"]);
+            *script += one_of(rng, &["", " --command-property share.acquire.mode=record_limit"]);
+            if !failure.is_empty() {
+                *script += &format!(" --fail-on \"q #1\" --on-failure {failure}");
+            }
+            script.push('\n');
+        }
+    }
+}
+
+/// Picks an admin's command for a share group.
+pub(super) fn admin(rng: &mut Rng) -> String {
+    let command = one_of(
+        rng,
+        &[
+            "kafka-share-groups.sh --describe --all-groups",
+            "kafka-share-groups.sh --reset-offsets --group s0 --topic t0 --to-earliest --execute",
+            "kafka-share-groups.sh --delete-offsets --group s0 --topic t0",
+            "kafka-share-groups.sh --delete --group s0",
+            "kafka-configs.sh --alter --entity-type groups --entity-name s0 --add-config share.delivery.count.limit=3",
+            "kafka-configs.sh --alter --entity-type groups --entity-name s0 --add-config share.record.lock.duration.ms=1000",
+        ],
+    );
+    command.to_owned()
+}
+
+/// Reports the partitions that a share group has no member for, or hasn't finished.
+///
+/// A group can be stuck for good if a coordinator's log lost records or was deleted, as in Kafka. The group coordinator
+/// never initializes a partition twice, and a share coordinator rejects a group whose epoch has started over.
+pub(super) fn behind(world: &World, script: &str) -> Vec<String> {
+    let is_damaged =
+        |topic: &&str| world.law_state().may_have_lost(topic) || script.contains(&format!("--delete --topic {topic}"));
+    let mut problems = Vec::new();
+    if ["__consumer_offsets", "__share_group_state"].iter().any(is_damaged) {
+        return problems;
+    }
+    for (_, consumer) in world.consumers().filter(|(_, consumer)| consumer.is_share()) {
+        let group = consumer.group().unwrap_or_default();
+        for tp in partitions(world).into_iter().filter(|tp| consumer.topics().any(|topic| *topic == tp.topic)) {
+            let start = world.share_partition(group, &tp).map(|info| info.start_offset);
+            let end = leaders_log(world, &tp).map(Log::high_watermark);
+            let problem = format!("share group {group} is at {start:?} in {tp}, which ends at {end:?}");
+            if start < end && !problems.contains(&problem) {
+                problems.push(problem);
+            }
+        }
+    }
+    problems
+}
+
+/// Returns the time that share groups need to finish their records, if each takes its own fetch.
+pub(super) fn time_to_finish(world: &World) -> SimDuration {
+    let (network, lag) = (world.spec().network, world.share_partitions().iter().map(|info| info.lag).sum::<i64>());
+    ((network.latency + network.jitter) * HOPS_OF_FETCH + SimDuration::from_millis(20)) * lag as u64
+}
