@@ -10,6 +10,7 @@
 mod copy;
 mod gateway;
 mod sequence;
+mod shares;
 mod streams;
 mod transactions;
 mod wire;
@@ -442,7 +443,8 @@ fn scenarios_match_their_recordings() {
 #[test]
 fn every_recorded_scenario_is_listed_in_the_docs() {
     let table = fs::read_to_string(root().join("docs/internals/recordings.md")).expect("the table");
-    for name in STORIES.iter().chain(&zookeeper::STORIES).map(|story| story.name) {
+    let of_shares = shares::STORIES.map(|(name, _)| name);
+    for name in STORIES.iter().chain(&zookeeper::STORIES).map(|story| story.name).chain(of_shares) {
         let row = format!("| [{name}]");
         assert!(table.contains(&row), "docs/internals/recordings.md has no row `{row}`");
     }

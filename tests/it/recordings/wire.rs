@@ -1,6 +1,6 @@
 //! Formats the messages of a wire log like the recordings of a real cluster.
 
-use super::transactions;
+use super::{shares, transactions};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -67,7 +67,11 @@ pub(crate) fn event(line: &Value, names: &mut Names) -> Option<Event> {
         version: int(&line["v"]),
         response,
         client: if is_node { String::new() } else { client.into() },
-        text: if response { answer(api, body, names) } else { request(api, body, names) },
+        text: match response {
+            _ if api.contains("Share") => shares::text(api, response, body, names),
+            true => answer(api, body, names),
+            false => request(api, body, names),
+        },
     })
 }
 
@@ -85,7 +89,7 @@ fn ids(value: &Value) -> String {
 }
 
 /// Formats an error code as `err=NAME`, or as nothing if there's no error.
-fn error(code: &Value) -> String {
+pub(crate) fn error(code: &Value) -> String {
     match code.as_i64() {
         None | Some(0) => String::new(),
         Some(code) => format!("err={}", kafka_terrarium::wire::ErrorCode(code as i16)),

@@ -11,6 +11,7 @@ mod groups;
 #[path = "../../vectors/cli/lab.rs"]
 mod lab;
 mod quotas;
+mod shares;
 mod typed;
 
 use kafka_terrarium::base::{HostId, SimDuration};
