@@ -20,6 +20,10 @@ const GENERATIONS: usize = 4;
 /// How many causes to remember.
 const CAUSES: usize = 20;
 
+/// The name for every member of a share group. They take turns in a partition, so their own names would split its
+/// processed offsets into one span per record.
+const SHARE_MEMBER: &str = "a share consumer";
+
 /// The state of all groups and their consumers.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {
@@ -211,6 +215,12 @@ impl PartitionProgress {
 impl fmt::Display for ReprocessedSpan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { partition, span: (first, last), before, member, began } = self;
+        if **member == *SHARE_MEMBER {
+            return write!(
+                f,
+                "{partition}: offsets {first} to {last} reprocessed: the share group delivered them again"
+            );
+        }
         let (before, member) = (name_of(before), name_of(member));
         write!(
             f,
@@ -271,6 +281,7 @@ impl Groups {
                 self.group(group).joined(*epoch);
                 self.group(group).assigned((group, member), *epoch, owned, verdicts);
             }
+            Fact::ShareAssigned { group, .. } => _ = self.members.insert(host, (group.clone(), SHARE_MEMBER.into())),
             Fact::PartitionsAssigned { group, member, generation, owned, .. } => {
                 self.group(group).assigned((group, member), *generation, owned, verdicts);
             }

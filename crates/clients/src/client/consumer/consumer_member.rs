@@ -279,10 +279,13 @@ impl Consumer {
             self.consumer_member().reconciliation = Some(reconciliation);
             return;
         }
+        let is_share = self.is_share();
         let (member, to) = (self.consumer_member(), reconciliation.to);
+        // A share consumer that joins with an empty assignment waits for its next regular heartbeat.
+        let waits = is_share && member.current.is_none() && member.assigned_topics().is_empty();
         member.names.retain(|topic, _| to.partitions.contains_key(topic));
         member.current = Some(to);
-        member.state = MemberState::Acknowledging;
+        member.state = if waits { MemberState::Stable } else { MemberState::Acknowledging };
         self.again = true;
     }
 }
