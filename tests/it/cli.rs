@@ -334,6 +334,34 @@ fn an_invalid_script_exits_with_2_and_reports_line_and_column() {
 }
 
 #[test]
+fn share_consumers_reject_what_only_other_consumers_can_do() {
+    for (flags, error) in [
+        ("--topic t --share", "missing `--group`: a share consumer needs a share group"),
+        ("--include t.* --group g --share", "a share consumer needs `--topic`"),
+        ("--topic t --group g --renew 5s", "missing `--share`"),
+        ("--topic t --group g --share --assign-cost 1s", "a share consumer has no rebalance listener"),
+        ("--topic t --group g --share --fail-on x --hand-off", "with explicit acknowledgment"),
+        (
+            "--topic t --group g --share --commit each --command-property share.acknowledgement.mode=implicit",
+            "implicit acknowledgment accepts a whole poll at a time",
+        ),
+        (
+            "--topic t --group g --share --command-property auto.offset.reset=earliest",
+            "auto.offset.reset cannot be set when using a share group.",
+        ),
+    ] {
+        let ran = run(&format!("consumer c {flags}"));
+        assert!(ran.status == 2 && ran.err.contains(error), "{flags}: {}", ran.err);
+    }
+}
+
+#[test]
+fn a_share_consumer_reports_that_zookeeper_mode_has_no_share_groups() {
+    let ran = run("cluster --zookeeper 1\nconsumer c --topic t --group g --share\nrun 10s\nshow last-error(c)");
+    assert!(ran.out.contains("The cluster does not support the share group protocol."), "{}", ran.out);
+}
+
+#[test]
 fn unsupported_features_are_rejected_by_name() {
     for (script, error) in [
         ("kafka-streams-groups.sh --list", "1:1: `kafka-streams-groups.sh` isn't simulated"),

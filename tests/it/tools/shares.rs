@@ -7,8 +7,11 @@ use kafka_terrarium::sim::{ClusterSpec, Controllers, World};
 use kafka_terrarium::tools::{Invocation, ToolOutput};
 
 /// The commands whose output differs, and why.
-const UNEQUAL: [(&str, &str); 1] =
-    [("--to-current --dry-run --export", "Kafka throws a NullPointerException for a partition without a start offset")];
+const UNEQUAL: [(&str, &str); 3] = [
+    ("--to-current --dry-run --export", "Kafka throws a NullPointerException for a partition without a start offset"),
+    ("--describe --all", "the configs of consumer groups and Streams groups follow Kafka 4.1"),
+    ("--delete-config nope", "`kafka-configs.sh` follows Kafka 4.1, which rejects a config that isn't set"),
+];
 
 /// The groups that earlier scenarios left on the recorded cluster, with their configs.
 const EARLIER_GROUPS: [(&str, &str); 5] = [
@@ -63,6 +66,8 @@ fn recorded_cluster() -> Replay {
 /// Returns the lines of an output, without member IDs, client addresses, and the clients' own log lines.
 fn lines(text: &str) -> Vec<String> {
     let text = replaced(text, r"(?m)^(workers +)[\w-]{22} /[\d.]+ +", "$1{member} {host} ");
+    // The recording called each tool's `main` method from another program, so the JVM didn't add this prefix.
+    let text = text.replace("Exception in thread \"main\" ", "");
     let is_logged = |line: &&str| line.contains("ERROR [ShareConsumer ") || line.starts_with("The consumer rebalance");
     text.lines().filter(|line| !is_logged(line)).map(str::to_owned).collect()
 }

@@ -28,7 +28,7 @@ pub struct ShareProgress {
     /// The offsets that won't be delivered again, including gaps and everything before the start offset.
     finished: Offsets,
     processed: Offsets,
-    /// Whether a simulated consumer received records. The simulation can't tell what real clients process.
+    /// Whether a simulated consumer received records. Real clients don't report what they process.
     is_observed: bool,
 }
 

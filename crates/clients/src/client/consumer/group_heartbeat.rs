@@ -92,6 +92,9 @@ impl Consumer {
     }
 
     fn send_group_heartbeat(&mut self, node: i32, ctx: &mut Ctx<'_>) {
+        if self.is_share() && self.net.advertised(node, ApiKey::ShareGroupHeartbeat).is_none() {
+            return self.group_heartbeat_refused(ErrorCode::UNSUPPORTED_VERSION, None, ctx);
+        }
         let is_joining = self.consumer_member().state == MemberState::Joining;
         let (topics, regex) = self.subscribed();
         let request = self.say(is_joining, topics, regex);
@@ -221,7 +224,7 @@ impl Consumer {
     }
 
     /// Handles an error response (`onErrorResponse`).
-    pub(super) fn group_heartbeat_refused(&mut self, error: ErrorCode, message: Option<&str>, ctx: &mut Ctx<'_>) {
+    fn group_heartbeat_refused(&mut self, error: ErrorCode, message: Option<&str>, ctx: &mut Ctx<'_>) {
         self.heartbeat_has_failed(ctx);
         self.again = true;
         let said = message.unwrap_or(error.message());

@@ -456,9 +456,6 @@ impl Consumer {
             // There's no need to mark the coordinator unknown here, because the failed connection already reveals that.
             ConsumerRequestContext::Join { .. } | ConsumerRequestContext::Sync { .. } => self.join_unanswered(error),
             ConsumerRequestContext::Heartbeat { .. } => self.heartbeat_failed(ctx),
-            ConsumerRequestContext::GroupHeartbeat if self.is_share() && error == ErrorCode::UNSUPPORTED_VERSION => {
-                self.group_heartbeat_refused(error, None, ctx);
-            }
             ConsumerRequestContext::GroupHeartbeat => self.group_heartbeat_unanswered(ctx),
             ConsumerRequestContext::Share { session } => self.share_request_failed(session, error, ctx),
             ConsumerRequestContext::Leave => self.leaving = self.leaving.saturating_sub(1),

@@ -152,7 +152,8 @@ impl ConsumerGroups {
             return Ok(());
         }
         let actions = actions.join(", --");
-        Err(options.usage(&format!("Command must include exactly one action: --{actions}")))
+        let end = if self.is_share { "." } else { "" };
+        Err(options.usage(&format!("Command must include exactly one action: --{actions}{end}")))
     }
 
     fn check_describe(&self) -> Result<(), ToolOutput> {
