@@ -29,6 +29,15 @@ const BOOTSTRAP_SERVER: &str = "bootstrap:9092";
 /// With this seed, records without a key go to partition 0, as they did in the recording.
 const SEED: u64 = 31;
 
+/// The share APIs follow Kafka 4.4. These are the lines that its `kafka-broker-api-versions.sh` prints differently.
+const NEWER_SHARE_APIS: [&str; 5] = [
+    "ShareFetch(78): 1 to 2 [usable: 2]",
+    "ShareAcknowledge(79): 1 to 2 [usable: 2]",
+    "WriteShareGroupState(85): 0 to 1 [usable: 1]",
+    "ReadShareGroupStateSummary(87): 0 to 1 [usable: 1]",
+    "DescribeShareGroupOffsets(90): 0 to 1 [usable: 1]",
+];
+
 /// A reason to skip the comparison, and a predicate for the commands it applies to.
 type Reason = (&'static str, fn(&Value) -> bool);
 
@@ -240,7 +249,10 @@ fn difference(entry: &Value, ours: &ToolOutput) -> Option<String> {
             // Supported APIs must have Kafka's version ranges. The others aren't listed.
             "kafka-broker-api-versions" => {
                 let plain = |line: &str| line.trim().trim_end_matches(',').to_owned();
-                let kafkas: BTreeSet<String> = kafkas.lines().map(plain).collect();
+                let name = |line: &str| line.trim().split(':').next().map(str::to_owned);
+                let is_current = |line: &&str| NEWER_SHARE_APIS.iter().all(|newer| name(newer) != name(line));
+                let kafkas: BTreeSet<String> =
+                    kafkas.lines().filter(is_current).chain(NEWER_SHARE_APIS).map(plain).collect();
                 let served = ours.lines().map(plain).filter(|line| !line.ends_with(": UNSUPPORTED"));
                 served.into_iter().all(|line| kafkas.contains(&line))
             }

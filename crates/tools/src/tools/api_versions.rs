@@ -89,7 +89,7 @@ fn listed(versions: &ApiVersionsResponse) -> String {
 /// An API's key, its name, and the oldest and latest versions that the client supports.
 type ClientApi = (i16, &'static str, i16, i16);
 
-/// The APIs that a Kafka 4.1 client supports (`ApiKeys.clientApis`).
+/// The APIs that a Kafka 4.1 client supports (`ApiKeys.clientApis`), with Kafka 4.4's versions of the share APIs.
 #[rustfmt::skip]
 const CLIENT_APIS: [ClientApi; 77] = [
     (0, "Produce", 0, 13), (1, "Fetch", 4, 18), (2, "ListOffsets", 1, 10), (3, "Metadata", 0, 13),
@@ -111,10 +111,10 @@ const CLIENT_APIS: [ClientApi; 77] = [
     (65, "DescribeTransactions", 0, 0), (66, "ListTransactions", 0, 2), (68, "ConsumerGroupHeartbeat", 0, 1),
     (69, "ConsumerGroupDescribe", 0, 1), (71, "GetTelemetrySubscriptions", 0, 0), (72, "PushTelemetry", 0, 0),
     (74, "ListConfigResources", 0, 1), (75, "DescribeTopicPartitions", 0, 0), (76, "ShareGroupHeartbeat", 1, 1),
-    (77, "ShareGroupDescribe", 1, 1), (78, "ShareFetch", 1, 1), (79, "ShareAcknowledge", 1, 1),
+    (77, "ShareGroupDescribe", 1, 1), (78, "ShareFetch", 1, 2), (79, "ShareAcknowledge", 1, 2),
     (80, "AddRaftVoter", 0, 0), (81, "RemoveRaftVoter", 0, 0), (83, "InitializeShareGroupState", 0, 0),
-    (84, "ReadShareGroupState", 0, 0), (85, "WriteShareGroupState", 0, 0), (86, "DeleteShareGroupState", 0, 0),
-    (87, "ReadShareGroupStateSummary", 0, 0), (88, "StreamsGroupHeartbeat", 0, 0), (89, "StreamsGroupDescribe", 0, 0),
-    (90, "DescribeShareGroupOffsets", 0, 0), (91, "AlterShareGroupOffsets", 0, 0),
+    (84, "ReadShareGroupState", 0, 0), (85, "WriteShareGroupState", 0, 1), (86, "DeleteShareGroupState", 0, 0),
+    (87, "ReadShareGroupStateSummary", 0, 1), (88, "StreamsGroupHeartbeat", 0, 0), (89, "StreamsGroupDescribe", 0, 0),
+    (90, "DescribeShareGroupOffsets", 0, 1), (91, "AlterShareGroupOffsets", 0, 0),
     (92, "DeleteShareGroupOffsets", 0, 0),
 ];
