@@ -89,5 +89,7 @@ fn the_tube_stays_with_the_locks_of_a_group_that_lags() {
         let picture = picture(&player, &Cast::everyone(), (width, height), Detail::Simple);
         check_labels(&picture, Detail::Simple, layout);
         assert_eq!(labels(&picture, "acquisition lock").len(), 2, "{layout}");
+        let start = scene.groups["parcels"].committed[0].1;
+        assert!(picture.records.iter().any(|((.., offset), _)| *offset == start), "{layout}");
     }
 }

@@ -137,7 +137,7 @@ impl Draft {
                 FormField::new("first member", "", &client("c")).with(Rule::NewName(clients(scene))),
                 topic()?,
                 FormField::new("group.id", "--group", &free("share-", |name| is_group(scene, name))),
-                FormField::new("processing time per record", "--work", "500ms"),
+                FormField::new("processing time per record", "--work", "200ms"),
                 FormField::choice("share.acquire.mode", "--command-property share.acquire.mode=", MODES[0], &MODES),
                 FormField::new("max.poll.records", "--command-property max.poll.records=", "1"),
                 FormField::configs("--command-property"),

@@ -295,7 +295,8 @@ fn consumer_status(v: &View, client: &Client, consumer: &ConsumerView) -> (Strin
 /// The token of a record that a consumer handled, while a log's tail still has it.
 pub(super) fn token_of(v: &View, record: &Handled) -> Option<Token> {
     let tail = &v.scene.foremost_replica(&record.partition)?.tail;
-    tail.iter().rfind(|cell| cell.offset == record.offset).map(|cell| v.token(cell.key.as_ref()))
+    let older = super::shares::shown(v, &record.partition).into_iter().flat_map(|(_, share)| &share.cells);
+    older.chain(tail).rfind(|cell| cell.offset == record.offset).map(|cell| v.token(cell.key.as_ref()))
 }
 
 /// The last records that a client sent or received.

@@ -33,22 +33,21 @@ fn has_members(v: &View, id: &str) -> bool {
 pub(super) fn lane_span(v: &View, partition: &Shown, broker: i32) -> Span {
     match shown(v, partition.tp).filter(|_| partition.home == broker) {
         Some(_) if v.single || v.is_guided() => Span::new(if v.cast.followers { 24.0 } else { 40.0 }, 46.0),
-        Some(_) => Span::new(22.0, 42.0),
+        Some(_) => Span::new(22.0, 48.0),
         None => Span::default(),
     }
 }
 
 /// The latest offset that a tube with this many slots may start at, so that a lagging group's locks stay in view.
 pub(super) fn first_offset(v: &View, tp: &TopicPartition, slots: f64) -> f64 {
-    let Some((_, share)) = shown(v, tp).filter(|(id, _)| has_members(v, id)) else { return f64::MAX };
-    let locked = share.runs.iter().filter(|run| run.holder.is_some()).map(|run| run.last + 2).max();
-    (locked.unwrap_or(0) as f64 - slots).max(share.start as f64 - (slots / 3.0).floor()).max(0.0)
+    let share = shown(v, tp).filter(|(id, _)| has_members(v, id));
+    share.map_or(f64::MAX, |(_, share)| share.window(slots as i64) as f64)
 }
 
 pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
     let (tp, body, lane) = (tube.shown.tp, tube.body, tube.locks);
     let Some((id, share)) = shown(v, tp).filter(|_| lane.h > 0.0) else { return };
-    let (y, has_words) = (lane.y + 3.0 + LOCK_HEIGHT / 2.0, lane.h >= 38.0);
+    let (y, has_words) = (lane.y + 3.0 + LOCK_HEIGHT / 2.0, lane.h >= 35.0);
     let state = |offset: i64| match share.run(offset) {
         Some(run) => Some(run.state),
         None => (offset >= share.start).then_some(ShareState::Available),
@@ -76,7 +75,10 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
                 );
                 (format!("{} s", v.seconds_to(timer.until).ceil()), "warn")
             }
-            (Some(state), None) => (settled(s, state, mark, radius).to_owned(), "ink-2"),
+            (Some(state), None) => {
+                let is_failed = matches!(state, ShareState::Archived | ShareState::DeadLettered);
+                (settled(s, state, mark, radius).to_owned(), if is_failed { "bad" } else { "ink-2" })
+            }
         };
         // A row of records with the same state needs only one word.
         let is_repeat = offset + 1 < end && state(offset + 1) == state(offset);
@@ -93,7 +95,9 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
         let name = Text::new(v.scene.own_name(id), Rank::Extra).family("font-text").bold("ink-2").term("share group");
         s.label(name.within(tube.cap), (body.x + tube.cap / 2.0, y), Align::Center);
     }
-    start_offset(s, v, tube, share, (replica.hw - share.start - share.finished).max(0));
+    // Other consumers have their own lag.
+    let group = if v.teams.len() > 1 && !v.phone { format!("{}: ", v.scene.own_name(id)) } else { String::new() };
+    start_offset(s, v, tube, share, &group, (replica.hw - share.start - share.finished).max(0));
     s.name(id);
     s.shows(&["lag", "start-offset", "acquired", "accepted", "archived", "redelivered", "deliveries"], id);
 }
@@ -150,12 +154,12 @@ fn held(s: &mut Sketch, v: &View, name: &str, timer: Countdown, area: Rect) {
 }
 
 /// The start offset's flag and the group's lag, above the tube.
-fn start_offset(s: &mut Sketch, v: &View, tube: &Tube, share: &ShareView, lag: i64) {
+fn start_offset(s: &mut Sketch, v: &View, tube: &Tube, share: &ShareView, group: &str, lag: i64) {
     let (body, x) = (tube.body, tube.inside(share.start as f64));
     let (size, y) = (((body.y - tube.row.y) * 0.3).clamp(5.0, 11.0), body.y - 10.0);
     s.stroke(Shape::Line(vec![(x, body.y - size), (x, body.bottom())]), "ink", 2.2);
     s.fill(glyph(FLAG, (x + size * 0.57, body.y - size), size), "ink");
-    let text = Text::new(format!("lag {lag}"), Rank::Status).on("shelf").term("lag");
+    let text = Text::new(format!("{group}lag {lag}"), Rank::Status).on("shelf").term("lag");
     s.label(if lag > 2 { text.bold("warn") } else { text }, (body.right() - 4.0, y), Align::Right);
     if body.y - tube.row.y >= 15.0 && (v.single || v.is_guided()) {
         let text = Text::new(format!("Start offset {}", share.start), Rank::Tag).bold("ink").on("shelf");

@@ -141,7 +141,9 @@ fn cap(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, r: f64) {
 fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge: &ReplicaKnowledge, water: f64) {
     let (tp, first) = (tube.shown.tp, tube.first.floor() as i64);
     let last = (tube.first + tube.slots).ceil() as i64;
-    let visible = || replica.tail.iter().filter(|cell| (first..last).contains(&cell.offset));
+    let older = super::shares::shown(v, tp).map_or(&[][..], |(_, share)| &share.cells);
+    let older = &older[..older.partition_point(|cell| replica.tail.first().is_some_and(|it| cell.offset < it.offset))];
+    let visible = || older.iter().chain(&replica.tail).filter(|cell| (first..last).contains(&cell.offset));
     // People are told apart by their keys, unless the keys repeat.
     let keys_repeat = visible().any(|a| a.key.is_some() && visible().any(|b| a.offset < b.offset && a.key == b.key));
     let caption = |cell: &Cell| match (&cell.key, &cell.text) {
@@ -173,8 +175,12 @@ fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowled
                     s.dash(rounded(square(at, size + 5.0), size * 0.28), "bad", 2.0, [4.0, 4.0]);
                 }
             }
-            // A tube that follows a lagging share group can show records that are older than the scene's tail.
-            None if offset >= replica.start && replica.tail.len() == TAIL && offset < replica.tail[0].offset => {
+            // Only the leader has a lagging share group's records in the scene, and there may be no leader.
+            None if older.is_empty()
+                && offset >= replica.start
+                && replica.tail.len() == TAIL
+                && offset < replica.tail[0].offset =>
+            {
                 s.fill(rounded(square(at, size), size * 0.24), "line-3");
             }
             // Retention or compaction removed it, and its offset stays unused.

@@ -1,6 +1,6 @@
 //! The scene's view of share groups: the state of each record, as its partition's leader sees it.
 
-use super::{GroupView, Scene};
+use super::{Cell, GroupView, Scene};
 use crate::base::{Countdown, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -17,6 +17,8 @@ pub struct ShareView {
     pub limit: i16,
     /// The in-flight records, followed by those that were finished most recently.
     pub runs: Vec<ShareRun>,
+    /// The records around the locks, if the group lags so far that the log's tail doesn't have them.
+    pub cells: Vec<Cell>,
 }
 
 /// Consecutive records that have the same state.
@@ -57,6 +59,12 @@ impl ShareState {
 }
 
 impl ShareView {
+    /// Returns the first offset of a window of `slots` records that has the newest lock, or else the start offset.
+    pub fn window(&self, slots: i64) -> i64 {
+        let locked = self.runs.iter().filter(|run| run.holder.is_some()).map(|run| run.last + 2).max();
+        (locked.unwrap_or(0) - slots).max(self.start - slots / 3).max(0)
+    }
+
     /// Returns the run that has an offset, unless that record hasn't been delivered yet or was finished long ago.
     pub fn run(&self, offset: i64) -> Option<&ShareRun> {
         self.runs.iter().find(|run| (run.first..=run.last).contains(&offset))

@@ -313,7 +313,7 @@ fn label(world: &World, value: &[u8]) -> Option<Arc<str>> {
 }
 
 /// Returns the cells of a batch, with `shift` added to their offsets.
-fn cells(
+pub(super) fn cells(
     world: &World,
     batch: Vec<(i64, Record)>,
     shift: i64,

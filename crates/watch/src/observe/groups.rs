@@ -6,7 +6,7 @@ use crate::client::Consumer;
 use crate::machine::Fact;
 use crate::sim::{GroupInfo, TraceEvent, TraceKind, World};
 use std::sync::Arc;
-use terrarium_model::scene::{Delta, GroupState, GroupView, is_real};
+use terrarium_model::scene::{Delta, GroupState, GroupView, is_real, is_system_topic};
 
 impl Observer {
     /// Returns whether an event may have changed a group: a coordinator's fact, a message that a coordinator received,
@@ -20,6 +20,10 @@ impl Observer {
             }
             TraceKind::Fact(Fact::PartitionChanged { partition, .. }) => {
                 terrarium_model::stage::is_internal(&partition.topic)
+            }
+            // An append can push a lagging share group's records out of the log's tail.
+            TraceKind::Fact(Fact::Appended { partition, .. }) => {
+                !self.annals.shares.is_empty() && !is_system_topic(&partition.topic)
             }
             TraceKind::Fact(fact) => matches!(
                 fact,

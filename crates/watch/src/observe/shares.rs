@@ -8,8 +8,15 @@ use crate::base::reports::{SharePartitionInfo, ShareRecordState, ShareRecords};
 use crate::machine::{SharePartitionEvent, ShareRecordEvent};
 use crate::narrate::member_client;
 use crate::sim::{ShareProgress, World};
+use crate::wire::records;
 use std::sync::Arc;
-use terrarium_model::scene::{ShareRun, ShareState, ShareView, TAIL};
+use terrarium_model::scene::{Cell, ShareRun, ShareState, ShareView, TAIL};
+
+/// The most records that fit in a tube.
+const MOST_SLOTS: i64 = 24;
+
+/// How many records the scene has around a lagging group's locks.
+const OLDER: usize = 40;
 
 /// For each group and partition, the most recently finished records, oldest first.
 #[derive(Clone, Debug, Default)]
@@ -46,12 +53,23 @@ impl ShareHistories {
                 // An acknowledgment that was never saved doesn't keep a record from being acquired again.
                 runs.retain(|run| run.last < first || run.first > last);
                 if state.is_finished() {
+                    let continues = |run: &mut ShareRun| {
+                        (run.last + 1, run.state, run.deliveries) == (first, state, delivery_count)
+                    };
+                    // An archived run may still be replaced, when it's dead-lettered.
+                    let first = runs
+                        .pop_if(|run| state == ShareState::Acknowledged && continues(run))
+                        .map_or(first, |run| run.first);
                     runs.push(ShareRun { first, last, state, deliveries: delivery_count, holder: None });
                     runs.drain(..runs.len().saturating_sub(TAIL));
                 }
             }
             _ => {}
         }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     fn of(&self, group: &str, partition: &TopicPartition) -> &[ShareRun] {
@@ -78,17 +96,31 @@ impl Observer {
             let mut runs: Vec<ShareRun> =
                 info.iter().flat_map(|it| &it.records).map(|records| self.run(records, history)).collect();
             runs.extend(history.iter().rev().filter(|run| info.is_none() || run.first < start).cloned());
-            let later = runs.iter().filter(|run| run.first >= start && run.state.is_finished());
-            let finished = later.map(|run| run.last - run.first + 1).sum();
-            Some(ShareView {
-                partition: tp.clone(),
-                start,
-                finished,
-                limit: info.map_or(0, |it| it.delivery_limit),
-                runs,
-            })
+            let later = runs.iter().filter(|run| run.last >= start && run.state.is_finished());
+            let finished = later.map(|run| run.last - run.first.max(start) + 1).sum();
+            let (partition, limit) = (tp.clone(), info.map_or(0, |it| it.delivery_limit));
+            let view = ShareView { partition, start, finished, limit, runs, cells: Vec::new() };
+            Some(ShareView { cells: self.older_cells(world, group, &view).unwrap_or_default(), ..view })
         };
         world.share_progress(group).into_iter().filter_map(view).collect()
+    }
+
+    /// Returns the records that a tube may show around a group's locks, unless the log's tail has them.
+    fn older_cells(&self, world: &World, group: &str, share: &ShareView) -> Option<Vec<Cell>> {
+        let tp = &share.partition;
+        let log = world.replica(self.scene.partitions.get(tp)?.leader?, tp)?;
+        // Rounding lets most frames reuse the previous frame's cells.
+        let from = Some(share.window(MOST_SLOTS) / 8 * 8).filter(|from| from + (TAIL as i64) < log.log_end_offset())?;
+        let known = self.scene.groups.get(group).and_then(|it| it.share(tp)).map(|it| &it.cells);
+        if let Some(known) = known.filter(|it| it.len() == OLDER && it[0].offset == from) {
+            return Some(known.clone());
+        }
+        let all = log.batches_from(from).flat_map(|batch| {
+            let is_data = records::header(&batch.bytes).is_ok_and(|header| !header.is_control());
+            let records = records::decode(&batch.bytes).ok().filter(|_| is_data).unwrap_or_default();
+            super::data::cells(world, records, 0, batch.leader_epoch, None)
+        });
+        Some(all.filter(|cell| cell.offset >= from).take(OLDER).collect())
     }
 
     fn run(&self, records: &ShareRecords, history: &[ShareRun]) -> ShareRun {

@@ -7,6 +7,7 @@ use crate::app::App;
 use crate::browser::icons::icon;
 use crate::terminal;
 use terrarium_model::lesson::{Attempt, Goal, ResolvedLesson, ResolvedTask, Step};
+use terrarium_model::scene::GroupView;
 use yew::prelude::*;
 
 /// One task: the instruction, how it's going, the moves, and the hints.
@@ -94,9 +95,9 @@ pub(super) fn has_console(app: &App, told: &ResolvedLesson) -> bool {
 
 /// The terminal, with commands that work in this lesson. In a challenge, it shows only its prompt until there's output.
 pub(super) fn console(app: &App, ctx: &Context<App>) -> Html {
-    let has_groups = app.desk.with(|player| !player.scene().groups.is_empty()) == Some(true);
+    let tool = app.desk.with(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
     let mut commands = vec!["kafka-topics.sh --describe".to_owned()];
-    commands.extend(has_groups.then(|| "kafka-consumer-groups.sh --describe --all-groups".to_owned()));
+    commands.extend(tool.map(|tool| format!("{tool} --describe --all-groups")));
     for line in app.desk.lesson_details().commands {
         let is_tool = |known: &String| known.split(' ').next() == line.split(' ').next();
         let only_reads = line.starts_with("kafka-") && (line.contains("--describe") || line.contains("--list"));

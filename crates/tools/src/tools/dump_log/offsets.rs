@@ -144,7 +144,7 @@ mod tests {
         let printed = |key: &str, value: Option<&str>| {
             let record =
                 Record { timestamp_ms: 0, key: Some(bytes(key)), value: value.map(bytes), headers: Vec::new() };
-            let (key, value) = decoded(7, &record);
+            let (key, value) = decoded(7, &record, false);
             (key.unwrap_or_default(), value.unwrap_or_default())
         };
         let group = r#"{"type":"3","data":{"groupId":"g"}}"#;
