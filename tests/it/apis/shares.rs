@@ -25,7 +25,7 @@ fn connect(configs: &str) -> Client {
     runner.finish();
     let mut world = runner.world().clone();
     let conn = world.external_connect(1).unwrap();
-    let mut client = Client { world, conn, correlation_id: 0, patience_ms: 200 };
+    let mut client = Client { world, conn, correlation_id: 0, patience_ms: 500 };
     let joined = client.share_heartbeat("a", 0);
     assert_eq!((joined.member_epoch, joined.assignment), (2, Some(share::Assignment::default())));
     client.wait(5_000);

@@ -81,11 +81,14 @@ pub(super) fn admin(rng: &mut Rng) -> String {
 
 /// Reports the partitions that a share group has no member for, or hasn't finished.
 ///
-/// A group can be stuck for good if a coordinator's log lost records or was deleted, as in Kafka. The group coordinator
-/// never initializes a partition twice, and a share coordinator rejects a group whose epoch has started over.
+/// A group can be stuck permanently if a coordinator's topic lost records, was deleted, or got more partitions, which
+/// moves keys away from their state. As in Kafka, the group coordinator never initializes a partition twice, and a share
+/// coordinator rejects a group whose epoch has started over.
 pub(super) fn behind(world: &World, script: &str) -> Vec<String> {
-    let is_damaged =
-        |topic: &&str| world.law_state().may_have_lost(topic) || script.contains(&format!("--delete --topic {topic}"));
+    let is_damaged = |topic: &&str| {
+        let was = |verb| script.contains(&format!("--{verb} --topic {topic}"));
+        world.law_state().may_have_lost(topic) || was("delete") || was("alter")
+    };
     let mut problems = Vec::new();
     if ["__consumer_offsets", "__share_group_state"].iter().any(is_damaged) {
         return problems;
