@@ -99,6 +99,7 @@ pub(super) fn group(group: Option<&ClassicGroup>) -> Value {
 
 pub(super) fn response(response: &GroupResponse) -> Value {
     match response {
+        GroupResponse::ShareHeartbeat(_) => panic!("the vectors have no share groups"),
         GroupResponse::Join(r) => join(r),
         GroupResponse::Sync(r) => json!({
             "error": error(r.error_code), "protocolType": text(r.protocol_type.as_ref()),

@@ -204,7 +204,7 @@ impl Consumer {
     /// Handles a request that failed as a whole. The next one opens a new session.
     pub(in super::super) fn share_request_failed(&mut self, index: usize, error: ErrorCode, ctx: &mut Ctx<'_>) {
         let session = &mut self.share.sessions[index];
-        session.not_before = session.not_before + ROUND;
+        session.not_before += ROUND;
         let node = session.node;
         self.end_session(index, &|it| is_in_flight(it, node), error, ctx);
     }
@@ -232,7 +232,7 @@ impl Consumer {
         session.epoch = if purpose == Some(Purpose::Close) { OPEN_SESSION } else { session.epoch % i32::MAX + 1 };
         let answers = || response.responses.iter().flat_map(|it| it.partitions.iter().map(|p| (it.topic_id, p)));
         if purpose == Some(Purpose::Fetch) && answers().all(|(_, it)| it.acquired_records.is_empty()) {
-            session.not_before = session.not_before + ROUND;
+            session.not_before += ROUND;
         }
         let result = |it: &Acknowledgment| {
             let found = answers().find(|(id, p)| (*id, p.partition_index) == (it.topic_id, it.partition.partition));
