@@ -103,7 +103,8 @@ impl Explorer<'_> {
         self.take_trace();
         let world = self.runner.world();
         let mut problems = Vec::new();
-        for topic in world.topics().iter().filter(|topic| !topic.name.starts_with("__")) {
+        // A consumer recognizes a record by its value, so it can't count losses where values repeat.
+        for topic in world.topics().iter().filter(|it| !it.name.starts_with("__") && &*it.name != shares::JOBS) {
             let (name, counted) = (&topic.name, world.law_state().lost_in(&topic.name).unwrap_or(0));
             match self.history.missing(world, name, topic.partitions) {
                 Some(missing) if !missing.contains(&counted) => {

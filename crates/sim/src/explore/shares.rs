@@ -9,7 +9,10 @@ use crate::storage::Log;
 /// The maximum number of hops from one ShareFetch to the next, which waits for the share coordinator's followers.
 const HOPS_OF_FETCH: u64 = 10;
 
-/// Adds one or two share groups on the topic `t0`, and their settings, to a setup script.
+/// A topic whose values repeat, so that consumers can fail on one of them.
+pub(super) const JOBS: &str = "jobs";
+
+/// Adds one or two share groups on the topics `t0` and [`JOBS`], and their settings, to a setup script.
 pub(super) fn add(rng: &mut Rng, script: &mut String) {
     let mut settings = format!(
         " --set share.coordinator.state.topic.num.partitions={} --set group.share.min.record.lock.duration.ms=1000",
@@ -30,7 +33,8 @@ pub(super) fn add(rng: &mut Rng, script: &mut String) {
                     --config errors.deadletterqueue.group.enable=true\n";
     }
     // The values are cut off after the counter's first digit, so `q #1` comes in runs.
-    *script += "producer q --topic t0 --rate 5/s --value-size 4 --keys uniform:20 \
+    *script += "kafka-topics.sh --create --topic jobs --partitions 1\n\
+                producer q --topic jobs --rate 5/s --value-size 4 --keys uniform:20 \
                 --producer-property delivery.timeout.ms=20000 --producer-property request.timeout.ms=4000\n";
     for group in 0..1 + rng.below(2) {
         let mut configs = format!("share.auto.offset.reset={}", one_of(rng, &["earliest", "earliest", "latest"]));
@@ -50,7 +54,7 @@ pub(super) fn add(rng: &mut Rng, script: &mut String) {
             &format!("kafka-configs.sh --alter --entity-type groups --entity-name s{group} --add-config {configs}\n");
         let failure = one_of(rng, &["", "release", "release", "reject"]);
         for member in 0..1 + rng.below(4) {
-            *script += &format!("consumer s{group}m{member} --topic t0 --group s{group} --share");
+            *script += &format!("consumer s{group}m{member} --topic t0,{JOBS} --group s{group} --share");
             *script += one_of(rng, &["", " --work 2ms", " --work 20ms", " --work 20ms --renew 1s"]);
             *script += one_of(rng, &["", "", " --commit sync", " --commit async", " --commit each"]);
             *script += one_of(rng, &["", " --command-property max.poll.records=5"]);
