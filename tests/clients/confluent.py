@@ -26,10 +26,12 @@ from common import (
 )
 from confluent_kafka import (
     OFFSET_BEGINNING,
+    AcknowledgeType,
     Consumer,
     ConsumerGroupTopicPartitions,
     KafkaException,
     Producer,
+    ShareConsumer,
     TopicPartition,
 )
 from confluent_kafka.admin import (
@@ -41,6 +43,7 @@ from confluent_kafka.admin import (
     NewTopic,
     OffsetSpec,
 )
+from shares import share_groups
 
 TIMEOUT = 60
 
@@ -239,6 +242,27 @@ class Member:
         self.consumer.close()
 
 
+class ShareMember:
+    """A share group member that acknowledges each poll's records before it polls again."""
+
+    def __init__(self, pattern):
+        self.types = [AcknowledgeType[name.upper()] for name in pattern]
+        mode = {"share.acknowledgement.mode": "explicit" if pattern else "implicit"}
+        self.consumer = ShareConsumer({"bootstrap.servers": BOOTSTRAP, "group.id": GROUP, **mode})
+        self.consumer.subscribe(["faulty"])
+        self.commit, self.close = self.consumer.commit_sync, self.consumer.close
+
+    def poll(self):
+        messages = [message for message in self.consumer.poll(0.1) if message.error() is None]
+        for message in messages if self.types else []:
+            self.consumer.acknowledge(message, self.types[message.offset() % len(self.types)])
+        return [message.value() for message in messages]
+
+    def partitions(self):
+        # A share consumer doesn't report its assignment.
+        return set()
+
+
 def send_values(topic, values):
     assert len(send(topic, [(None, value, []) for value in values])) == len(values)
 
@@ -343,6 +367,7 @@ main(
         "transactions": lambda: transactions(write_transaction, read_values),
         "copy": lambda: copy(Copier, send_values, read_values),
         **consumer_groups(lambda: Reader(lambda: Member(group_protocol="consumer")), writing),
+        **share_groups(lambda pattern=(): Reader(lambda: ShareMember(pattern)), send_values, writing),
         "admin": administration,
         "login": lambda: login(write_as),
     }

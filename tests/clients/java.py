@@ -25,6 +25,7 @@ from common import (
     same,
     wait,
 )
+from shares import share_groups, wait_for
 
 TIMEOUT = 100
 JARS = os.environ["KAFKA_JARS"]
@@ -198,12 +199,11 @@ def through(fault, is_idempotent=False, seconds=3):
 
 
 class Member:
-    """A group member that runs Kafka's VerifiableConsumer, which reports its records and partitions, and commits."""
+    """A group member that runs one of Kafka's verifiable consumers, which report their records and partitions."""
 
-    def __init__(self, protocol="CLASSIC"):
-        arguments = ["--topic", "ready", "--group-id", GROUP, "--verbose", "--reset-policy", "earliest"]
-        arguments += ["--group-protocol", protocol]
-        self.process = subprocess.Popen(command(f"{TOOLS}.VerifiableConsumer", *arguments), stdout=subprocess.PIPE)
+    def __init__(self, name, *arguments):
+        run = command(f"{TOOLS}.{name}", "--group-id", GROUP, "--verbose", *arguments)
+        self.process = subprocess.Popen(run, stdout=subprocess.PIPE)
         self.values, self.partitions, self.error = [], set(), None
         self.thread = threading.Thread(target=self.listen, daemon=True)
         self.thread.start()
@@ -224,6 +224,15 @@ class Member:
         self.process.terminate()
         self.process.wait(TIMEOUT)
         self.thread.join()
+
+
+def consumer(protocol="CLASSIC"):
+    return Member("VerifiableConsumer", "--topic", "ready", "--reset-policy", "earliest", "--group-protocol", protocol)
+
+
+def share_consumer(pattern=()):
+    explicit = ["--acknowledgement-mode", "sync", "--ack-pattern", ",".join(pattern)] if pattern else []
+    return Member("VerifiableShareConsumer", "--topic", "faulty", *explicit)
 
 
 def send_values(topic, values):
@@ -279,7 +288,7 @@ def elections():
 def administration():
     elections()
     send_values("ready", [b"1", b"2"])
-    member = Member()
+    member = consumer()
     wait(lambda: len(member.values) == 2, "not all that was sent is read")
     assert "Stable" in groups_tool("--describe", "--group", GROUP, "--state")
     member.end()
@@ -298,6 +307,31 @@ def administration():
     wait(lambda: "PartitionCount: 5" in topics("--describe", "--topic", "ready"), "the partitions are not there")
     topics("--delete", "--topic", "ready")
     wait(lambda: "ready" not in topics("--list").split(), "the topic is still there")
+
+
+def share_administration():
+    """Renews a lock, then describes, resets, and deletes the share group."""
+    share_tool = functools.partial(tool, f"{TOOLS}.consumer.group.ShareGroupCommand")
+    rows = lambda *arguments: [line.split() for line in share_tool("--group", GROUP, *arguments).splitlines() if line]
+    send_values("faulty", [b"a", b"b"])
+    member = share_consumer(["renew", "accept"])
+    wait_for(f"accepted({GROUP}) = 2")
+    assert rows("--describe", "--state")[1][-2:] == ["Stable", "1"]
+    assert rows("--describe", "--members")[1][-1] == "faulty:0"
+    member.end()
+    # The client returns a renewed record again, but the broker delivered it only once.
+    same(member.values, [b"a", b"b", b"a"])
+    assert Control().show(f"redelivered({GROUP})") == 0
+    assert rows("--describe")[1][-1] == "0", "the lag"
+    same(tool(f"{TOOLS}.GroupsCommand", "--list").split()[3:], [GROUP, "Share", "share"])
+    rows("--reset-offsets", "--topic", "faulty", "--to-earliest", "--execute")
+    same(rows("--describe")[1:], [[GROUP, "faulty", "0", "0", "2"]])
+    console = ["--topic", "faulty", "--group", GROUP, "--max-messages", "2"]
+    limit = ["--command-property", "share.acquire.mode=record_limit", "--command-property", "max.poll.records=1"]
+    same(tool(f"{TOOLS}.consumer.ConsoleShareConsumer", *console, *limit).split(), ["a", "b"])
+    assert rows("--delete-offsets", "--topic", "faulty")[1] == ["faulty", "Successful"]
+    assert "was successful" in share_tool("--delete", "--group", GROUP)
+    same(share_tool("--list").split(), [])
 
 
 def write_as(mechanism, user, password):
@@ -322,10 +356,12 @@ main(
         "large": large,
         "idempotence": lambda: through("leader-crash", is_idempotent=True),
         **{fault: functools.partial(through, fault) for fault in FAULTS},
-        **groups(Member, send_values, writing),
+        **groups(consumer, send_values, writing),
         "transactions": lambda: copy(None, "--enable-random-aborts"),
         "copy": lambda: copy(crash_transactions),
-        **consumer_groups(functools.partial(Member, "CONSUMER"), writing),
+        **consumer_groups(functools.partial(consumer, "CONSUMER"), writing),
+        **share_groups(share_consumer, send_values, writing),
+        "share-admin": share_administration,
         "admin": administration,
         "login": lambda: login(write_as),
     }

@@ -1,4 +1,4 @@
-<!-- Kafka's own clients and command-line tools, for `cargo xtask clients`. -->
+<!-- Kafka's own clients and command-line tools, for `cargo xtask clients`, which sets kafka.version. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>kafka.terrarium</groupId>
@@ -9,12 +9,12 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
-      <version>4.1.1</version>
+      <version>${kafka.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
-      <version>4.1.1</version>
+      <version>${kafka.version}</version>
     </dependency>
   </dependencies>
 </project>

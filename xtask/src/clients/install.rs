@@ -15,14 +15,19 @@ pub struct Client {
     pub install: fn(&Project) -> Result<Installed>,
     /// Whether it installs quickly enough to be part of every test run.
     pub is_quick: bool,
-    /// The scenarios that it doesn't support, with reasons.
+    /// The scenarios that it doesn't support, with reasons. A name that ends in `*` is a prefix.
     pub lacks: &'static [(&'static str, &'static str)],
 }
 
 impl Client {
-    pub fn plays(&self, scenario: &str) -> bool {
-        !self.lacks.iter().any(|(lacking, _)| *lacking == scenario)
+    /// Returns why the client can't run a scenario, or `None` if it can.
+    pub fn why_not(&self, scenario: &str) -> Option<&'static str> {
+        self.lacks.iter().find(|(pattern, _)| fits(pattern, scenario)).map(|(_, reason)| *reason)
     }
+}
+
+pub fn fits(pattern: &str, scenario: &str) -> bool {
+    pattern.strip_suffix('*').map_or(pattern == scenario, |prefix| scenario.starts_with(prefix))
 }
 
 /// An installed client's test program, which takes a scenario's name as its last argument.
@@ -37,6 +42,9 @@ const PROGRAMS: &str = "tests/clients";
 
 /// The KafkaJS version. It's a single package with no dependencies.
 pub const KAFKAJS: &str = "kafkajs@2.2.4";
+
+/// The Kafka release that the simulated brokers follow, and the release that share groups follow.
+pub const KAFKA_RELEASES: [&str; 2] = ["4.1.1", "4.4.0"];
 
 pub fn kcat(project: &Project) -> Result<Installed> {
     // kcat has no flag that prints its version and exits with 0, so only check that it starts.
@@ -76,16 +84,23 @@ pub fn rskafka(project: &Project) -> Result<Installed> {
     Ok(Installed { program, arguments: Vec::new(), environment: Vec::new() })
 }
 
-/// Installs Kafka's Java clients and tools from Maven Central.
+/// Installs the Kafka release that the simulated brokers follow.
 pub fn java(project: &Project) -> Result<Installed> {
+    java_release(project, KAFKA_RELEASES[0])
+}
+
+/// Installs one release of Kafka's Java clients and tools from Maven Central.
+pub fn java_release(project: &Project, version: &str) -> Result<Installed> {
     if !is_there(project.command("java").arg("-version")) || !is_there(project.command("mvn").arg("--version")) {
         bail!("install Java 17 or later and Maven (Debian: default-jre-headless and maven)");
     }
-    let (pom, jars) = (project.root.join(PROGRAMS).join("pom.xml"), installed_in(project).join("java"));
+    let (pom, jars) =
+        (project.root.join(PROGRAMS).join("pom.xml"), installed_in(project).join(format!("java-{version}")));
     let stamp = fs::read_to_string(&pom).with_context(|| format!("reading {}", pom.display()))?;
     once(&jars, &stamp, || {
         let mut maven = project.command("mvn");
         maven.args(["-q", "-B", "-f"]).arg(&pom).args(["dependency:copy-dependencies", "-DincludeScope=runtime"]);
+        maven.arg(format!("-Dkafka.version={version}"));
         run(maven.arg(format!("-DoutputDirectory={}", jars.display())))
     })?;
     let environment = vec![("KAFKA_JARS", jars)];

@@ -33,9 +33,22 @@ kafka-acls.sh --add --allow-principal User:bob --operation Describe --topic guar
 run 1s
 ";
 
+/// The cluster for the share group scenarios: a one-partition topic, and a group with a dead-letter queue.
+const WITH_SHARES: &str = "\
+cluster --brokers 3 --set share.coordinator.state.topic.num.partitions=1
+kafka-topics.sh --create --topic faulty --partitions 1 --replication-factor 3
+kafka-topics.sh --create --topic dlq.faulty --replication-factor 3 --config errors.deadletterqueue.group.enable=true
+kafka-configs.sh --alter --group g --add-config share.auto.offset.reset=earliest,share.record.lock.duration.ms=15000,\
+    errors.deadletterqueue.topic.name=dlq.faulty,errors.deadletterqueue.copy.record.enable=true
+";
+
 /// Returns the script that sets up a scenario's cluster.
 pub fn script(scenario: &Scenario) -> String {
-    let cluster = if scenario.name == "login" { WITH_LOGINS } else { CLUSTER };
+    let cluster = match scenario.name {
+        "login" => WITH_LOGINS,
+        name if name.starts_with("share-") => WITH_SHARES,
+        _ => CLUSTER,
+    };
     format!("> # {}\n{cluster}", scenario.name)
 }
 
@@ -43,7 +56,7 @@ const fn scenario(name: &'static str, what: &'static str) -> Scenario {
     Scenario { name, what }
 }
 
-pub const SCENARIOS: [Scenario; 27] = [
+pub const SCENARIOS: [Scenario; 32] = [
     scenario("metadata", "discovers every broker's port, and a topic's leaders and replicas"),
     scenario("create-topics", "creates a topic; a second attempt is rejected"),
     scenario("auto-create", "writes to a missing topic, which creates it"),
@@ -78,6 +91,11 @@ pub const SCENARIOS: [Scenario; 27] = [
     ),
     scenario("consumer-rebalance", "two members of a consumer group (KIP-848) share partitions, as in rebalance"),
     scenario("consumer-coordinator-crash", "two KIP-848 members consume every record while their coordinator crashes"),
+    scenario("share-partition", "two members of a share group (KIP-932) read one partition: each record once"),
+    scenario("share-leader-crash", "two share consumers get every record while the leader crashes"),
+    scenario("share-coordinator-crash", "the same, while their share coordinator and group coordinator crash"),
+    scenario("share-acknowledgments", "accepts, releases, and rejects records; failures reach the dead-letter queue"),
+    scenario("share-admin", "renews a lock; describes, resets, and deletes a share group"),
     scenario("admin", "lists, describes, and deletes groups; changes a config; adds partitions; deletes a topic"),
     scenario(
         "login",
@@ -87,11 +105,12 @@ pub const SCENARIOS: [Scenario; 27] = [
 
 const NO_GROUPS: &str = "it doesn't support groups";
 const ONLY_CLASSIC: &str = "it only supports the classic group protocol";
+const NO_SHARES: (&str, &str) = ("share-*", "it has no share consumer, or only a preview");
 const NO_ADMIN: &str = "it has no API for this";
 const NO_TRANSACTIONS: &str = "it doesn't support transactions";
 const NO_ABORT: &str = "it sends all its input in one transaction, which it always commits";
 
-pub const CLIENTS: [Client; 6] = [
+pub const CLIENTS: [Client; 7] = [
     Client {
         name: "kcat",
         version: "kcat 1.7.1 on librdkafka 2.0.2 (Debian 12)",
@@ -103,6 +122,7 @@ pub const CLIENTS: [Client; 6] = [
             ("copy", NO_ABORT),
             ("consumer-rebalance", ONLY_CLASSIC),
             ("consumer-coordinator-crash", ONLY_CLASSIC),
+            NO_SHARES,
             ("admin", NO_ADMIN),
         ],
     },
@@ -111,21 +131,21 @@ pub const CLIENTS: [Client; 6] = [
         version: "confluent-kafka 2.16.1 on librdkafka (PyPI)",
         install: install::confluent,
         is_quick: true,
-        lacks: &[],
+        lacks: &[("share-admin", NO_ADMIN)],
     },
     Client {
         name: "kafka-python",
         version: "kafka-python 3.0.12 (PyPI)",
         install: install::kafka_python,
         is_quick: true,
-        lacks: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC)],
+        lacks: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC), NO_SHARES],
     },
     Client {
         name: "KafkaJS",
         version: "kafkajs 2.2.4 (npm)",
         install: install::kafkajs,
         is_quick: true,
-        lacks: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC)],
+        lacks: &[("consumer-rebalance", ONLY_CLASSIC), ("consumer-coordinator-crash", ONLY_CLASSIC), NO_SHARES],
     },
     Client {
         name: "rskafka",
@@ -147,13 +167,21 @@ pub const CLIENTS: [Client; 6] = [
             ("copy", NO_TRANSACTIONS),
             ("consumer-rebalance", NO_GROUPS),
             ("consumer-coordinator-crash", NO_GROUPS),
+            NO_SHARES,
             ("admin", NO_ADMIN),
         ],
     },
     Client {
-        name: "Kafka's Java tools",
+        name: "Java 4.1",
         version: "kafka-clients and kafka-tools 4.1.1 (Maven Central)",
         install: install::java,
+        is_quick: false,
+        lacks: &[NO_SHARES],
+    },
+    Client {
+        name: "Java 4.4",
+        version: "kafka-clients and kafka-tools 4.4.0 (Maven Central)",
+        install: |project| install::java_release(project, install::KAFKA_RELEASES[1]),
         is_quick: false,
         lacks: &[],
     },
@@ -250,10 +278,10 @@ mod tests {
         for Scenario { name, what } in &SCENARIOS {
             text += &format!("| **{name}**: {what} |");
             for client in &CLIENTS {
-                let mark = match client.lacks.iter().find(|(lacking, _)| lacking == name) {
+                let mark = match client.why_not(name) {
                     None => "✓".to_owned(),
-                    Some((_, reason)) => {
-                        let known = reasons.iter().position(|known| known == reason);
+                    Some(reason) => {
+                        let known = reasons.iter().position(|known| *known == reason);
                         let at = known.unwrap_or_else(|| {
                             reasons.push(reason);
                             reasons.len() - 1
@@ -331,7 +359,7 @@ mod tests {
     fn unsupported_scenarios_exist() {
         for client in &CLIENTS {
             for (lacking, _) in client.lacks {
-                assert!(scenario_names().contains(lacking), "{}: {lacking}", client.name);
+                assert!(SCENARIOS.iter().any(|it| install::fits(lacking, it.name)), "{}: {lacking}", client.name);
             }
         }
     }
@@ -340,13 +368,14 @@ mod tests {
     fn listed_versions_match_the_pinned_versions() {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/clients");
         let read = |name: &str| fs::read_to_string(folder.join(name)).expect("cannot read a file in tests/clients");
-        let (python, rust, java) = (read("requirements.txt"), read("rskafka/Cargo.toml"), read("pom.xml"));
+        let (python, rust) = (read("requirements.txt"), read("rskafka/Cargo.toml"));
         for (name, pinned) in [
             ("confluent-kafka", python.contains("confluent-kafka==2.16.1")),
             ("kafka-python", python.contains("kafka-python==3.0.12")),
             ("KafkaJS", install::KAFKAJS == "kafkajs@2.2.4"),
             ("rskafka", rust.contains("rskafka = { version = \"=0.6.0\"")),
-            ("Kafka's Java tools", java.contains("<version>4.1.1</version>")),
+            ("Java 4.1", install::KAFKA_RELEASES[0] == "4.1.1"),
+            ("Java 4.4", install::KAFKA_RELEASES[1] == "4.4.0"),
         ] {
             assert!(pinned && client_names().contains(&name), "{name}");
         }

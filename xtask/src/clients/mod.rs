@@ -157,7 +157,7 @@ fn play(project: &Project, is_chosen: impl Fn(&Client, &Scenario) -> bool) -> Re
     let mut report = Report::default();
     let mut clients = Vec::new();
     for client in &matrix::CLIENTS {
-        let plays = |scenario: &&Scenario| client.plays(scenario.name) && is_chosen(client, scenario);
+        let plays = |scenario: &&Scenario| client.why_not(scenario.name).is_none() && is_chosen(client, scenario);
         let scenarios: Vec<&Scenario> = matrix::SCENARIOS.iter().filter(plays).collect();
         if scenarios.is_empty() {
             continue;

@@ -119,7 +119,9 @@ pub fn not_here(word: &str) -> Option<&'static str> {
         }
         "connect-mirror-maker" => "use `mirror` to start MirrorMaker, or `help` to list the commands",
         "kafka-streams-application-reset" | "kafka-run-class" | "java" => "the simulation doesn't run Java programs",
-        "kafka-share-consumer-perf-test" | "kafka-verifiable-share-consumer" => "share groups aren't simulated yet",
+        "kafka-share-consumer-perf-test" | "kafka-verifiable-share-consumer" => {
+            "use kafka-console-share-consumer.sh or `consumer --share`"
+        }
         "kcat" | "kafkacat" => "use kafka-console-producer.sh or kafka-console-consumer.sh",
         "sleep" => "use `run 10s` on its own line to let time pass",
         "export" => "variables aren't supported, so use literal values",

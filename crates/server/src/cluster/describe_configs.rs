@@ -60,7 +60,7 @@ const INTERNAL: [&str; 29] = [
 
 /// The documentation for a config that has no effect, unless `why_unbuilt` has a more specific reason. Kafka's
 /// documentation strings aren't included.
-const NOT_BUILT: &str = "Not built yet: the value is kept and changes nothing.";
+const NOT_SIMULATED: &str = "This config isn't simulated. Its value is stored but has no effect.";
 
 /// A config's value from one source.
 struct Synonym {
@@ -304,7 +304,7 @@ impl DescribedConfig {
                 .with_source(synonym.source as i8)
         };
         let synonyms = self.synonyms.iter().filter(|_| request.include_synonyms).map(synonym).collect();
-        let why = why_unbuilt(&self.name).unwrap_or(NOT_BUILT);
+        let why = why_unbuilt(&self.name).unwrap_or(NOT_SIMULATED);
         DescribeConfigsResourceResult::default()
             .with_name(text(&self.name))
             .with_value(shown(self.value.as_ref()))

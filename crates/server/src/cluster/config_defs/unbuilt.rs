@@ -134,7 +134,7 @@ mod tests {
         for Unbuilt { reason, names } in UNBUILT {
             table += &format!("| {} | {reason} |\n", in_code(names));
         }
-        table += &format!("| {} | They are not built yet. |\n", in_code(&others()));
+        table += &format!("| {} | Their features aren't simulated. |\n", in_code(&others()));
         assert!(DOCUMENT.contains(&table), "docs/reference/differences.md must have this table:\n\n{table}");
     }
 

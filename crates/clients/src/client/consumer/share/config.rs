@@ -108,7 +108,7 @@ impl ConsumerConfig {
         } else if application.assign_cost + application.revoke_cost > SimDuration::ZERO {
             "cannot use `--assign-cost` or `--revoke-cost` with `--share`: a share consumer has no rebalance listener"
         } else if self.common.avro != AvroConfig::default() {
-            "Avro for a share consumer is not built yet"
+            "cannot use Avro with `--share`: that combination isn't simulated"
         } else if !is_explicit && self.needs_explicit_acknowledgment() {
             "cannot use `--renew`, `--commit each`, or `--on-failure release` or `reject` with \
              share.acknowledgement.mode=implicit: implicit acknowledgment accepts a whole poll at a time"
