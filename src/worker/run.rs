@@ -10,7 +10,7 @@ use terrarium_model::inspector::{Dissection, Query, Records};
 use terrarium_model::link;
 use terrarium_model::link::{CommandRejection, Opened, Question};
 use terrarium_model::playback::{Frame, Goal, Position, SeekResult, ToolOutputUpdate, Undoable};
-use terrarium_model::scenarios::Scenario;
+use terrarium_model::scenarios::BuiltIn;
 use terrarium_model::timeline::Chapter;
 use terrarium_watch::branches::{Branches, BranchesLoader};
 use terrarium_watch::history::{Judging, Watch};
@@ -124,13 +124,13 @@ impl Run {
     /// Returns `true` if the session is worth keeping, because it's more than an unmodified built-in scenario.
     pub(super) fn is_own(&self) -> bool {
         let whole = self.watch().whole();
-        let offered = Scenario::of(whole.source()).filter(|scenario| whole.title() == Some(scenario.title()));
+        let offered = BuiltIn::of(whole.source()).filter(|scenario| whole.title() == Some(scenario.title));
         offered.is_none() || !whole.log().is_empty() || self.branches.all().len() > 1
     }
 
     /// Returns when the action starts, if the session is a built-in scenario that has any.
     pub(super) fn beginning(&self) -> Option<SimTime> {
-        Scenario::of(self.watch().whole().source())?.group?;
+        BuiltIn::of(self.watch().whole().source()).filter(|scenario| scenario.is_story)?;
         self.watch().tour().map(|tour| tour.start)
     }
 

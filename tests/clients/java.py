@@ -1,7 +1,9 @@
 """Tests Kafka's command-line tools and Java clients from Maven Central. KAFKA_JARS is the directory of jars."""
 
+import atexit
 import contextlib
 import functools
+import glob
 import json
 import os
 import subprocess
@@ -31,10 +33,23 @@ TIMEOUT = 100
 JARS = os.environ["KAFKA_JARS"]
 TOOLS = "org.apache.kafka.tools"
 QUICK = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"]
+IS_BEFORE_4_2 = bool(glob.glob(f"{JARS}/kafka-tools-4.1.*"))
+
+
+def flag(new, old):
+    """Returns the name that this release prefers (KIP-1147). Newer tools print a warning on stdout for the old one."""
+    return old if IS_BEFORE_4_2 else new
 
 
 def command(name, *arguments):
     return ["java", *QUICK, "-cp", f"{JARS}/*", name, "--bootstrap-server", BOOTSTRAP, *arguments]
+
+
+def start(arguments):
+    """Starts a tool in the background, and kills it if the test fails first."""
+    process = subprocess.Popen(arguments, stdout=subprocess.PIPE)
+    atexit.register(process.kill)
+    return process
 
 
 def tool(name, *arguments, given=b"", status=0):
@@ -107,17 +122,18 @@ def produce_fetch():
         lines.append("\t".join(shown))
         expected.append("\t".join(["NO_HEADERS", *shown[1:]] if shown[0] == "NULL" else shown).replace("NULL", "null"))
     parse = [f"parse.{what}=true" for what in ("key", "headers")] + ["null.marker=NULL"]
-    reader = [word for one in parse for word in ("--property", one)]
+    reader = [word for one in parse for word in (flag("--reader-property", "--property"), one)]
     produce("ready", *reader, given="".join(f"{line}\n" for line in lines).encode())
     shown = [f"print.{what}=true" for what in ("key", "headers", "value")]
-    same(sorted(consume("ready", *(word for one in shown for word in ("--property", one)))), sorted(expected))
+    formatter = [word for one in shown for word in (flag("--formatter-property", "--property"), one)]
+    same(sorted(consume("ready", *formatter)), sorted(expected))
 
 
 def perf(topic, records, size, *configs, sent=None):
     """Runs ProducerPerformance and checks that `sent` records were accepted (default: all of them)."""
     arguments = ["--topic", topic, "--num-records", str(records), "--record-size", str(size), "--throughput", "-1"]
     name = f"{TOOLS}.ProducerPerformance"
-    props = ["--producer-props", f"bootstrap.servers={BOOTSTRAP}", *configs]
+    props = [flag("--command-property", "--producer-props"), f"bootstrap.servers={BOOTSTRAP}", *configs]
     run = ["java", *QUICK, "-cp", f"{JARS}/*", name, *arguments, *props]
     done = subprocess.run(run, capture_output=True, timeout=TIMEOUT)
     sent = records if sent is None else sent
@@ -162,8 +178,8 @@ def writing(topic, is_idempotent=False):
     file = f"{os.environ.get('TMPDIR', '/tmp')}/terrarium-java-{os.getpid()}.properties"
     with open(file, "w") as properties:
         properties.write(configs)
-    arguments = ["--topic", topic, "--throughput", "500", "--producer.config", file]
-    writer = subprocess.Popen(command(f"{TOOLS}.VerifiableProducer", *arguments), stdout=subprocess.PIPE)
+    arguments = ["--topic", topic, "--throughput", "500", flag("--command-config", "--producer.config"), file]
+    writer = start(command(f"{TOOLS}.VerifiableProducer", *arguments))
     acknowledged, failed, begun = [], [], threading.Event()
 
     def listen():
@@ -175,7 +191,7 @@ def writing(topic, is_idempotent=False):
                 acknowledged.append(event["value"].encode())
                 begun.set()
 
-    listener = threading.Thread(target=listen)
+    listener = threading.Thread(target=listen, daemon=True)
     listener.start()
     try:
         assert begun.wait(TIMEOUT), "nothing was acknowledged"
@@ -202,8 +218,7 @@ class Member:
     """A group member that runs one of Kafka's verifiable consumers, which report their records and partitions."""
 
     def __init__(self, name, *arguments):
-        run = command(f"{TOOLS}.{name}", "--group-id", GROUP, "--verbose", *arguments)
-        self.process = subprocess.Popen(run, stdout=subprocess.PIPE)
+        self.process = start(command(f"{TOOLS}.{name}", "--group-id", GROUP, "--verbose", *arguments))
         self.values, self.partitions, self.error = [], set(), None
         self.thread = threading.Thread(target=self.listen, daemon=True)
         self.thread.start()
@@ -248,7 +263,7 @@ def copy(fault=None, *more):
     arguments = [*topic, *ours, "--group-mode", "--use-group-metadata", *more]
     name = f"{TOOLS}.TransactionalMessageCopier"
     run = ["java", *QUICK, "-cp", f"{JARS}/*", name, "--broker-list", BOOTSTRAP, *arguments]
-    copier = subprocess.Popen(run, stdout=subprocess.PIPE)
+    copier = start(run)
     for line in copier.stdout:
         status = json.loads(line)
         if fault and status["totalProcessed"] >= 100:
@@ -315,6 +330,7 @@ def share_administration():
     rows = lambda *arguments: [line.split() for line in share_tool("--group", GROUP, *arguments).splitlines() if line]
     send_values("faulty", [b"a", b"b"])
     member = share_consumer(["renew", "accept"])
+    wait(lambda: member.values, "the member got no records")
     wait_for(f"accepted({GROUP}) = 2")
     assert rows("--describe", "--state")[1][-2:] == ["Stable", "1"]
     assert rows("--describe", "--members")[1][-1] == "faulty:0"
@@ -338,8 +354,9 @@ def write_as(mechanism, user, password):
     module = "plain.PlainLoginModule" if mechanism == "PLAIN" else "scram.ScramLoginModule"
     jaas = f'org.apache.kafka.common.security.{module} required username="{user}" password="{password}";'
     configs = ["security.protocol=SASL_PLAINTEXT", f"sasl.mechanism={mechanism}", f"sasl.jaas.config={jaas}"]
+    name = flag("--command-property", "--producer-property")
     try:
-        produce("guarded", "--sync", *(f"--producer-property={config}" for config in configs), given=b"v")
+        produce("guarded", "--sync", *(f"{name}={config}" for config in configs), given=b"v")
     except AssertionError as error:
         return error
 

@@ -21,6 +21,8 @@ def crash_both_coordinators(control):
     crash_leader(control, "__share_group_state-0")
     control.ask("run until isr(__share_group_state-0) = {1,2,3} within 60s")
     crash_coordinator(control)
+    # The members only notice with their next heartbeat.
+    time.sleep(6)
 
 
 def read_together(fault, member, writing):
@@ -42,14 +44,15 @@ def read_together(fault, member, writing):
         it.end()
     found = [value for it in members for value in it.values]
     same(sorted(set(found) if fault else found), sorted(acknowledged))
-    wait_for(f"members({GROUP}) = 0")
+    wait_for(f"state({GROUP}) = Empty")
 
 
 def acknowledgments(member, send):
     """Checks that a released record is delivered five times, and that it's dead-lettered like a rejected one."""
     send("faulty", [b"accepted", b"released", b"rejected"] * 2)
     ours = member(["accept", "release", "reject"])
-    wait_for(f"lag({GROUP}) = 0 and hw(dlq.faulty-0) = 4")
+    wait_for("hw(dlq.faulty-0) = 4")
+    wait_for(f"lag({GROUP}) = 0")
     ours.end()
     counts = collections.Counter(ours.values)
     assert counts == {b"accepted": 2, b"released": 10, b"rejected": 2}, counts

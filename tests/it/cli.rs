@@ -364,7 +364,7 @@ fn a_share_consumer_reports_that_zookeeper_mode_has_no_share_groups() {
 #[test]
 fn unsupported_features_are_rejected_by_name() {
     for (script, error) in [
-        ("kafka-streams-groups.sh --list", "1:1: `kafka-streams-groups.sh` isn't simulated"),
+        ("kafka-streams-groups.sh --list", "1:1: the protocol for Streams groups (KIP-1071) isn't simulated"),
         (
             "consumer c --topic t --consumer-property auto.offset.rest=earliest",
             "1:59: Kafka 4.1 has no config auto.offset.rest for this client; did you mean auto.offset.reset?",

@@ -57,23 +57,59 @@ impl Scenario {
         SCENARIOS.iter().find(|scenario| scenario.title() == title)
     }
 
-    fn notes(&self) -> impl Iterator<Item = &'static str> {
-        self.script.lines().map_while(|line| line.strip_prefix("> "))
-    }
-
     pub fn title(&self) -> &'static str {
-        self.notes().next().unwrap_or_default().trim_start_matches("# ")
+        title(self.script)
     }
 
     /// Returns the description.
     pub fn text(&self) -> String {
-        self.notes().skip(1).collect::<Vec<_>>().join(" ")
+        notes(self.script).skip(1).collect::<Vec<_>>().join(" ")
     }
 
     /// Returns the seed that its sessions use, or `None` if any seed will do.
     pub fn seed(&self) -> Option<u64> {
         self.group.map(|_| STORY_SEED)
     }
+}
+
+fn notes(script: &str) -> impl Iterator<Item = &str> {
+    script.lines().map_while(|line| line.strip_prefix("> "))
+}
+
+fn title(script: &str) -> &str {
+    notes(script).next().unwrap_or_default().trim_start_matches("# ")
+}
+
+/// What the engine needs to know about a built-in scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BuiltIn<'a> {
+    pub title: &'a str,
+    pub is_story: bool,
+}
+
+impl<'a> BuiltIn<'a> {
+    /// Recognizes a scenario by its hash. Unlike [`Scenario::of`], this doesn't link every script into the wasm.
+    pub fn of(script: &'a str) -> Option<Self> {
+        static KNOWN: [(u64, bool); SCENARIOS.len()] = {
+            let (mut known, mut at) = ([(0, false); SCENARIOS.len()], 0);
+            while at < known.len() {
+                known[at] = (fnv(SCENARIOS[at].script), SCENARIOS[at].group.is_some());
+                at += 1;
+            }
+            known
+        };
+        let hash = fnv(script);
+        KNOWN.iter().find(|known| known.0 == hash).map(|&(_, is_story)| Self { title: title(script), is_story })
+    }
+}
+
+/// FNV-1a, which is simple enough to run at compile time.
+const fn fnv(text: &str) -> u64 {
+    let (mut hash, mut rest) = (0xcbf2_9ce4_8422_2325_u64, text.as_bytes());
+    while let [byte, after @ ..] = rest {
+        (hash, rest) = ((hash ^ *byte as u64).wrapping_mul(0x0100_0000_01b3), after);
+    }
+    hash
 }
 
 #[cfg(test)]
@@ -96,6 +132,8 @@ mod tests {
             assert!(!title.is_empty() && title.len() < 40 && text.ends_with('.'), "{name}");
             assert!((40..260).contains(&text.len()), "{name}: {}", text.len());
             assert_eq!((Scenario::of(scenario.script), Scenario::titled(title)), (Some(scenario), Some(scenario)));
+            assert_eq!(BuiltIn::of(scenario.script), Some(BuiltIn { title, is_story: scenario.group.is_some() }));
+            assert_eq!(BuiltIn::of(&format!("{}run 1s", scenario.script)), None);
         }
     }
 }

@@ -286,7 +286,8 @@ fn tools_run_from_a_shell_without_java() {
                          --add-config-file my.properties --bootstrap-server $BS && bin/kafka-configs.sh --describe \
                          --topic orders --bootstrap-server $BS");
     assert!(described.0.contains("  max.message.bytes=2000 "), "{described:?}");
-    assert_eq!(run("bin/kafka-share-groups.sh --list").2, Some(2));
+    assert_eq!(run("bin/kafka-share-groups.sh --list").2, Some(0));
+    assert_eq!(run("bin/kafka-streams-groups.sh --list").2, Some(2));
     assert!(program.ask("show leo(orders-0)")["ok"]["value"] == 2);
     assert_eq!(program.end().1, Some(0));
 }

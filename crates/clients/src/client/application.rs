@@ -10,6 +10,8 @@ use std::any::Any;
 use std::fmt::Debug;
 
 /// One process of an application.
+///
+/// Don't derive `Debug` for it. The vtable would keep the `Debug` code of every field in the wasm, clients included.
 pub trait ApplicationProcess: Any + Debug + Send + Sync {
     /// Handles an input. [`Input::Started`] is delivered again after a crash or a stop, and only state on disk may
     /// survive that.

@@ -18,6 +18,7 @@ use crate::base::{Endpoint, Json, SimDuration, SimTime, Sort, earlier, uuid_text
 use crate::client::{ApplicationProcess, HttpCall, ProcessReport, TaskHealth};
 use crate::machine::{ConnectFact, Ctx, Input};
 use crate::wire::http::{HttpRequest, Url, percent_encoded};
+use std::fmt;
 use std::sync::Arc;
 
 /// The maximum time that a stopping worker waits for its tasks and its group.
@@ -27,7 +28,7 @@ const RECONFIGURE: SimDuration = SimDuration::from_secs(60);
 /// The delay before a connector asks the leader again to write its task configs.
 const RECONFIGURE_BACKOFF: SimDuration = SimDuration::from_millis(250);
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Worker {
     name: Arc<str>,
     port: u16,
@@ -285,6 +286,12 @@ impl Worker {
         if self.has_ended {
             ctx.exit();
         }
+    }
+}
+
+impl fmt::Debug for Worker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Worker").finish_non_exhaustive()
     }
 }
 

@@ -30,6 +30,7 @@ use crate::machine::{Ctx, Input};
 use checkpoint::CheckpointTask;
 use heartbeat::HeartbeatTask;
 use source::SourceTask;
+use std::fmt;
 use std::sync::Arc;
 
 /// `task.shutdown.graceful.timeout.ms`: how long a stopping process waits for its last writes.
@@ -85,7 +86,7 @@ impl Flow {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct MirrorMaker {
     flows: [Arc<Flow>; 2],
     sources: Vec<SourceTask>,
@@ -122,6 +123,12 @@ impl MirrorMaker {
 
     fn enabled(&self) -> impl Iterator<Item = &Arc<Flow>> {
         self.flows.iter().filter(|flow| flow.config.is_enabled)
+    }
+}
+
+impl fmt::Debug for MirrorMaker {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("MirrorMaker").finish_non_exhaustive()
     }
 }
 

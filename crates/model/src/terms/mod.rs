@@ -137,6 +137,15 @@ fn setting(value: &str) -> Option<(Holder, &str)> {
 /// # Errors
 /// Returns a message that names the term and the problem.
 pub(super) fn parse(text: &str) -> Result<Vec<Term<'_>>, String> {
+    let all = entries(text)?;
+    let is_whole = |term: &Term| !term.name.is_empty() && !term.text.is_empty();
+    match all.iter().find(|term| !is_whole(term)) {
+        Some(term) => Err(format!("`{}` needs `term` and `text`", term.name)),
+        None => Ok(all),
+    }
+}
+
+fn entries(text: &str) -> Result<Vec<Term<'_>>, String> {
     let mut all: Vec<Term<'_>> = Vec::new();
     let mut open = false;
     for line in text.lines().map(str::trim).filter(|line| !line.starts_with('#')) {
@@ -150,11 +159,7 @@ pub(super) fn parse(text: &str) -> Result<Vec<Term<'_>>, String> {
         let of = all.last_mut().expect("a term was just pushed");
         of.take(line).map_err(|wrong| format!("{}: {wrong}", of.name))?;
     }
-    let is_whole = |term: &Term| !term.name.is_empty() && !term.text.is_empty();
-    match all.iter().find(|term| !is_whole(term)) {
-        Some(term) => Err(format!("`{}` needs `term` and `text`", term.name)),
-        None => Ok(all),
-    }
+    Ok(all)
 }
 
 /// All terms, with an index by lowercase name.
@@ -163,11 +168,56 @@ struct GlossaryIndex {
     by_name: SortedMap<String, usize>,
 }
 
-static KNOWN: LazyLock<GlossaryIndex> = LazyLock::new(|| {
-    let all = parse(include_str!("terms.txt")).expect("a test parses this file");
-    let names = all.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
-    GlossaryIndex { by_name: names.collect(), all }
-});
+impl GlossaryIndex {
+    fn new(all: Vec<Term<'static>>) -> Self {
+        let names = all.iter().enumerate().flat_map(|(n, term)| term.names().map(move |name| (name.to_lowercase(), n)));
+        Self { by_name: names.collect(), all }
+    }
+
+    /// Looks up a current name, in the singular or plural.
+    fn current(&self, name: &str) -> Option<&Term<'static>> {
+        let name = name.to_lowercase();
+        let singular = |ending: &str| self.by_name.get(name.strip_suffix(ending)?);
+        let at = self.by_name.get(&name).or_else(|| singular("s")).or_else(|| singular("es"))?;
+        Some(&self.all[*at])
+    }
+
+    fn find(&self, name: &str) -> Option<&Term<'static>> {
+        self.current(name).or_else(|| self.all.iter().find(|term| is_among(name, &term.was)))
+    }
+}
+
+const GLOSSARY: &str = include_str!("terms.txt");
+
+static KNOWN: LazyLock<GlossaryIndex> =
+    LazyLock::new(|| GlossaryIndex::new(parse(GLOSSARY).expect("a test parses this file")));
+
+/// The glossary with every line blanked out, except for the ones that name a term.
+static NAME_LINES: [u8; GLOSSARY.len()] = {
+    let (mut kept, mut rest, mut is_kept) = ([b'#'; GLOSSARY.len()], GLOSSARY.as_bytes(), false);
+    while let [byte, after @ ..] = rest {
+        if is_kept || *byte == b'\n' {
+            kept[GLOSSARY.len() - rest.len()] = *byte;
+        }
+        if *byte == b'\n' {
+            is_kept = matches!(after, [b't', b'e', b'r', ..] | [b's', b'h', ..] | [b'a', b'l', ..] | [b'w', b'a', ..]);
+        }
+        rest = after;
+    }
+    kept
+};
+
+/// Checks that [`term`] knows a name, without linking the definitions into the engine's wasm.
+///
+/// # Errors
+/// Returns the names of all terms, to suggest one of them.
+pub fn check_name(name: &str) -> Result<(), Vec<&'static str>> {
+    static NAMES: LazyLock<GlossaryIndex> = LazyLock::new(|| {
+        let lines = str::from_utf8(&NAME_LINES).expect("whole lines were kept");
+        GlossaryIndex::new(entries(lines).expect("a test parses this file"))
+    });
+    NAMES.find(name).map(drop).ok_or_else(|| NAMES.all.iter().map(|term| term.name).collect())
+}
 
 static WITH_ZOOKEEPER: LazyLock<Vec<Term<'static>>> =
     LazyLock::new(|| parse(include_str!("zookeeper.txt")).expect("a test parses this file"));
@@ -187,18 +237,12 @@ pub fn terms() -> &'static [Term<'static>] {
 
 /// Returns the term with this name or earlier name, in the singular or plural.
 pub fn term(name: &str) -> Option<&'static Term<'static>> {
-    linked(name, &[]).or_else(|| KNOWN.all.iter().find(|term| is_among(name, &term.was)))
+    KNOWN.find(name)
 }
 
 /// Returns the term that these words mean in a text. The lesson's own terms decide what an ambiguous word means.
 fn linked(name: &str, own: &[&'static Term<'static>]) -> Option<&'static Term<'static>> {
-    if let Some(term) = own.iter().find(|term| is_among(name, &term.within)) {
-        return Some(term);
-    }
-    let name = name.to_lowercase();
-    let singular = |ending: &str| KNOWN.by_name.get(name.strip_suffix(ending)?);
-    let at = KNOWN.by_name.get(&name).or_else(|| singular("s")).or_else(|| singular("es"))?;
-    Some(&KNOWN.all[*at])
+    own.iter().copied().find(|term| is_among(name, &term.within)).or_else(|| KNOWN.current(name))
 }
 
 fn is_among(word: &str, all: &[&str]) -> bool {

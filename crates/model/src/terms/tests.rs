@@ -202,3 +202,13 @@ fn a_card_covers_neither_its_term_nor_its_subject() {
     let placed = beside(Rect::new(500.0, 100.0, 40.0, 14.0), Rect::new(420.0, 90.0, 200.0, 560.0), card, window);
     assert_eq!((placed.x, placed.line.is_some()), (634.0, true));
 }
+
+#[test]
+fn the_engine_knows_the_same_names_as_the_page() {
+    for term in terms() {
+        for name in term.names().chain(term.was.iter().copied()) {
+            assert_eq!(check_name(name), Ok(()), "{name}");
+        }
+    }
+    assert_eq!(check_name("no such term"), Err(terms().iter().map(|term| term.name).collect()));
+}

@@ -100,7 +100,7 @@ impl QuorumController {
         assert_eq!(
             last + 1,
             active.next_write_offset + records.len() as i64,
-            "only the controller appends to the log: {records:?} at {}",
+            "only the controller appends to the log, at {}",
             node.ctx.now()
         );
         for (offset, record) in (active.next_write_offset..).zip(&records) {

@@ -129,7 +129,9 @@ impl Explorer<'_> {
         self.pass(SimDuration::ZERO);
         let now = self.world().now().since(SimTime::ZERO);
         let done = self.runner.type_line(&parsed);
-        assert!(done.is_ok() || is_tool, "{line} at {now}: {done:?}\n{}", self.script);
+        if let (Err(error), false) = (done, is_tool) {
+            panic!("{line} at {now}: {error}\n{}", self.script);
+        }
         *self.script += &format!("at {now} {line}\n");
         true
     }

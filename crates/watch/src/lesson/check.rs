@@ -16,7 +16,7 @@ use crate::script::{Error, Position};
 use crate::session::Session;
 use crate::tour::Recording;
 use terrarium_model::lesson::{Draft, LessonFinding};
-use terrarium_model::terms::{term, terms};
+use terrarium_model::terms::check_name;
 
 /// The number of seeds for checks that don't need all of them.
 const FEW: u64 = 3;
@@ -109,8 +109,7 @@ impl Lesson {
         let mut out = self.missing_parts();
         let names = self.heading.terms.iter().map(|term| (term, start));
         for (name, at) in names.chain(self.marks.iter().map(|(term, text)| (term, text.at))) {
-            if term(name).is_none() {
-                let known: Vec<&str> = terms().iter().map(|term| term.name).collect();
+            if let Err(known) = check_name(name) {
                 let near = nearest(name, &known).map_or(String::new(), |near| format!("; did you mean `{near}`?"));
                 out.push(Error::new(at, format!("unknown term `{name}`{near}")));
             }

@@ -25,7 +25,7 @@ fn of_client(world: &World, line: &str) -> Result<(), String> {
             world.check_restart(&restart).map_err(|error| error.to_string())
         }
         Statement::RestartGroup { group, flags } => world.check_group_restart(&group, &flags).map(drop),
-        other => panic!("expected a `restart` command to set a client's configs, found {other:?}"),
+        _ => panic!("expected a `restart` command to set a client's configs, found `{line}`"),
     }
 }
 

@@ -21,6 +21,7 @@ use crate::client::{
     ProducerRecord, Reads, process,
 };
 use crate::machine::{Ctx, Fact, Input, StreamsFact};
+use std::fmt;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -91,7 +92,7 @@ struct Checkpoint {
     unused_since: Option<SimTime>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Instance {
     name: Arc<str>,
     config: Arc<StreamsConfig>,
@@ -366,6 +367,12 @@ impl Instance {
             StreamThreadStage::Closing => vec![&self.consumer, &self.restore_consumer],
             _ => vec![&self.consumer, &self.restore_consumer, &self.producer, &self.admin],
         }
+    }
+}
+
+impl fmt::Debug for Instance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Instance").finish_non_exhaustive()
     }
 }
 

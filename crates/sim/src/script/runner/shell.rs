@@ -257,7 +257,7 @@ impl Runner {
         }
         let (origin, ignored) = (by.origin, invocation.ignored_configs());
         let Some(applied) = self.change(&Command::Tool(invocation), by)? else { return Ok(ToolStart::Refused) };
-        let Applied::Tool(host) = applied else { panic!("expected the tool to start as a host, got {applied:?}") };
+        let Applied::Tool(host) = applied else { panic!("expected the tool to start as a host") };
         match origin {
             Origin::Script => self.wait = Wait::Tool(host),
             Origin::Typed(_) => self.front = None,
