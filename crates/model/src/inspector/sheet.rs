@@ -442,7 +442,7 @@ fn client(scene: &Scene, host: u32, now: f64) -> Sheet {
         _ if view.program.is_some() => "A code lab program. These numbers come from its requests and responses.",
         _ if crate::scene::is_real(host) => "A real client. These numbers come from its requests and responses.",
         Role::Producer => "A producer.",
-        Role::Consumer if share.is_some() => "A share consumer. It acquires records, and acknowledges each one.",
+        Role::Consumer if share.is_some() => "A share consumer. It acquires records and acknowledges each one.",
         Role::Consumer => "A consumer.",
         Role::Copier => "A consumer and a producer in one process. It commits its output and its offsets together.",
         Role::Registry => {

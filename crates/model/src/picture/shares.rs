@@ -29,7 +29,7 @@ fn has_members(v: &View, id: &str) -> bool {
     v.scene.groups.get(id).is_some_and(|group| !group.members.is_empty())
 }
 
-/// The height of the lane below a replica. Only the one that clients use has a lane.
+/// The height of the lane below a replica. Only the replica that clients use has a lane.
 pub(super) fn lane_span(v: &View, partition: &Shown, broker: i32) -> Span {
     match shown(v, partition.tp).filter(|_| partition.home == broker) {
         Some(_) if v.single || v.is_guided() => Span::new(if v.cast.followers { 24.0 } else { 40.0 }, 46.0),

@@ -223,7 +223,7 @@ impl Message {
         let ResponseKind::ApiVersions(body) = &response.body else { return self.size() };
         let apis = body.api_keys.iter().filter(|it| is_share_api(it.api_key)).count();
         let has_level = body.finalized_features.iter().any(|it| &*it.name == SHARE_FEATURE);
-        // An API is three 16-bit numbers, and a level is a name and two. From version 3, each has a count of tags.
+        // An API is three 16-bit numbers, and a level is a name and two numbers. Version 3 adds a tag count to each.
         self.size()
             - apis * (6 + usize::from(response.version >= 3))
             - usize::from(has_level) * (SHARE_FEATURE.len() + 6)

@@ -27,7 +27,7 @@ pub const CLOSE_SESSION: i32 = -1;
 /// The `share_acquire_mode` for `share.acquire.mode=record_limit` (KIP-1206). `batch_optimized` is 0.
 pub const RECORD_LIMIT: i8 = 1;
 
-/// ShareAcknowledge has no `max_wait_ms` through `share_acquire_mode`, and no `forgotten_topics_data`.
+/// ShareAcknowledge omits the fields from `max_wait_ms` through `share_acquire_mode`, and `forgotten_topics_data`.
 pub type ShareAcknowledgeRequest = ShareFetchRequest;
 
 /// ShareAcknowledge reports each partition's result in `error_code`, and has no records.

@@ -39,7 +39,7 @@ struct Leader {
     /// Whether the state has been reset since then.
     is_stale: bool,
     locked: Offsets,
-    /// The records that it knows to be saved as finished.
+    /// The records that the leader knows were saved as finished.
     saved: Offsets,
 }
 

@@ -20,7 +20,7 @@ const HEAD: &str = include_str!("templates/head.sh");
 /// The idle timeout for a console consumer that ran until Ctrl+C in the session. A real group takes seconds to form.
 const PATIENCE_MS: u64 = 15_000;
 
-const NO_SHARE_GROUPS: &str = "share groups need Kafka 4.2, and the image is older";
+const NO_SHARE_GROUPS: &str = "share groups need Kafka 4.2 or later, but the image is older";
 
 const UNFLUSHED: &str = "the loss of unflushed data";
 

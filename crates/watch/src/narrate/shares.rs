@@ -23,7 +23,7 @@ pub(super) fn share_text(
         }
         SharePartitionEvent::Deleted => (Notable, format!("{who} deletes {state}.")),
         SharePartitionEvent::Loaded { start_offset, is_reset, .. } => {
-            let why = if *is_reset { ", which share.auto.offset.reset chose" } else { "" };
+            let why = if *is_reset { ", based on share.auto.offset.reset" } else { "" };
             (Notable, format!("{who} loads {state}. The start offset is {start_offset}{why}."))
         }
         SharePartitionEvent::Unloaded => (Notable, format!("{who} drops {state}, along with its locks.")),

@@ -128,7 +128,7 @@ impl Observer {
         // The leader doesn't remember whether an archived record reached the dead-letter queue.
         let known = history.iter().find(|run| (run.first..=run.last).contains(&first)).map(|run| run.state);
         let known = known.filter(|_| records.state == ShareRecordState::Archived);
-        // Real consumers can have the same client ID, so a lock goes by the member ID.
+        // Real consumers can have the same client ID, so locks are matched by member ID.
         let name = |member: &str| {
             let found = self
                 .scene

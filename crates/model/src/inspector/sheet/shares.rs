@@ -4,7 +4,7 @@ use super::{Sheet, Table};
 use crate::base::TopicPartition;
 use crate::scene::{GroupView, Scene, ShareRun, ShareState, Tone};
 
-/// The most rows in a table of records.
+/// The maximum number of rows in a table of records.
 const ROWS: usize = 20;
 
 /// Adds a share group's progress in each partition, and its records.

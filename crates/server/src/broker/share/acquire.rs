@@ -5,7 +5,7 @@
 //! it's exact.
 //!
 //! Records that keep failing go out in smaller groups, so that a poison record doesn't use up its neighbors'
-//! deliveries. From half of the delivery limit on, each delivery has half as many records, and the last has only one.
+//! deliveries. Starting at half the delivery limit, each delivery has half as many records, and the last has only one.
 
 use super::records::{Member, Rules, SharePartition};
 use crate::base::reports::{ArchiveCause, ShareRecordState};
@@ -85,7 +85,7 @@ impl SharePartition {
                     .into();
                 return taken;
             }
-            // Everything that was read was skipped, so there may be more behind it.
+            // Everything that was read was skipped, so there may be more after it.
             self.advance(ctx);
             if self.next_offset() == from {
                 return 0;

@@ -60,7 +60,7 @@ impl Broker {
         self.authorize(pending.conn, operation, Resource::Group(group))
     }
 
-    /// Like `check_share_group`, for an admin request that this broker must be the group's coordinator for.
+    /// Like `check_share_group`, for an admin request that must go to the group's coordinator.
     fn coordinating(
         &self,
         pending: &Pending,

@@ -95,7 +95,7 @@ fn response_to(pending: &Pending, body: ShareFetchResponse) -> ResponseKind {
     }
 }
 
-/// Checks that the batches ascend, and that each has one valid type in all or one for each offset.
+/// Checks that the batches ascend, and that each has either a single valid type or one per offset.
 fn are_well_formed(batches: &[AcknowledgementBatch], is_renewal: bool) -> bool {
     let highest = if is_renewal { AcknowledgeType::Renew } else { AcknowledgeType::Reject } as i8;
     let mut before = -1;

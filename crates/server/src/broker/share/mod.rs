@@ -128,7 +128,7 @@ impl<'a> Settings<'a> {
         Self { own: configs.of(ResourceType::Group, group), file }
     }
 
-    /// Returns a group config, or a broker config unless the group overrides it under its name without `group.`.
+    /// Returns a group or broker config. A group overrides a broker config by using its name without `group.`.
     fn text(self, name: &str) -> &'a str {
         let own = self.own.and_then(|own| own.get(name.strip_prefix("group.").unwrap_or(name)));
         let default = || match broker_config(name) {

@@ -67,7 +67,7 @@ impl Run {
 
 #[derive(Clone, Debug)]
 pub(super) struct SharePartition {
-    /// Tells this copy of the state from earlier ones, whose responses may still arrive.
+    /// Distinguishes this copy of the state from earlier ones, whose responses may still arrive.
     pub(super) id: u64,
     pub(super) key: ShareStateKey,
     pub(super) tp: TopicPartition,
@@ -120,7 +120,7 @@ impl SharePartition {
         }
     }
 
-    /// Takes on the share coordinator's state. The offsets between `batches` have never been acknowledged or released.
+    /// Adopts the share coordinator's state. The offsets between `batches` have never been acknowledged or released.
     pub(super) fn restore(&mut self, start: i64, batches: &[StateBatch], delivery_limit: i16) {
         self.start = start;
         for batch in batches.iter().filter(|batch| batch.last_offset >= start) {

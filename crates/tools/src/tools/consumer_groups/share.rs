@@ -135,7 +135,7 @@ fn print_list(tool: &ConsumerGroups, admin: &mut Admin<'_, '_>, out: &mut Out) -
     Ok(())
 }
 
-/// A table's columns, each with its title and least width. A column with a negative width needs `--verbose`.
+/// A table's columns, each with its title and minimum width. A column with a negative width needs `--verbose`.
 type Columns = &'static [(&'static str, i8)];
 
 const OFFSETS: Columns =

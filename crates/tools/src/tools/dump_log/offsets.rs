@@ -18,7 +18,7 @@ const GROUP_METADATA: i16 = 2;
 /// Returns the key and value that the tool prints for a record.
 pub(super) fn decoded(offset: i64, record: &Record, is_share_state: bool) -> (Option<String>, Option<String>) {
     let Some(key) = &record.key else { return (None, None) };
-    // Both topics number their record types from 0, so the schema has the share coordinator's at an offset.
+    // Both topics number their record types from 0, so the schema adds a constant to the share coordinator's.
     let shift = if is_share_state { SHARE_STATE_TYPES } else { 0 };
     let mut key = key.to_vec();
     if let Some(kind) = key.first_chunk_mut() {

@@ -59,7 +59,7 @@ struct Acknowledgment {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Share {
     sessions: Vec<Session>,
-    /// Acquired records that `poll` hasn't returned yet. Their locks are already running.
+    /// Acquired records that `poll` hasn't returned yet. Their locks are already counting down.
     buffered: VecDeque<PolledRecord>,
     acknowledgments: Vec<Acknowledgment>,
     /// Set by a poll that finds nothing, and cleared when records arrive. So a share consumer never fetches ahead.

@@ -2,7 +2,7 @@
 //!
 //! This is the consumer protocol without revocation: a partition can have several members, so each one takes its target
 //! assignment at its next heartbeat. A partition is only assigned once the share coordinator has state for it (`state`).
-//! The rest of share groups is in `broker::share`.
+//! The rest of the share group code is in `broker::share`.
 
 mod assignor;
 mod heartbeat;

@@ -14,7 +14,7 @@ use crate::wire::share_records::{ShareGroupValue, StatePartitions};
 use crate::wire::{ApiKey, ErrorCode, GroupRecord, StrBytes};
 use uuid::Uuid;
 
-/// How long a heartbeat leaves a partition's initialization to an earlier one (`group.share.initialize.retry.interval.ms`).
+/// How long before a heartbeat retries a partition's initialization (`group.share.initialize.retry.interval.ms`).
 const INITIALIZE_RETRY_MS: i64 = 30_000;
 
 /// A call to make to the share coordinators for some of a group's partitions.
