@@ -45,6 +45,14 @@ fn seeds_that_used_to_be_false_positives_pass() {
     }
 }
 
+/// With seed 620, members join a share group while its offsets are being deleted, and both changes commit together.
+#[test]
+fn a_share_group_that_starts_during_an_offset_deletion_gets_its_state() {
+    let (finding, script) = explored(620);
+    assert_eq!(finding.problems, [""; 0]);
+    assert!(script.contains("kafka-share-groups.sh --delete-offsets"), "{script}");
+}
+
 /// With seed 1895, a copier commits an offset for a deleted partition. The Java producer also hangs until it's
 /// restarted.
 #[test]

@@ -217,7 +217,8 @@ impl Broker {
             self.expire_locks(serving.ctx);
             self.run_share_fetches(serving);
             self.unload_unused_share_partitions(serving.ctx);
-            while let Some(change) = self.shares.changes.pop() {
+            // The order matters: a deletion would undo an initialization that overtook it.
+            for change in std::mem::take(&mut self.shares.changes) {
                 self.send_share_change(change, serving);
             }
             let has_failed = self.send_share_calls(serving);
