@@ -41,7 +41,7 @@ fn each_locked_record_shows_its_holder_its_timer_and_its_delivery_count() {
 #[test]
 fn a_poison_record_is_released_until_it_goes_to_the_dead_letter_queue() {
     let run = Run::named("4.10").unwrap();
-    let mut expected = vec!["Release", "×2", "×3", "×4", "×5", "Dead letter", "In DLQ"];
+    let mut expected = vec!["Release", "×2", "×3", "×4", "×5", "Dead letter", "DLQ"];
     let mut seen = Vec::new();
     play("4.10", (run.tour.start, run.tour.end()), SimDuration::from_millis(20), |player| {
         let picture = picture(player, &run.tour.cast, LESSON, Detail::Simple);

@@ -118,7 +118,7 @@ pub(super) fn settled(s: &mut Sketch, state: ShareState, at: Point, r: f64) -> &
         ShareState::Acknowledged => (CHECK, "accent", "Accepted"),
         ShareState::Archiving => (ARROW, "amber", "To DLQ"),
         ShareState::Archived => (CROSS, "bad", "Archived"),
-        ShareState::DeadLettered => (ARROW, "bad", "In DLQ"),
+        ShareState::DeadLettered => (ARROW, "bad", "DLQ"),
     };
     marks::badge(s, path, at, r, color);
     word
