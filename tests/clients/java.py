@@ -316,8 +316,9 @@ def administration():
     assert "Deletion of requested consumer groups" in groups_tool("--delete", "--group", GROUP)
     same(groups_tool("--list").split(), [])
     entity = ["--entity-type", "topics", "--entity-name", "ready"]
-    tool("kafka.admin.ConfigCommand", *entity, "--alter", "--add-config", "retention.ms=60000")
-    assert "retention.ms=60000" in tool("kafka.admin.ConfigCommand", *entity, "--describe")
+    configs = "kafka.admin.ConfigCommand" if IS_BEFORE_4_2 else f"{TOOLS}.ConfigCommand"
+    tool(configs, *entity, "--alter", "--add-config", "retention.ms=60000")
+    assert "retention.ms=60000" in tool(configs, *entity, "--describe")
     topics("--alter", "--topic", "ready", "--partitions", "5")
     wait(lambda: "PartitionCount: 5" in topics("--describe", "--topic", "ready"), "the partitions are not there")
     topics("--delete", "--topic", "ready")
