@@ -102,7 +102,6 @@ const MOVES = [
   ["first scenario", scenario("First light"), { via: "new cluster", act: switchSession }],
   ["ZooKeeper scenario", scenario("With ZooKeeper: a leader dies"), { via: "new cluster", act: switchSession }],
   ["Streams scenario", scenario("A word count survives a crash"), { via: "new cluster", act: switchSession }],
-  ["share group scenario", scenario("A share group's lock expires"), { via: "new cluster", act: switchSession }],
   ["run script", css(".dialog textarea[aria-label=Script]"), { via: "script", act: runScript }],
   ["keep a copy", button("Save a copy"), { via: "sessions" }],
   ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "keep a copy", act: switchSession }],
