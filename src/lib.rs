@@ -9,14 +9,10 @@
 #[cfg(feature = "cli")]
 pub mod cli;
 mod compat;
+mod exports;
 #[cfg(feature = "cli")]
 pub mod gateway;
 pub mod lesson;
 
 pub use compat::*;
-pub use terrarium_base as base;
-pub use terrarium_clients::{client, connect, mirror, streams};
-pub use terrarium_protocol::{machine, network, wire};
-pub use terrarium_server::{broker, cluster, controller, quorum, server, storage, zk_mode, zookeeper};
-pub use terrarium_sim::{check, explore, import, script, session, sim};
-pub use terrarium_tools::tools;
+pub use exports::*;
