@@ -21,7 +21,10 @@ export interface KafkaOptions {
   controllers?: number;
   /** The topics to create, by name. */
   topics?: Record<string, TopicOptions>;
-  /** Configs for every broker. The defaults are Kafka's, except that `group.initial.rebalance.delay.ms` is 0. */
+  /**
+   * Configs for every broker. The defaults are Kafka's, except that `group.initial.rebalance.delay.ms` is 0.
+   * With fewer than three brokers, internal topics have a replica on each broker and a min ISR of 1.
+   */
   config?: Config;
   /** Whether to start a schema registry. Default: false. */
   schemaRegistry?: boolean;
@@ -51,6 +54,13 @@ const OPTIONS = ["brokers", "controllers", "topics", "config", "schemaRegistry",
 /** Kafka waits three seconds for more members before a new group's first rebalance, which would slow every test. */
 const DEFAULT_CONFIG = { "group.initial.rebalance.delay.ms": 0 };
 
+/** Kafka's default of three replicas needs three brokers. With fewer, each gets one, so coordinators can fail over. */
+const REPLICATION_FACTORS = [
+  "offsets.topic.replication.factor",
+  "transaction.state.log.replication.factor",
+  "share.coordinator.state.topic.replication.factor",
+];
+
 /** The lines that have to come first in a script, and any comments between them. */
 const SETUP_LINE = /^\s*($|#|>|(cluster|broker|controller)(\s|$))/;
 
@@ -69,7 +79,8 @@ export function setUp(options: KafkaOptions): Setup {
     ? Number(/--brokers[\s=]+(\d+)/.exec(cluster[0])?.[1] ?? 3)
     : wholeNumber("brokers", brokers, 1);
   if (!cluster) {
-    const all = { ...DEFAULT_CONFIG, ...Object.fromEntries(entries("config", config)) };
+    const replicas = count < 3 ? Object.fromEntries(REPLICATION_FACTORS.map((name) => [name, count])) : {};
+    const all = { ...DEFAULT_CONFIG, ...replicas, ...Object.fromEntries(entries("config", config)) };
     const nodes = `--brokers ${count} --controllers ${wholeNumber("controllers", controllers, 1)}`;
     lines.unshift(["cluster options", `cluster ${nodes}${settings("config", all, "--set")}`]);
   } else if ([options.brokers, options.controllers, options.config].some((option) => option !== undefined)) {

@@ -17,6 +17,13 @@ Config = Mapping[str, Union[str, int, float, bool]]
 # Kafka waits three seconds for more members before a new group's first rebalance, which would slow every test.
 _DEFAULT_CONFIG = {"group.initial.rebalance.delay.ms": 0}
 
+# Kafka's default of three replicas needs three brokers. With fewer, each broker gets one, so coordinators can fail over.
+_REPLICATION_FACTORS = [
+    "offsets.topic.replication.factor",
+    "transaction.state.log.replication.factor",
+    "share.coordinator.state.topic.replication.factor",
+]
+
 # The lines that have to come first in a script, and any comments between them.
 _SETUP_LINE = re.compile(r"\s*($|#|>|(cluster|broker|controller)(\s|$))")
 
@@ -49,7 +56,8 @@ def script_lines(
     cluster = re.search(r"^\s*cluster(?:\s|$).*", "\n".join(own[:end]).replace("\\\n", " "), re.MULTILINE)
     if cluster is None:
         count = whole_number("brokers", 3 if brokers is None else brokers, 1)
-        settings = _settings("config", {**_DEFAULT_CONFIG, **mapping("config", _or_empty(config))}, "--set")
+        replicas = dict.fromkeys(_REPLICATION_FACTORS, count) if count < 3 else {}
+        settings = _settings("config", {**_DEFAULT_CONFIG, **replicas, **mapping("config", _or_empty(config))}, "--set")
         voters = whole_number("controllers", 1 if controllers is None else controllers, 1)
         lines.insert(0, ("cluster options", f"cluster --brokers {count} --controllers {voters}{settings}"))
     elif brokers is None and controllers is None and config is None:
