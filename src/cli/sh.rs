@@ -17,6 +17,7 @@ use crate::session::Session;
 use crate::view::{done, help};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
+use terrarium_sim::session::is_rolling;
 use terrarium_watch::queries::vocabulary;
 
 /// Simulated seconds per real second while an interactive tool is running.
@@ -144,8 +145,33 @@ impl<'a, 'b> Shell<'a, 'b> {
             },
             Ok(Statement::Run(span)) if watches => self.run_to_hit(span, None),
             Ok(Statement::RunUntil { predicate, within }) if watches => self.run_to_hit(within, Some(&predicate)),
+            Ok(Statement::Roll(_)) => {
+                let was_rolling = is_rolling(&self.session);
+                self.give(text);
+                if !was_rolling {
+                    self.finish_roll();
+                }
+            }
             _ => self.give(text),
         }
+    }
+
+    /// Waits for a roll to finish, as a script does. A breakpoint or Ctrl+C ends the wait, but not the roll.
+    fn finish_roll(&mut self) {
+        while is_rolling(&self.session) {
+            self.session.advance_within(SimTime(u64::MAX), 1);
+            if let Some(hit) = self.look() {
+                self.console.out(&format!("{hit}\n"));
+                break;
+            }
+            match self.keys.try_recv() {
+                Ok(Key::Interrupt) => break,
+                Ok(Key::End) => self.is_over = !self.prompts,
+                Ok(line) => self.ahead.push(line),
+                Err(_) => {}
+            }
+        }
+        self.show_others(None);
     }
 
     /// Runs `run` one turn at a time, stopping at the first breakpoint.

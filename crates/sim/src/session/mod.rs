@@ -92,6 +92,11 @@ pub struct TypedCommand {
 #[deprecated(note = "renamed to `TypedCommand`")]
 pub type Typed = TypedCommand;
 
+/// Returns whether a `roll` is in progress. A typed `roll` returns immediately, and continues as time advances.
+pub fn is_rolling(session: &Session) -> bool {
+    session.runner.is_rolling()
+}
+
 impl Session {
     /// Creates a session in which no script lines have run yet.
     ///

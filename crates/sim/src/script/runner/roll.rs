@@ -32,6 +32,10 @@ enum Step {
 }
 
 impl Runner {
+    pub(crate) fn is_rolling(&self) -> bool {
+        self.rolling.is_some()
+    }
+
     /// Runs a command on behalf of the line that `by` refers to.
     fn act_as(&mut self, text: &str, by: &CommandSource) -> Result<(), Error> {
         let line = Line::parse(text).map_err(|error| Error::new(by.at, error.message))?;
