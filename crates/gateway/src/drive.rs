@@ -237,7 +237,9 @@ impl<S: System> Driver<S> {
             Server::Http(_, port) => (Ok(self.session.external_connect_http(port)), HTTP),
         };
         let Ok(conn) = conn else { return };
-        let peer = Peer::new(stream, conn, port, limits, self.session.world().now());
+        let world = self.session.world();
+        let mut peer = Peer::new(stream, conn, port, limits, world.now());
+        peer.is_unaccepted = matches!(self.ports[port].server, Server::Broker(id) if world.broker(id).is_none());
         self.idle_until = self.idle_until.into_iter().chain([peer.expires_at()]).min();
         self.peers.insert(token, peer);
         self.tokens.insert(conn, token);
@@ -364,6 +366,7 @@ impl<S: System> Driver<S> {
     /// Returns whether a peer's server would read its next request.
     fn is_ready(&self, peer: &Peer<S::Stream>) -> bool {
         match self.ports[peer.port].server {
+            Server::Broker(id) if peer.is_unaccepted => self.session.world().broker_acts(id),
             Server::Broker(_) => self.session.world().external_is_ready(peer.conn),
             Server::Http(..) => !peer.is_waiting && self.session.world().external_is_open(peer.conn),
         }
@@ -396,6 +399,10 @@ impl<S: System> Driver<S> {
             if !is_ready {
                 self.waiting.insert(token);
                 return;
+            }
+            if peer.is_unaccepted {
+                // The machine is back, and it resets a connection that it doesn't know.
+                return self.part(token);
             }
             match peer.next_frame(&mut self.scratch) {
                 Incoming::Frame(frame) => {

@@ -39,6 +39,8 @@ pub(crate) struct Peer<T> {
     /// The simulated time of the last read or write activity.
     pub(crate) active_at: SimTime,
     limits: Limits,
+    /// Whether it connected while the broker's machine had no power, so the broker never accepted it.
+    pub(crate) is_unaccepted: bool,
 }
 
 /// The server's per-connection limits.
@@ -80,6 +82,7 @@ impl<T: Read + Write> Peer<T> {
             queued: false,
             active_at: now,
             limits,
+            is_unaccepted: false,
         }
     }
 

@@ -144,6 +144,26 @@ fn a_paused_broker_responds_when_it_resumes() {
 }
 
 #[test]
+fn a_rebooted_machine_resets_the_connections_that_it_does_not_know() {
+    let gateway = cluster();
+    let (mut idle, mut waiting) = (connect(&gateway, 1), connect(&gateway, 1));
+    idle.metadata();
+    waiting.metadata();
+    gateway.command("power-loss broker 1").expect("it runs");
+    let mut unaccepted = connect(&gateway, 1);
+    waiting.send(ApiKey::Metadata, 9, all_topics());
+    unaccepted.send(ApiKey::Metadata, 9, all_topics());
+    // This round trip ensures that the gateway has seen the new connection.
+    connect(&gateway, 2).metadata();
+    gateway.command("start broker 1").expect("it is down");
+    gateway.command("run 30s").expect("time passes");
+    idle.send(ApiKey::Metadata, 9, all_topics());
+    assert_eq!([idle.receive(), waiting.receive(), unaccepted.receive()], [None, None, None]);
+    assert_eq!(known(&connect(&gateway, 1).metadata()).len(), 3);
+    ends_well(gateway);
+}
+
+#[test]
 fn a_machine_without_power_never_responds() {
     let gateway = cluster();
     let first = leader(&gateway);

@@ -154,11 +154,16 @@ impl World {
 
     /// Returns `true` if the broker has handled everything sent on an external connection and would read more. Kafka
     /// mutes a connection between a request and its response.
+    ///
+    /// It's also `true` if the broker's machine has rebooted and forgotten the connection, which the next frame resets.
     pub fn external_is_ready(&self, conn: ConnId) -> bool {
         let Some(connection) = self.connections.get(conn).filter(|c| c.front(Side::Server).is_none()) else {
             return false;
         };
         let server = connection.server.map(|server| self.host(server));
+        if !connection.is_open(Side::Server) {
+            return server.is_some_and(|host| !host.powered_off) && !connection.is_closing(Side::Client);
+        }
         match server.map(|host| (&host.node, host.paused)) {
             Some((Node::Server(server), false)) => server.broker().is_some_and(|broker| broker.would_read(conn)),
             _ => false,
