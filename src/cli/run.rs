@@ -15,6 +15,7 @@ use crate::session::{Session, is_save, link_in, save_of_link};
 use crate::sim::History;
 use std::io::Read as _;
 use std::path::Path;
+use terrarium_sim::script::{coverage_notes, loss_note};
 use terrarium_watch::tour::{Plan, Recorder};
 
 /// The number of turns between checks for new output.
@@ -196,8 +197,16 @@ impl Run<'_, '_> {
         let summary = self.session.summary();
         let judgement = self.history.take().map(|history| history.judge(self.session.world()));
         let world = self.session.world();
+        let note = |expression: &String| match Line::parse(&self::show(expression)).ok()?.kind {
+            Statement::Show(expression) => loss_note(&expression, world),
+            _ => None,
+        };
+        let notes = if judgement.is_some() { coverage_notes(world) } else { show.iter().filter_map(note).collect() };
         if self.quiet {
             let mut object = terrarium_gateway::summary_json(&summary);
+            if !notes.is_empty() {
+                object["unchecked"] = notes.into();
+            }
             if !world.losses().is_empty() {
                 object["lost"] = world.lost().into();
                 object["losses"] = world.losses().iter().map(loss).collect();
@@ -220,7 +229,8 @@ impl Run<'_, '_> {
             let judged = judgement.as_ref().map(ToString::to_string).unwrap_or_default();
             let differs = difference.map(|sentence| format!("{sentence}\n")).unwrap_or_default();
             let lost = world.first_loss().map(|loss| format!("Data loss: {}.\n", loss.what)).unwrap_or_default();
-            self.console.out(&format!("{lost}{judged}{differs}{summary}\n"));
+            let notes: String = notes.into_iter().map(|note| note + "\n").collect();
+            self.console.out(&format!("{lost}{judged}{notes}{differs}{summary}\n"));
         }
         let is_good = summary.is_good() && judgement.is_none_or(|judgement| judgement.is_good());
         Ok(if is_good { Status::Good } else { Status::Failed })

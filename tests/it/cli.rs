@@ -470,6 +470,43 @@ fn the_shell_runs_commands_in_order() {
 }
 
 #[test]
+fn a_roll_takes_as_long_at_the_prompt_as_in_a_script() {
+    let lines = "roll brokers --down 20s --gap 5s\nshow time() > 75s and time() < 120s and state(broker 3) = running\n";
+    assert_eq!(terrarium(&["sh"], lines).out, "true\n");
+    assert!(run(lines).out.contains("\ntrue\n"));
+}
+
+#[test]
+fn status_merges_the_ranges_that_a_share_group_reprocessed() {
+    let ran = run("cluster --brokers 1 --controllers 1 --network datacenter\n\
+         kafka-topics.sh --create --topic t\n\
+         kafka-configs.sh --alter --group g --add-config share.auto.offset.reset=earliest\n\
+         seq 12 | kafka-console-producer.sh --topic t\n\
+         consumer a --topic t --group g --share --work 1s\nrun until worked(a) = 10\n\
+         consumer b --count 2 --topic t --group g --share --work 1s \
+         --command-property share.acquire.mode=record_limit --command-property max.poll.records=5\n\
+         pause consumer a\nrun 60s\nstatus\n");
+    let causes: Vec<&str> = ran.out.lines().filter(|line| line.contains("reprocessed:")).collect();
+    assert_eq!(
+        causes,
+        ["group g · t-0: offsets 0 to 9 reprocessed: the share group delivered them again"],
+        "{}",
+        ran.err
+    );
+}
+
+#[test]
+fn the_command_line_says_that_losses_with_acks_0_are_not_counted() {
+    let script = "kafka-topics.sh --create --topic t\nproducer p --topic t --producer-property acks=0\n\
+                  send p value=a\nsend p value=b\nrun 3s\n";
+    let note = "Losses aren't counted for 2 records sent with acks=0";
+    for arguments in [&["check", "-"][..], &["check", "-", "--json"], &["run", "-", "--show", "lost(p)"]] {
+        assert!(terrarium(arguments, script).out.contains(note), "{arguments:?}");
+    }
+    assert!(run(&format!("{script}expect lost() = 0\n")).out.contains(note));
+}
+
+#[test]
 fn a_run_reports_the_count_and_the_cause_of_a_loss() {
     let script = include_str!("../../www/scenarios/unclean-election.terra");
     let ran = terrarium(&["run", "-", "--json", "--show", "lost()"], script);

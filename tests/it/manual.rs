@@ -7,7 +7,7 @@
 
 use crate::cli::terrarium;
 use kafka_terrarium::check::LAWS;
-use kafka_terrarium::script::{BREAKPOINTS, FUNCTIONS, Script, VERBS};
+use kafka_terrarium::script::{BREAKPOINTS, Script, VERBS};
 use regex_lite::Regex;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -164,7 +164,7 @@ fn script_language() -> String {
              and\narguments in brackets are optional.\n";
     page += &table(
         ["Function", "Result"],
-        FUNCTIONS.iter().map(|it| [format!("`{}({})`", it.name, it.takes), sentence(it.about)]),
+        terrarium_sim::script::all_functions().map(|it| [format!("`{}({})`", it.name, it.takes), sentence(it.about)]),
     );
     page += "\n## Breakpoints\n\n`break when` takes any condition, or one of these events.\n";
     page += &table(["Event", "Stops when"], BREAKPOINTS.map(|(event, about)| [format!("`{event}`"), sentence(about)]));

@@ -23,7 +23,7 @@ pub struct Answer {
     pub value: Option<Value>,
     /// A tool's stdout, or the output of `status`.
     pub out: Option<String>,
-    /// A tool's stderr, if it isn't empty.
+    /// A tool's stderr if it isn't empty, or a note about what a value leaves out.
     pub err: Option<String>,
     /// A tool's exit status.
     pub exit: Option<i32>,

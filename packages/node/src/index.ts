@@ -43,7 +43,7 @@ export interface WaitOptions extends LagOptions {
 }
 
 export interface Summary {
-  /** Whether every `expect` command passed and none of Kafka's guarantees were broken. */
+  /** Whether every `expect` and `run until` passed, and none of Kafka's guarantees were broken. */
   ok: boolean;
   failedExpectations: number;
   brokenGuarantees: string[];

@@ -44,7 +44,7 @@ class CommandResult:
 @dataclass(frozen=True)
 class Summary:
     ok: bool
-    """Whether every `expect` command passed and none of Kafka's guarantees were broken."""
+    """Whether every `expect` and `run until` passed, and none of Kafka's guarantees were broken."""
     failed_expectations: int
     broken_guarantees: list[str]
 
@@ -68,6 +68,7 @@ def start_kafka(
         controllers: The number of KRaft controllers. Use 3 to test a controller failover. Default: 1, for speed.
         topics: The topics to create, such as `{"orders": {"partitions": 3}}`.
         config: Configs for every broker. The defaults are Kafka's, except that `group.initial.rebalance.delay.ms` is 0.
+            With fewer than three brokers, internal topics have a replica on each broker and a min ISR of 1.
         schema_registry: Whether to start a schema registry.
         connect: Whether to start a Kafka Connect worker, or how many. They're named `w1`, `w2`, and so on.
         script: Commands to run last, before any client connects. The script can have its own `cluster` line.

@@ -49,6 +49,20 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html 
     let has = |series: Series| run.samples.iter().any(|sample| sample[series as usize] > 0);
     let has_consumers = has(Lag) || has(Processed) || has(Unowned);
     let shown = all.into_iter().filter(|it| has_consumers || !matches!(it, Lag | EndToEnd | Processed | Unowned));
+    // Real clients don't report their latency or their work, so a 0 would be wrong.
+    let has_real = app.desk.with(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false);
+    let shown = shown.filter(|it| !has_real || has(*it) || matches!(it, UnderReplicated | Offline));
+    let value = |measure: Measure| {
+        let is_complete = !has_real
+            || matches!(
+                measure,
+                Measure::Lost | Measure::Rebalances | Measure::UnderReplicatedTime | Measure::OfflineTime
+            );
+        match run.total(measure) {
+            0 if !is_complete => "unknown".to_owned(),
+            total => measure.quantity().unit.format(total),
+        }
+    };
     let now = SimTime(desk.with(Player::now).unwrap_or(0.0) as u64);
     let playback = Some((now, Callback::from(move |at| desk.seek(Goal::Time(at)))));
     let total = |label: &str, value: String| html! { <span>{ label }{ " " }<b>{ value }</b></span> };
@@ -60,11 +74,12 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html 
     };
     html! {
         <>
+            if has_real { <p class="q">{ "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t see when a real client waits, fails, or processes a record." }</p> }
             <Charts columns={shown.map(column).collect::<Vec<_>>()} width={app.canvas.center_width() - 20.0} height={96.0} {playback} />
             <p class="run-totals">
                 <button class="btn line" onclick={csv}>{ "CSV" }</button>
                 <button class="btn line" onclick={ctx.link().callback(|_| Msg::CompareRuns)}>{ "Compare runs" }</button>
-                { for Measure::ALL.map(|it| total(it.quantity().label, it.quantity().unit.format(run.total(it)))) }
+                { for Measure::ALL.map(|it| total(it.quantity().label, value(it))) }
                 { for run.errors.iter().map(|(kind, count)| total(kind, Unit::Count.format(*count))) }
             </p>
         </>

@@ -9,7 +9,7 @@ use crate::desk::time::PlaybackAction;
 use crate::dialog;
 use crate::terms;
 use terrarium_model::address::Dialog;
-use terrarium_model::scene::LawView;
+use terrarium_model::scene::{LawView, has_real_clients};
 use yew::prelude::*;
 
 pub(crate) fn laws(app: &App, ctx: &Context<App>) -> Html {
@@ -61,6 +61,7 @@ pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
         <>
             <p>{ "These are Kafka’s guarantees. They’re checked after every event." }</p>
             <ul class="laws-list">{ for sorted(app).iter().map(law) }</ul>
+            { real_clients_note(app) }
         </>
     };
     let buttons = html! {
@@ -71,6 +72,13 @@ pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
         </>
     };
     dialog::frame("Guarantees", close, body, buttons)
+}
+
+fn real_clients_note(app: &App) -> Html {
+    if app.desk.with(|player| has_real_clients(player.scene())) != Some(true) {
+        return Html::default();
+    }
+    html! { <p class="q">{ "Real clients’ writes are checked, but their reads aren’t, because brokers can’t see what a consumer processes." }</p> }
 }
 
 pub(crate) fn law(law: &LawView) -> Html {
@@ -90,7 +98,7 @@ pub(crate) fn judgement(app: &App, ctx: &Context<App>) -> Html {
     let close = ctx.link().callback(|()| Msg::Close);
     let body = match app.desk.judgement() {
         None => html! { <p role="status">{ "Replaying the session from the start…" }</p> },
-        Some(judgement) => judged(ctx, &judgement),
+        Some(judgement) => html! { <>{ judged(ctx, &judgement) }{ real_clients_note(app) }</> },
     };
     let shut = close.reform(|_: MouseEvent| ());
     let buttons = html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> };

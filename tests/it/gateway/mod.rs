@@ -11,6 +11,7 @@ mod bad;
 mod client;
 mod cluster;
 mod control;
+mod counters;
 #[path = "../../../examples/gateway.rs"]
 mod example;
 mod live;

@@ -7,6 +7,10 @@ use kafka_terrarium::session::{External, Session};
 use kafka_terrarium::sim::TraceKind;
 use kafka_terrarium::sim::program::{Act, Event, Reply, Transcript, Turn};
 use kafka_terrarium::view::{Goal, Instance, Watch};
+use kafka_terrarium::wire::messages::ProduceRequest;
+use kafka_terrarium::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
+use kafka_terrarium::wire::records::{self, Record};
+use kafka_terrarium::wire::{ApiKey, Request, RequestKind, TopicName};
 
 const CLUSTER: &str = "cluster --brokers 2 --controllers combined --network teaching\n";
 /// A length-prefixed ApiVersions v0 request.
@@ -79,6 +83,31 @@ fn an_application_has_its_own_host_and_its_packets_show_their_api() {
     let (at, packet) = sent.expect("it has asked");
     assert_eq!((packet.to, packet.api, packet.correlation_id), (broker, 18, 7));
     assert!(packet.arrives.since(at) >= session.world().spec().network.latency);
+}
+
+/// A runtime that writes three records to `orders-0` on broker 1.
+fn writer(transcript: &Transcript) -> Option<Reply> {
+    let turn: Turn = postcard::from_bytes(transcript.turn(transcript.count() - 1)?).expect("a turn");
+    let data = PartitionProduceData::default().with_records(Some(records::build(&vec![Record::default(); 3])));
+    let topic = TopicProduceData::default().with_name(TopicName("orders".into())).with_partition_data(vec![data]);
+    let body = RequestKind::Produce(ProduceRequest::default().with_acks(1).with_topic_data(vec![topic]));
+    let request = Request { api: ApiKey::Produce, version: 7, correlation_id: 1, client_id: "app".into(), body };
+    let acts = turn.events.iter().filter_map(|event| match event {
+        Event::Start { .. } => Some(Act::Connect { socket: 1, host: "localhost".into(), port: 9092, http: false }),
+        Event::Connected(_) => Some(Act::Write(1, request.frame())),
+        _ => None,
+    });
+    Some(Reply { acts: acts.collect(), wake: None })
+}
+
+#[test]
+fn the_guarantees_cover_an_applications_writes() {
+    let mut session = cluster();
+    session.set_runtime(Some(writer));
+    run(&mut session, &["kafka-topics.sh --create --topic orders --replica-assignment 1", "run 3s"]);
+    run(&mut session, &[&deploy("app", "write"), "run 1s", "power-loss broker 1", "start broker 1", "run 30s"]);
+    assert_eq!((session.world().lost(), session.world().laws_hold()), (3, false));
+    assert!(session.command("show metric(produce-max)").is_err_and(|error| error.message.contains("is unknown")));
 }
 
 #[test]

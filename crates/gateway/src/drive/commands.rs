@@ -6,7 +6,9 @@ use crate::answer::{Answer, Refusal, answer, answer_line, value_line};
 use crate::clock::Clock;
 use crate::control::{Control, ControlInput};
 use crate::requests;
-use crate::script::{Error, Line, Origin, Output, ReadOffsets, Reply};
+use crate::script::{
+    CommandResult, Error, Expression, Line, Origin, Output, ReadOffsets, Reply, Statement, Value, loss_note,
+};
 use crate::setup::{NO_PORT, joins};
 
 /// The prefix that streams a command's output while it runs.
@@ -173,11 +175,16 @@ impl<S: System> Driver<S> {
         if matches!(text.trim_start().chars().next(), None | Some('#')) || text.trim() == "quit" {
             return self.reply(asker, answer(self.session.world().now(), None));
         }
-        if let Some(line) = Line::parse(text).ok().filter(|line| joins(&line.kind)) {
+        let line = Line::parse(text).ok();
+        if let Some(line) = line.as_ref().filter(|line| joins(&line.kind)) {
             return self.reply(asker, Err(Error::new(line.at, NO_PORT).into()));
         }
         let services = self.session.world().http_servers().count();
-        let reply = self.session.command(text);
+        let statement = line.map(|line| line.kind);
+        let reply = match &statement {
+            Some(Statement::RunUntil { predicate, .. }) => self.run_until(text, predicate),
+            _ => self.session.command(text),
+        };
         let now = self.session.world().now();
         if let Some(service) = self.services().get(services) {
             let name = &service.name;
@@ -186,10 +193,33 @@ impl<S: System> Driver<S> {
         match reply {
             Ok(Reply::Waits(origin)) => self.tools.push(PendingTool { origin, asker, told }),
             Ok(Reply::Done) => self.reply(asker, answer(now, None)),
-            Ok(Reply::Said(said)) => self.reply(asker, answer(now, Some(&said))),
+            Ok(Reply::Said(said)) => {
+                let note = match &statement {
+                    Some(Statement::Show(it) | Statement::Expect(it) | Statement::RunUntil { predicate: it, .. }) => {
+                        loss_note(it, self.session.world()).map(|note| note + "\n")
+                    }
+                    _ => None,
+                };
+                self.reply(asker, answer(now, Some(&said)).map(|answer| Answer { err: answer.err.or(note), ..answer }));
+            }
             Err(error) => self.reply(asker, Err(error.into())),
         }
         self.after_command();
+    }
+
+    /// Runs `run until`. A session doesn't log the commands that advance time, so a failure is logged as an `expect`.
+    /// That way, it counts in the summary and in a replay.
+    fn run_until(&mut self, text: &str, predicate: &Expression) -> Result<Reply, Error> {
+        let expectation = format!("expect {}", predicate.text);
+        // Waiting for something that can't be measured would only make the clients' sessions expire.
+        if predicate.evaluate(self.session.world()).value == Value::None {
+            return self.session.command(&expectation);
+        }
+        let reply = self.session.command(text)?;
+        if matches!(reply, Reply::Said(CommandResult::Failed(_))) {
+            self.session.command(&expectation)?;
+        }
+        Ok(reply)
     }
 
     fn after_command(&mut self) {

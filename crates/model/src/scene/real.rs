@@ -19,6 +19,11 @@ pub fn is_real(host: u32) -> bool {
     host >= FIRST_REAL_HOST
 }
 
+/// Returns whether a scene is from a gateway's run, or has a code lab program.
+pub fn has_real_clients(scene: &Scene) -> bool {
+    !scene.real.is_empty() || scene.hosts.values().any(|host| &*host.name == OUTSIDE || host.program.is_some())
+}
+
 /// A producer, a consumer, or another client. Producers that share a `client.id` count as one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RealClient {

@@ -212,20 +212,26 @@ impl PartitionProgress {
     }
 }
 
+impl ReprocessedSpan {
+    fn merges_with(&self, other: &Self) -> bool {
+        self.span.0 <= other.span.1 + 1
+            && other.span.0 <= self.span.1 + 1
+            && (Self { span: other.span, ..self.clone() }) == *other
+    }
+}
+
 impl fmt::Display for ReprocessedSpan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { partition, span: (first, last), before, member, began } = self;
+        let offsets = if first == last { format!("offset {first}") } else { format!("offsets {first} to {last}") };
         if **member == *SHARE_MEMBER {
-            return write!(
-                f,
-                "{partition}: offsets {first} to {last} reprocessed: the share group delivered them again"
-            );
+            let them = if first == last { "it" } else { "them" };
+            return write!(f, "{partition}: {offsets} reprocessed: the share group delivered {them} again");
         }
         let (before, member) = (name_of(before), name_of(member));
         write!(
             f,
-            "{partition}: offsets {first} to {last} reprocessed: first by {before}, then by {member}, which \
-         started at offset {began}"
+            "{partition}: {offsets} reprocessed: first by {before}, then by {member}, which started at offset {began}"
         )
     }
 }
@@ -355,15 +361,7 @@ impl Groups {
         for (span, before) in again {
             group.duplicates += (span.1 - span.0 + 1) as u64;
             let new = ReprocessedSpan { partition: tp.clone(), span, before, member: member.clone(), began };
-            match group.causes.back_mut() {
-                Some(last) if last.span.1 + 1 == span.0 && (ReprocessedSpan { span, ..last.clone() }) == new => {
-                    last.span.1 = span.1
-                }
-                _ => group.causes.push_back(new),
-            }
-            if group.causes.len() > CAUSES {
-                group.causes.pop_front();
-            }
+            group.add_cause(new);
         }
     }
 
@@ -429,6 +427,21 @@ impl Groups {
 }
 
 impl Group {
+    /// Remembers reprocessed records, merged with every range that they touch and that has the same cause. Partitions
+    /// take turns, and a share group's members finish records out of order, so that isn't always the latest range.
+    fn add_cause(&mut self, mut new: ReprocessedSpan) {
+        let mut index = self.causes.len();
+        while let Some(found) = self.causes.iter().position(|known| known.merges_with(&new)) {
+            let known = self.causes.remove(found).expect("the cause was just found");
+            new.span = (new.span.0.min(known.span.0), new.span.1.max(known.span.1));
+            index = index.min(found);
+        }
+        self.causes.insert(index, new);
+        if self.causes.len() > CAUSES {
+            self.causes.pop_front();
+        }
+    }
+
     /// Returns the group's progress in a partition.
     fn done(&mut self, tp: &TopicPartition, evidence: &dyn Evidence) -> &mut PartitionProgress {
         let oldest = || evidence.logs(tp).into_iter().map(Log::log_start_offset).max().unwrap_or(0);

@@ -45,6 +45,7 @@ mod compaction;
 mod connectors;
 mod copies;
 mod counts;
+mod duplicate_writes;
 mod evidence;
 mod fencing;
 mod groups;
@@ -78,6 +79,7 @@ use crate::wire::share::SHARE_STATE_TOPIC;
 use compaction::Cleanings;
 use copies::Copies;
 use counts::Counts;
+use duplicate_writes::Doubt;
 use fencing::Fencing;
 use groups::Groups;
 use mirrors::Mirrors;
@@ -93,12 +95,18 @@ use uuid::Uuid;
 use verdicts::{Law, Verdicts};
 use window::Span;
 
+const COORDINATOR_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", SHARE_STATE_TOPIC];
+
 /// The state of every guarantee check.
 #[derive(Clone, Debug, Default)]
 pub struct Laws {
     verdicts: Verdicts,
     /// The ID of each current or deleted topic, by name.
     topics: OrdMap<Arc<str>, Uuid>,
+    /// The name of each current topic, by ID.
+    topic_names: OrdMap<Uuid, Arc<str>>,
+    /// The number of records that each host sent to each topic with `acks=0`.
+    without_acks: OrdMap<(HostId, Arc<str>), u64>,
     partitions: OrdMap<TopicPartition, Arc<PartitionLaw>>,
     /// One per cluster.
     quorums: [QuorumLaw; 2],
@@ -318,6 +326,73 @@ impl Laws {
         self.partitions.range(all_of(&topic.into())).any(|(_, law)| law.may_have_lost())
     }
 
+    pub(crate) fn topic_id(&self, name: &str) -> Option<Uuid> {
+        self.topics.get(name).copied()
+    }
+
+    pub(crate) fn topic_name(&self, id: Uuid) -> Option<Arc<str>> {
+        self.topic_names.get(&id).cloned()
+    }
+
+    /// Returns the number of extra copies of acknowledged records that retries have left in a topic.
+    ///
+    /// # Errors
+    /// Returns the reason if they can't be counted.
+    pub(crate) fn duplicate_writes(&self, topic: &Arc<str>, evidence: &dyn Evidence) -> Result<u64, &'static str> {
+        let partitions = self.partitions.range(all_of(topic));
+        if partitions.clone().all(|(_, law)| law.in_doubt.is_empty()) {
+            return Ok(0);
+        }
+        let logs = partitions.map(|(tp, law)| Some((&law.in_doubt, law.last_leaders_log(tp, evidence)?)));
+        duplicate_writes::count(&logs.collect::<Option<Vec<_>>>().ok_or("a partition is currently unreadable")?)
+    }
+
+    /// Returns the checksum of the batch that a real producer's acknowledgment refers to, or `None` if that batch was
+    /// already acknowledged.
+    ///
+    /// A leader responds to an idempotent retry with the first attempt's offset. The retry may have been encoded
+    /// differently, and the first response may have arrived after the client stopped waiting.
+    pub(crate) fn acknowledged_crc(
+        &self,
+        tp: &TopicPartition,
+        base_offset: i64,
+        sent: &records::BatchHeader,
+        evidence: &dyn Evidence,
+    ) -> Option<u32> {
+        if sent.producer_id < 0 {
+            return Some(sent.crc);
+        }
+        let law = self.partitions.get(tp)?;
+        let stamp = |header: &records::BatchHeader| (header.producer_id, header.producer_epoch, header.base_sequence);
+        let batch = law.last_leaders_log(tp, evidence).and_then(|log| log.batch_at(base_offset));
+        match batch.filter(|batch| records::header(&batch.bytes).is_ok_and(|stored| stamp(&stored) == stamp(sent))) {
+            Some(batch) => (!law.is_acknowledged(base_offset, batch.crc)).then_some(batch.crc),
+            None => Some(sent.crc),
+        }
+    }
+
+    pub(crate) fn written_by_real_producer(&mut self, tp: &TopicPartition) {
+        if let Some(law) = self.partitions.get_mut(tp) {
+            Arc::make_mut(law).has_real_writes = true;
+        }
+    }
+
+    /// Records that a real producer may have stopped waiting before a batch was acknowledged.
+    pub(crate) fn acknowledged_late(&mut self, tp: &TopicPartition, base_offset: i64, crc: u32) {
+        if let Some(law) = self.partitions.get_mut(tp).map(Arc::make_mut) {
+            law.in_doubt.insert((base_offset, law.stored_crc(base_offset, crc)), Doubt::AcknowledgedLate);
+        }
+    }
+
+    pub(crate) fn sent_without_acks(&mut self, producer: HostId, topic: &Arc<str>, records: u64) {
+        *self.without_acks.entry((producer, topic.clone())).or_default() += records;
+    }
+
+    /// Returns how many records each host sent to each topic with `acks=0`. Their losses aren't counted.
+    pub(crate) fn records_without_acks(&self) -> impl Iterator<Item = (&(HostId, Arc<str>), &u64)> {
+        self.without_acks.iter()
+    }
+
     /// Processes a fact from `host`.
     pub fn observe(&mut self, event: EventId, host: HostId, fact: &Fact, evidence: &dyn Evidence) {
         self.verdicts.event = event;
@@ -342,6 +417,9 @@ impl Laws {
             | Fact::Truncated { .. }
             | Fact::BecameLeader { .. }
             | Fact::BecameFollower { .. } => self.replica_fact(host, fact, evidence),
+            Fact::Acknowledged { partition, records, acks: 0, .. } => {
+                self.sent_without_acks(host, &partition.topic, u64::from(*records));
+            }
             Fact::Acknowledged { partition, topic_id, base_offset, records, acks, crc, .. } if *base_offset >= 0 => {
                 let last = base_offset + i64::from(*records) - 1;
                 let is_there = self.partition(partition, evidence, |law, look| {
@@ -349,6 +427,7 @@ impl Laws {
                     let is_there = law.topic_id() == *topic_id;
                     if is_there {
                         let crc = law.stored_crc(*base_offset, *crc);
+                        law.in_doubt.remove((*base_offset, crc));
                         law.acknowledged(host, (Span::new(*base_offset, last, crc, 0), crc), *acks, look);
                     }
                     is_there
@@ -417,6 +496,7 @@ impl Laws {
     }
 
     fn topic_created(&mut self, topic: &Arc<str>, id: Uuid) {
+        self.topic_names.insert(id, topic.clone());
         if self.topics.insert(topic.clone(), id).is_some_and(|before| before != id) {
             self.groups.made_again(topic);
         }
@@ -470,6 +550,12 @@ impl Laws {
                     law.appended(broker, *base_offset, *last_offset, *leader_epoch, look);
                     let batch = look.own.and_then(|(_, log)| log.batch_at(*base_offset));
                     header = batch.and_then(|batch| records::header(&batch.bytes).ok());
+                    // A transaction only commits once its batches are acknowledged, and coordinators aren't producers.
+                    if let Some(header) = header.filter(|header| !header.is_transactional())
+                        && !COORDINATOR_TOPICS.contains(&split_topic(&tp.topic).1)
+                    {
+                        law.in_doubt.insert((*base_offset, header.crc), Doubt::Unacknowledged);
+                    }
                 }
                 Fact::HighWatermark { from, to, .. } => law.high_watermark(broker, *from, *to, look),
                 Fact::BecameLeader { leader_epoch, start_offset, .. } => {
@@ -518,6 +604,7 @@ impl Laws {
             self.sends.forget(&tp);
             self.fencing.forget(&tp);
         }
+        self.topic_names.retain(|_, name| name != topic);
         self.copies.forget(topic);
         self.cleanings.forget(topic);
         self.mirrors.forget(topic);

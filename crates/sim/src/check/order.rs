@@ -13,6 +13,9 @@ use crate::machine::Fact;
 /// How many batches to remember per partition. Acknowledgments arrive soon after the append.
 const REMEMBERED: usize = 64;
 
+/// How many producers to remember per partition. An application may create a new one for every record.
+const PRODUCERS: usize = 256;
+
 /// The last acknowledged batch of each producer in each partition.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SendOrder {
@@ -43,6 +46,11 @@ impl AppendHistory {
         let is_gone = |(_, (_, offset)): &(&i64, &((i16, i32), i64))| *offset >= base_offset;
         for id in self.producers.iter().filter(is_gone).map(|(id, _)| *id).collect::<Vec<_>>() {
             self.producers.remove(&id);
+        }
+        if self.producers.len() > PRODUCERS
+            && let Some((&oldest, _)) = self.producers.iter().min_by_key(|(_, (_, offset))| *offset)
+        {
+            self.producers.remove(&oldest);
         }
     }
 }

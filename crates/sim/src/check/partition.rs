@@ -3,6 +3,7 @@
 //! Tracks the partition's metadata, the role that each broker believes it has, and the records that were acknowledged
 //! or committed.
 
+use super::duplicate_writes::BatchesInDoubt;
 use super::evidence::Evidence;
 use super::loss::{Allowance, Loss, LostTail, Missing, Truncation, due_to};
 use super::verdicts::{Law, Verdicts};
@@ -46,6 +47,9 @@ pub(super) struct PartitionLaw {
     cuts: Vec<LostTail>,
     /// ELR members whose replica was deleted by a reassignment.
     emptied: Vec<i32>,
+    pub(super) in_doubt: BatchesInDoubt,
+    /// Whether a real producer has written to the partition.
+    pub(super) has_real_writes: bool,
 }
 
 /// A partition's metadata.
@@ -112,6 +116,8 @@ impl PartitionLaw {
             unclean: Vec::new(),
             cuts: Vec::new(),
             emptied: Vec::new(),
+            in_doubt: BatchesInDoubt::default(),
+            has_real_writes: false,
         }
     }
 
@@ -235,6 +241,16 @@ impl PartitionLaw {
         let is_whole = from >= self.cleaned && !self.may_have_lost();
         let leader = self.seated().filter(|_| is_whole)?;
         evidence.log(leader, tp).filter(|log| log.topic_id() == Some(self.topic_id))
+    }
+
+    /// Returns the leader's log, or the previous leader's while the partition has none.
+    pub(super) fn last_leaders_log<'a>(&self, tp: &TopicPartition, evidence: &'a dyn Evidence) -> Option<&'a Log> {
+        evidence.log(self.last_leader?, tp).filter(|log| log.topic_id() == Some(self.topic_id))
+    }
+
+    /// Returns `true` if a batch in the leader's log has been acknowledged.
+    pub(super) fn is_acknowledged(&self, base_offset: i64, crc: u32) -> bool {
+        self.acked.contains_key(&(base_offset, crc)) || self.window.is_acknowledged(base_offset)
     }
 
     fn leads(&mut self, broker: i32, epoch: i32, look: &mut CheckContext<'_>) {
@@ -509,7 +525,10 @@ impl PartitionLaw {
                 self.found(head, log);
                 span = tail;
             }
-            if leaders.is_none_or(|log| log.high_watermark().min(log.log_end_offset()) <= span.base) {
+            // A real client's test often ends right after a failover, so its verdict can't wait for the old leader to
+            // come back and truncate its log.
+            let is_decided = self.has_real_writes && leaders.is_some() && span.acked.records() > 0;
+            if !is_decided && leaders.is_none_or(|log| log.high_watermark().min(log.log_end_offset()) <= span.base) {
                 if logs.iter().any(|log| span.is_in(log, self.cleaned)) {
                     self.miss(span, committed);
                     continue;

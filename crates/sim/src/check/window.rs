@@ -177,6 +177,12 @@ impl Window {
         self.spans.get_mut(after.checked_sub(1)?).filter(|span| offset <= span.last)
     }
 
+    /// Returns `true` if every record in the span that contains `offset` was acknowledged.
+    pub(super) fn is_acknowledged(&self, offset: i64) -> bool {
+        let span = self.index_after(offset).checked_sub(1).and_then(|index| self.spans.get(index));
+        span.is_some_and(|span| offset <= span.last && span.is_acknowledged() == Some(true))
+    }
+
     /// Returns the number of spans that start at or before `offset`.
     fn index_after(&self, offset: i64) -> usize {
         match self.spans.binary_search_by(|span| span.base.cmp(&offset)) {

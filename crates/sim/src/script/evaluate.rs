@@ -2,8 +2,10 @@
 
 use super::ZooKeeperQuery;
 use super::ast::Node;
+use super::coverage;
 use super::error::Position;
 use super::expression::{Comparison, Expression, ExpressionKind, Query, Value};
+use super::extended::ExtendedQuery;
 use super::shares::ShareQuery;
 use crate::base::reports::{NEVER, Unit};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition, natural_order};
@@ -18,7 +20,8 @@ use std::sync::Arc;
 /// The result of evaluating an expression.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Evaluated {
-    /// The value. A query about something that doesn't exist evaluates to `none`.
+    /// The value. A query about something that doesn't exist evaluates to `none`. If a query can't be measured, so
+    /// does the whole expression, which keeps `not` and `!=` from making it true.
     pub value: Value,
     /// An error message for each such query, with the query's position.
     pub missing: Vec<(Position, String)>,
@@ -30,7 +33,7 @@ impl Node {
     /// # Errors
     /// Fails if there is no such host.
     pub(super) fn host(&self, world: &World) -> Result<HostId, String> {
-        let mut looker = Evaluator { world, missing: Vec::new() };
+        let mut looker = Evaluator::new(world);
         let host = looker.host(self, Position { line: 0, column: 0 });
         host.ok_or_else(|| looker.missing.swap_remove(0).1)
     }
@@ -39,9 +42,9 @@ impl Node {
 impl Expression {
     /// Evaluates the expression against the current state of `world`.
     pub fn evaluate(&self, world: &World) -> Evaluated {
-        let mut looker = Evaluator { world, missing: Vec::new() };
+        let mut looker = Evaluator::new(world);
         let value = looker.value(self);
-        Evaluated { value, missing: looker.missing }
+        Evaluated { value: if looker.is_unknown { Value::None } else { value }, missing: looker.missing }
     }
 
     /// Returns `true` if the expression is currently true.
@@ -93,6 +96,9 @@ impl Expression {
             }
             ExpressionKind::Not(inner) => inner.collect_findings(world, found),
             ExpressionKind::LawsHold => found.extend(broken_laws(world)),
+            ExpressionKind::LawHolds(name) if coverage::why_unchecked(name, world).is_some() => {
+                found.extend(self.evaluate(world).missing.into_iter().map(|(_, message)| message));
+            }
             ExpressionKind::LawHolds(name) => found.push(law_finding(world, name)),
         }
     }
@@ -162,13 +168,19 @@ pub(super) fn no_such(kind: &str, name: &str, known: &[String]) -> String {
 struct Evaluator<'a> {
     world: &'a World,
     missing: Vec<(Position, String)>,
+    /// Whether part of the expression can't be measured.
+    is_unknown: bool,
 }
 
 impl<'a> Evaluator<'a> {
+    fn new(world: &'a World) -> Self {
+        Self { world, missing: Vec::new(), is_unknown: false }
+    }
+
     fn value(&mut self, expression: &Expression) -> Value {
         match &expression.kind {
             ExpressionKind::Literal(value) => value.clone(),
-            ExpressionKind::Query(query) => self.query(query, expression.at),
+            ExpressionKind::Query(query) => self.call(query, expression),
             ExpressionKind::Compare { operator, left, right } => {
                 let (left, right) = (self.value(left), self.value(right));
                 Value::Truth(compare(*operator, &left, &right))
@@ -182,6 +194,9 @@ impl<'a> Evaluator<'a> {
             ExpressionKind::Or(left, right) => Value::Truth(self.truth(left) | self.truth(right)),
             ExpressionKind::Not(inner) => Value::Truth(!self.truth(inner)),
             ExpressionKind::LawsHold => Value::Truth(self.world.laws_hold()),
+            ExpressionKind::LawHolds(name) if let Some(reason) = coverage::why_unchecked(name, self.world) => {
+                self.unknown(expression.at, &format!("law({name})"), reason)
+            }
             // Fast path for searches, which evaluate this after every step. The parser has already checked the name.
             ExpressionKind::LawHolds(_) if self.world.laws_hold() => Value::Truth(true),
             ExpressionKind::LawHolds(name) => self.law(name, expression.at),
@@ -202,6 +217,45 @@ impl<'a> Evaluator<'a> {
     fn miss(&mut self, at: Position, message: String) -> Value {
         self.missing.push((at, message));
         Value::None
+    }
+
+    fn unknown(&mut self, at: Position, call: &str, reason: &str) -> Value {
+        self.is_unknown = true;
+        self.miss(at, format!("{call} is unknown: {reason}"))
+    }
+
+    /// Evaluates a function call, unless real clients hide its value.
+    fn call(&mut self, query: &Query, call: &Expression) -> Value {
+        if let Some(reason) = coverage::why_unknown(query, self.world) {
+            return self.unknown(call.at, &call.text, &reason);
+        }
+        let errors = self.missing.len();
+        let value = self.query(query, call.at);
+        if self.missing.len() > errors
+            && let Some(reason) = coverage::why_client_is_unknown(query, self.world)
+        {
+            self.missing.truncate(errors);
+            return self.unknown(call.at, &call.text, &reason);
+        }
+        value
+    }
+
+    fn extended(&mut self, query: &ExtendedQuery, at: Position) -> Value {
+        let world = self.world;
+        match query {
+            ExtendedQuery::Streams(query) => query.value(world).unwrap_or_else(|missing| self.miss(at, missing)),
+            ExtendedQuery::Refetched(group) => world
+                .refetched(group)
+                .map_or_else(|reason| self.unknown(at, &format!("refetched({group})"), reason), count),
+            ExtendedQuery::DuplicateWrites(name) => {
+                let topic = world.trace_name(name);
+                let found = match world.law_state().topic_id(&topic) {
+                    Some(_) => world.law_state().duplicate_writes(&topic, world).map_err(String::from),
+                    None => Err(no_topic(world, name)),
+                };
+                found.map_or_else(|reason| self.unknown(at, &format!("duplicate-writes({name})"), &reason), count)
+            }
+        }
     }
 
     fn query(&mut self, query: &Query, at: Position) -> Value {
@@ -307,7 +361,7 @@ impl<'a> Evaluator<'a> {
                 }
                 None => self.miss(at, no_consumer(self.world, name)),
             },
-            Query::Streams(query) => query.value(self.world).unwrap_or_else(|missing| self.miss(at, missing)),
+            Query::Streams(query) => self.extended(query, at),
             Query::ZooKeeper(query) => query.value(self.world).unwrap_or_else(|missing| self.miss(at, missing)),
             Query::Duplicates(group) => count(self.world.duplicates(group)),
             Query::Unprocessed(group) => count(self.world.unprocessed(group)),

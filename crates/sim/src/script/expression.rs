@@ -184,8 +184,8 @@ pub enum Query {
     /// `mirror-skipped(group)`: the number of records that the group has moved past in the mirror topic but didn't
     /// process in either cluster.
     MirrorSkipped(String),
-    /// A query about a Kafka Streams application.
-    Streams(super::streams::StreamsQuery),
+    /// A query about a Kafka Streams application, or any other function that has no variant here.
+    Streams(super::extended::ExtendedQuery),
     /// A query about ZooKeeper.
     ZooKeeper(super::ZooKeeperQuery),
     /// `revoked(group)`: the number of partitions revoked since the group's newest consumer started.

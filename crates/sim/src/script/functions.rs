@@ -12,7 +12,7 @@ const fn function(name: &'static str, takes: &'static str, about: &'static str) 
     Function { name, takes, about }
 }
 
-/// Every function. `tp` is a partition such as `orders-0`.
+/// The core functions. The length is part of the public API, so this list can't grow. `tp` is a partition such as `orders-0`.
 pub const FUNCTIONS: [Function; 72] = [
     function("leader", "tp", "the broker ID of the partition's leader"),
     function("isr", "tp", "the brokers in the partition's in-sync replica set (ISR)"),
@@ -30,7 +30,11 @@ pub const FUNCTIONS: [Function; 72] = [
     function("unread", "tp", "the longest time the partition has gone without a consumer since it first had one"),
     function("acked", "producer", "the number of the producer's records that were acknowledged"),
     function("failed", "producer", "the number of records the producer failed to send"),
-    function("lost", "[producer or topic]", "the number of acknowledged records that were lost"),
+    function(
+        "lost",
+        "[producer or topic]",
+        "the number of acknowledged records that were lost, which leaves out acks=0",
+    ),
     function("slowest-ack", "producer", "the longest time any of the producer's records waited for an acknowledgment"),
     function("last-error", "client", "the most recent error from a client, application, or connector"),
     function("producer-id", "producer", "the ID assigned to an idempotent producer"),
@@ -88,6 +92,27 @@ pub const FUNCTIONS: [Function; 72] = [
     function("law", "name", "whether a guarantee holds, written as law(NAME) holds"),
 ];
 
+/// The functions that aren't in [`FUNCTIONS`], each with the name of the one that it's listed after.
+const EXTENDED: &[(&str, Function)] = &[
+    ("lost", function("duplicate-writes", "topic", "the number of extra records that retries have left in the topic")),
+    (
+        "duplicates",
+        function(
+            "refetched",
+            "group",
+            "the number of records that real consumers fetched again, an upper bound on duplicates",
+        ),
+    ),
+];
+
+/// Returns every function, with related ones together.
+pub fn all_functions() -> impl Iterator<Item = &'static Function> {
+    FUNCTIONS.iter().flat_map(|core| {
+        let related = EXTENDED.iter().filter(|(after, _)| *after == core.name).map(|(_, function)| function);
+        std::iter::once(core).chain(related)
+    })
+}
+
 pub(super) fn names() -> Vec<&'static str> {
-    FUNCTIONS.iter().map(|function| function.name).collect()
+    all_functions().map(|function| function.name).collect()
 }

@@ -18,17 +18,20 @@
 //! | `tools` | Passes Kafka's command-line tools to [`crate::tools`] |
 //! | `functions` | Lists the functions that expressions can call |
 //! | `evaluate` | Evaluates expressions |
+//! | `coverage` | Says what can't be measured, such as a real consumer's work |
 //! | `breakpoints` | Defines breakpoints and detects hits |
 //! | `runner` | Runs a script and its simulation, one turn at a time |
 
 mod ast;
 mod breakpoints;
 mod built;
+mod coverage;
 mod cursor;
 mod date;
 mod docker;
 mod evaluate;
 mod expression;
+mod extended;
 mod functions;
 mod grammar;
 mod jq;
@@ -52,12 +55,13 @@ pub type Named = LocatedNode;
 #[deprecated(note = "renamed to `CommandResult`")]
 pub use self::CommandResult as Said;
 pub use breakpoints::{BREAKPOINTS, BreakCommand, Breakpoint, Breakpoints, Hit};
+pub use coverage::{coverage_notes, loss_note};
 pub use date::format_utc;
 pub use error::{Error, Position};
 pub use evaluate::Evaluated;
 pub(crate) use evaluate::partitions;
 pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
-pub use functions::{FUNCTIONS, Function};
+pub use functions::{FUNCTIONS, Function, all_functions};
 pub use output::{CommandResult, Origin, Output, Summary};
 pub use programs::Program;
 pub use runner::{NodeChoice, ReadOffsets, Reply, Runner, Turn};

@@ -366,6 +366,7 @@ impl World {
         (host.paused, host.since) = (false, now);
         let (mut waiting, held) = (Vec::new(), std::mem::take(&mut host.held));
         self.law_state_mut().stands_still(id, false, now);
+        self.real_clients.resumed_at.insert(id, now);
         for held in held {
             match held {
                 BufferedInput::Arrival(conn, side) => waiting.push((conn, side)),

@@ -310,7 +310,8 @@ impl History {
         };
         self.leave_out_aborted();
         let name = |process: i64| self.names.get(process as usize).map_or_else(String::new, ToString::to_string);
-        let judgement = crate::check::jepsen::judge(&self.ops, &out_of_reach, world.allows_losses(), name);
+        let mut judgement = crate::check::jepsen::judge(&self.ops, &out_of_reach, world.allows_losses(), name);
+        world.add_real_writes(&mut judgement);
         match until_us {
             None => judgement,
             Some(_) => Judgement { until_us, out_of_reach: Vec::new(), ..judgement },

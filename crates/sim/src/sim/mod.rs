@@ -29,6 +29,7 @@ mod outside;
 mod permission;
 pub mod program;
 mod racks;
+mod real_clients;
 mod registry;
 mod requests;
 mod scheduler;

@@ -5,6 +5,7 @@
 //! everything that was sent before it.
 
 use super::faults::RETRANSMISSION_TIMEOUT;
+use super::real_clients::RealConnection;
 use super::spec::NetworkProfile;
 use crate::base::{ConnId, Endpoint, EventId, HostId, Rng, SimDuration, SimTime, Slots};
 use crate::wire::Message;
@@ -70,6 +71,8 @@ pub(super) struct Connection {
     pub(super) server: Option<HostId>,
     /// The address that it connects to.
     pub(super) listener: Endpoint,
+    /// Set if the client is a real one.
+    pub(super) real: Option<Box<RealConnection>>,
     client_open: bool,
     server_open: bool,
     to_client: Lane,
@@ -119,6 +122,7 @@ impl Connection {
             client,
             server,
             listener,
+            real: None,
             client_open: true,
             server_open: false,
             to_client: lane("client"),

@@ -8,6 +8,7 @@ use super::meter::Meter;
 use super::net::{Connection, Connections, InFlight, LaneItem, Side};
 use super::nodes::node_setups;
 use super::permission::Permission;
+use super::real_clients::RealClients;
 use super::requests::Requests;
 use super::scheduler::Scheduler;
 use super::shares::Shares;
@@ -80,6 +81,7 @@ pub struct World {
     measurements: Vec<Measurement>,
     pub(super) meter: Meter,
     pub(super) shares: Shares,
+    pub(crate) real_clients: RealClients,
 }
 
 /// An item in the scheduler.
@@ -128,6 +130,7 @@ impl World {
             measurements: Vec::new(),
             meter: Meter::default(),
             shares: Shares::new(),
+            real_clients: RealClients::default(),
         };
         world.start_ensemble();
         let first_host = world.hosts.len() as u32;
@@ -423,6 +426,13 @@ impl World {
         self.laws = Some(laws);
     }
 
+    /// Checks a fact that was inferred from `event`, and isn't in the trace itself.
+    pub(super) fn check_untraced_fact(&mut self, event: EventId, host: HostId, fact: &Fact) {
+        let mut laws = self.laws.take().expect(LAWS);
+        laws.observe(event, host, fact, self);
+        self.laws = Some(laws);
+    }
+
     /// Tells the checks where a node's logs end after a power loss or a disk replacement.
     pub(super) fn tell_logs_cut(&mut self, event: EventId, node: (i32, Allowance), ends: &[(TopicPartition, i64)]) {
         let mut laws = self.laws.take().expect(LAWS);
@@ -484,6 +494,7 @@ impl World {
         let is_dark = host.is_some_and(|id| self.host(id).powered_off);
         let server = host.filter(listens);
         let mut connection = Connection::new(client, server, to.clone(), self.seed, conn.0);
+        connection.real = matches!(self.host(client).node, Node::Outside(_) | Node::Program(_)).then(Box::default);
         let sent = self.emit(Some(client), cause, TraceKind::Connecting { conn, to: server });
         let way = self.way(client, server);
         let there = connection.arrival(Side::Server, self.now, || 0, &way);
@@ -535,6 +546,9 @@ impl World {
         // The connection needs the event's ID before the event is emitted.
         connection
             .put(towards, InFlight { sent: EventId(self.events), arrives, cargo: LaneItem::Message(message.clone()) });
+        if side == Side::Client && connection.real.is_some() {
+            self.observe_real_request(conn, &message);
+        }
         self.emit(Some(from), cause, TraceKind::Sent { packet, message });
         self.scheduler.plan(arrives, ScheduledAction::Arrival(conn, towards));
     }
@@ -564,6 +578,7 @@ impl World {
         let InFlight { sent, cargo, .. } = connection.take(side).expect("every arrival has an item in flight");
         let open = connection.is_open(side);
         let host = connection.host(side);
+        let reaches_real_client = side == Side::Client && connection.real.is_some();
         match cargo {
             LaneItem::Open => self.opened(conn, side, sent),
             LaneItem::Close if open => {
@@ -578,6 +593,9 @@ impl World {
                 self.messages += 1;
                 let host = host.expect("an open end has a host");
                 let event = self.emit(Some(host), Some(sent), TraceKind::Received { sent });
+                if reaches_real_client {
+                    self.observe_real_response(conn, &message, event);
+                }
                 self.give(host, Input::Received(name, message), event);
             }
             LaneItem::Message(_) => {

@@ -2,7 +2,7 @@
 
 use crate::check::LAWS;
 use crate::cluster::config_defs;
-use crate::script::{BREAKPOINTS, FUNCTIONS, VERBS, Verb};
+use crate::script::{BREAKPOINTS, VERBS, Verb, all_functions};
 use crate::tools::{self, Invocation, Reading};
 use std::sync::LazyLock;
 use terrarium_model::scene::Scene;
@@ -56,7 +56,7 @@ fn collect() -> Vocabulary {
         commands: VERBS.iter().chain(&OTHERS).map(command).collect(),
         tools: tools.filter_map(tool).collect(),
         breakpoints: BREAKPOINTS.map(|(text, about)| item(text, about)).into(),
-        functions: FUNCTIONS.iter().map(|it| (it.name.into(), it.takes.into(), it.about.into())).collect(),
+        functions: all_functions().map(|it| (it.name.into(), it.takes.into(), it.about.into())).collect(),
         laws: LAWS.map(|(name, title)| item(name, title)).into(),
         topic_configs: of_topics
             .map(|name| item(name, config_defs::topic_config_meaning(name).unwrap_or_default()))

@@ -29,7 +29,7 @@ pub(crate) fn calls_in(expression: &str) -> Vec<(String, String)> {
     let call = |(at, _): (usize, &str)| {
         let name = expression[..at].rsplit(|c: char| !c.is_ascii_alphabetic() && c != '-').next()?;
         let argument = expression[at + 1..].split([',', ')']).next()?.trim();
-        crate::script::FUNCTIONS.iter().any(|it| it.name == name).then(|| (name.to_owned(), argument.to_owned()))
+        crate::script::all_functions().any(|it| it.name == name).then(|| (name.to_owned(), argument.to_owned()))
     };
     expression.match_indices('(').filter_map(call).collect()
 }

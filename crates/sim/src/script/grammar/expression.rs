@@ -11,6 +11,7 @@ use crate::script::ast::{LocatedNode, Node};
 use crate::script::cursor::{Cursor, Token};
 use crate::script::error::{Error, Position, nearest};
 use crate::script::expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
+use crate::script::extended::ExtendedQuery;
 use crate::script::functions;
 use crate::script::shares::ShareQuery;
 use crate::script::streams::StreamsQuery;
@@ -374,7 +375,9 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "znode" => Query::ZooKeeper(ZooKeeperQuery::Data(path(cursor)?)),
         "znode-version" => Query::ZooKeeper(ZooKeeperQuery::Version(path(cursor)?)),
         "children" => Query::ZooKeeper(ZooKeeperQuery::Children(path(cursor)?)),
-        other => Query::Streams(streams_query(cursor, other, at)?),
+        "refetched" => Query::Streams(ExtendedQuery::Refetched(group(cursor)?)),
+        "duplicate-writes" => Query::Streams(ExtendedQuery::DuplicateWrites(argument(cursor, "a topic name")?.0)),
+        other => Query::Streams(ExtendedQuery::Streams(streams_query(cursor, other, at)?)),
     })
 }
 

@@ -5,6 +5,7 @@ use crate::base::{Sort, SortedSet, TopicPartition, natural_order};
 use crate::client::{Consumer, ProcessReport, TaskHealth};
 use crate::connect::Worker;
 use crate::machine::qualified;
+use crate::script::coverage::{coverage_notes, why_unchecked};
 use std::fmt::Write as _;
 
 impl Runner {
@@ -46,12 +47,20 @@ impl Runner {
         for (host, program) in world.programs() {
             push(&mut text, format_args!("program {} · {}", program.name(), world.host_state(host)));
         }
+        self.real_producers_status(&mut text);
         self.applications_status(&mut text);
         let group = |(host, c): (_, &Consumer)| Some(qualified(world.prefix(world.cluster_of(host)), c.group()?));
-        let groups: SortedSet<_> = world.consumers().filter_map(group).collect();
+        let groups: SortedSet<_> =
+            world.consumers().filter_map(group).chain(world.real_clients.groups().cloned()).collect();
         for group in by_name(&groups, |group| group) {
-            let (again, never) = (world.duplicates(group), world.unprocessed(group));
-            push(&mut text, format_args!("group {group} · {again} reprocessed · {never} never processed"));
+            let is_real = world.real_clients.has_group(group);
+            if is_real {
+                let refetched = world.refetched(group).map(|count| format!(" · {count} refetched")).unwrap_or_default();
+                push(&mut text, format_args!("group {group} · real consumers{refetched} · processing unknown"));
+            } else {
+                let (again, never) = (world.duplicates(group), world.unprocessed(group));
+                push(&mut text, format_args!("group {group} · {again} reprocessed · {never} never processed"));
+            }
             for member in world.group(group).into_iter().flat_map(|info| info.members) {
                 if let Some((epoch, target)) = &member.target {
                     let (client, has, shall) = (&member.client, join(&member.assigned), join(target));
@@ -61,18 +70,38 @@ impl Runner {
                     );
                 }
             }
-            for cause in world.duplicate_causes(group) {
+            for cause in world.duplicate_causes(group).into_iter().filter(|_| !is_real) {
                 push(&mut text, format_args!("group {group} · {cause}"));
             }
         }
         for law in world.laws() {
-            let verdict = if law.breach.is_none() { "holds" } else { "is broken" };
+            let verdict = match law.breach {
+                Some(_) => "is broken",
+                None if why_unchecked(&law.name, world).is_some() => "isn't checked for real consumers",
+                None => "holds",
+            };
             push(&mut text, format_args!("guarantee {} {verdict}", law.name));
         }
         if let Some(loss) = world.first_loss() {
             push(&mut text, format_args!("loss · {}", loss.what));
         }
+        for note in coverage_notes(world) {
+            push(&mut text, format_args!("note · {note}"));
+        }
         text
+    }
+
+    fn real_producers_status(&self, text: &mut String) {
+        let (world, real) = (&self.world, &self.world.real_clients);
+        if real.has_producers() {
+            let (acked, lost) = (real.acknowledged(), world.lost_by_real_producers());
+            push(text, format_args!("real producers · {acked} acked · {lost} lost"));
+        }
+        for topic in real.written_topics() {
+            if let Ok(count @ 1..) = world.law_state().duplicate_writes(topic, world) {
+                push(text, format_args!("topic {topic} · {count} written again"));
+            }
+        }
     }
 
     /// Lists the registry and each application process with its tasks, and says why any of them failed.

@@ -2,6 +2,7 @@
 
 use super::{CommandSource, Runner};
 use crate::script::ast::{Pattern, Statement};
+use crate::script::coverage::loss_note;
 use crate::script::error::Error;
 use crate::script::expression::{Expression, Value};
 use crate::script::output::{CommandResult, Origin};
@@ -54,6 +55,7 @@ impl Runner {
             false => Err(format!("expected {}, but {}", predicate.text, predicate.findings(&self.world))),
         };
         self.verdict(by, verdict);
+        self.note_uncounted_losses(predicate, by);
     }
 
     /// Checks `run until PREDICATE` after it becomes true or times out.
@@ -63,6 +65,13 @@ impl Runner {
             false => Err(predicate.why_not(&self.world)),
         };
         self.verdict(by, verdict);
+        self.note_uncounted_losses(predicate, by);
+    }
+
+    fn note_uncounted_losses(&mut self, expression: &Expression, by: &CommandSource) {
+        if let Some(note) = loss_note(expression, &self.world) {
+            self.say(by, CommandResult::Status(format!("{note}\n")));
+        }
     }
 
     /// `show EXPRESSION`.
@@ -72,6 +81,7 @@ impl Runner {
             return Err(Error::new(at, message));
         }
         self.say(&by, CommandResult::Value(found.value));
+        self.note_uncounted_losses(expression, &by);
         Ok(())
     }
 

@@ -1,0 +1,124 @@
+//! Finds records that a producer wrote again because it didn't get their acknowledgment in time.
+//!
+//! A retry can have different batch boundaries, a new timestamp, and even another partition, so records are compared by
+//! key, value, and headers. That's too slow for every batch. Instead, each partition remembers the few batches that are
+//! *in doubt*, and the logs are only read when the count is requested and there is such a batch.
+
+use crate::base::{OrdMap, SortedMap};
+use crate::storage::{Log, StoredBatch};
+use crate::wire::records::{self, Record};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+/// How many batches can be in doubt in one partition.
+const MAX_BATCHES: usize = 4_096;
+
+/// Why a producer may send a stored batch again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Doubt {
+    Unacknowledged,
+    /// The acknowledgment took so long that a real client may have stopped waiting for it.
+    AcknowledgedLate,
+}
+
+/// A partition's batches in doubt, by base offset and checksum.
+#[derive(Clone, Debug, Default)]
+pub(super) struct BatchesInDoubt {
+    batches: OrdMap<(i64, u32), Doubt>,
+    has_overflowed: bool,
+}
+
+impl BatchesInDoubt {
+    pub(super) fn insert(&mut self, batch: (i64, u32), doubt: Doubt) {
+        if self.batches.len() == MAX_BATCHES {
+            *self = Self { batches: OrdMap::new(), has_overflowed: true };
+        }
+        if !self.has_overflowed {
+            self.batches.insert(batch, doubt);
+        }
+    }
+
+    pub(super) fn remove(&mut self, batch: (i64, u32)) {
+        self.batches.remove(&batch);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.batches.is_empty() && !self.has_overflowed
+    }
+}
+
+/// The stored records that have the same content.
+#[derive(Default)]
+struct Copies {
+    /// The timestamps of those that weren't acknowledged.
+    unacknowledged: Vec<i64>,
+    late: u64,
+    on_time: u64,
+    /// The newest timestamp of an acknowledged one.
+    newest: Option<i64>,
+    /// The last batch that had one, as an index in the scan.
+    last_batch: Option<usize>,
+    repeats_in_a_batch: bool,
+}
+
+impl Copies {
+    fn duplicates(&self) -> Result<u64, &'static str> {
+        if self.late > 0 && (self.on_time > 1 || self.repeats_in_a_batch) {
+            return Err("identical records look like retries, so give each record its own key or value");
+        }
+        // A retry is never older than the first attempt.
+        let retried = self.unacknowledged.iter().filter(|timestamp| Some(**timestamp) <= self.newest).count() as u64;
+        Ok(retried + (self.late + self.on_time.min(1)).saturating_sub(1))
+    }
+}
+
+/// Counts the extra copies of acknowledged records in a topic, given the leader's log of each partition.
+///
+/// # Errors
+/// Returns the reason if they can't be counted.
+pub(super) fn count(partitions: &[(&BatchesInDoubt, &Log)]) -> Result<u64, &'static str> {
+    let mut contents: SortedMap<u64, Copies> = SortedMap::new();
+    for (in_doubt, log) in partitions {
+        if in_doubt.has_overflowed {
+            return Err("too many batches were acknowledged late or not at all");
+        }
+        for &(base_offset, crc) in in_doubt.batches.keys() {
+            let stored = log.batch_at(base_offset).filter(|batch| (batch.base_offset, batch.crc) == (base_offset, crc));
+            for record in stored.into_iter().flat_map(records_of) {
+                contents.entry(content_hash(&record)).or_default();
+            }
+        }
+    }
+    if contents.is_empty() {
+        return Ok(0);
+    }
+    let batches = partitions.iter().flat_map(|(in_doubt, log)| {
+        let stored = log.batches_from(log.log_start_offset());
+        stored.map(|batch| (batch, in_doubt.batches.get(&(batch.base_offset, batch.crc))))
+    });
+    for (index, (batch, doubt)) in batches.enumerate() {
+        for record in records_of(batch) {
+            let Some(copies) = contents.get_mut(&content_hash(&record)) else { continue };
+            copies.repeats_in_a_batch |= copies.last_batch.replace(index) == Some(index);
+            match doubt {
+                Some(Doubt::Unacknowledged) => {
+                    copies.unacknowledged.push(record.timestamp_ms);
+                    continue;
+                }
+                Some(Doubt::AcknowledgedLate) => copies.late += 1,
+                None => copies.on_time += 1,
+            }
+            copies.newest = copies.newest.max(Some(record.timestamp_ms));
+        }
+    }
+    contents.values().map(Copies::duplicates).sum()
+}
+
+fn records_of(batch: &StoredBatch) -> impl Iterator<Item = Record> {
+    records::decode(&batch.bytes).into_iter().flatten().map(|(_, record)| record)
+}
+
+fn content_hash(record: &Record) -> u64 {
+    let headers = record.headers.iter().flat_map(|(name, value)| [Some(name.as_bytes()), value.as_deref()]);
+    let fields = [record.key.as_deref(), record.value.as_deref()].into_iter().chain(headers);
+    fields.fold(0, |hash, field| field.map_or(!hash, |bytes| xxh3_64_with_seed(bytes, hash)))
+}

@@ -1,0 +1,118 @@
+//! Says what the functions and guarantees can't see, so that a missing measurement is never reported as a zero.
+
+use super::expression::{Expression, Query};
+use crate::base::TopicPartition;
+use crate::base::reports::Measure;
+use crate::sim::World;
+
+/// The guarantees that depend on what a consumer passes to its application.
+const CONSUMER_GUARANTEES: [&str; 4] = ["one-owner", "committed-within-polled", "aborted-unread", "transactions-whole"];
+
+const HIDDEN_PROCESSING: &str = "brokers can't see what a real consumer does with its records and partitions";
+
+/// Returns the reason if real clients make a query's value unknowable.
+pub(super) fn why_unknown(query: &Query, world: &World) -> Option<String> {
+    let real = &world.real_clients;
+    if !real.has_consumers() && !real.has_producers() {
+        return None;
+    }
+    let of_group = |group: &str, function: &str, purpose: &str| {
+        let is_real = real.has_group(&world.trace_name(group));
+        is_real.then(|| format!("{HIDDEN_PROCESSING}. Use `{function}({group})` {purpose}"))
+    };
+    match query {
+        Query::Duplicates(group) => of_group(group, "refetched", "for an upper bound"),
+        Query::Unprocessed(group) | Query::Skipped(group) => of_group(group, "lag", "to check its commits"),
+        Query::Revoked(group) => of_group(group, "generation", "to count rebalances"),
+        Query::Rebalancing(group) => of_group(group, "state", "for the coordinator's view"),
+        Query::MirrorDuplicates(group) | Query::MirrorSkipped(group) => {
+            let is_real = real.groups().any(|real| world.split_name(real).1 == world.split_name(group).1);
+            is_real.then(|| HIDDEN_PROCESSING.into())
+        }
+        Query::Unread(tp) => {
+            let tp = TopicPartition::new(world.trace_name(&tp.topic), tp.partition);
+            real.has_fetched(&tp).then(|| HIDDEN_PROCESSING.into())
+        }
+        Query::Metric(Measure::Lost | Measure::Rebalances | Measure::UnderReplicatedTime | Measure::OfflineTime) => {
+            None
+        }
+        Query::Metric(
+            Measure::ProduceP50
+            | Measure::ProduceP99
+            | Measure::ProduceMax
+            | Measure::Downtime
+            | Measure::Retries
+            | Measure::Failed,
+        ) => real.has_producers().then(|| "brokers can't see how long a real producer waits, or when it fails".into()),
+        Query::Metric(_) => real.has_consumers().then(|| HIDDEN_PROCESSING.into()),
+        _ => None,
+    }
+}
+
+/// Returns the reason if a query found no simulated client because it names a real one.
+pub(super) fn why_client_is_unknown(query: &Query, world: &World) -> Option<String> {
+    let (Query::Acked(name)
+    | Query::Failed(name)
+    | Query::Lost(Some(name))
+    | Query::SlowestAck(name)
+    | Query::LastError(name)
+    | Query::ProducerId(name)
+    | Query::ProducerEpoch(name)
+    | Query::BufferAvailable(name)
+    | Query::Requests(_, Some(name))
+    | Query::Delivered(name)
+    | Query::Sequence(name)
+    | Query::Worked(name)
+    | Query::Position(name, _)
+    | Query::Assigned(name)
+    | Query::Topics(name)) = query
+    else {
+        return None;
+    };
+    let is_real = world.real_clients.has_client(name) || world.programs().any(|(_, program)| program.name() == name);
+    is_real.then(|| format!("{name} is a real client, and this function only takes simulated ones"))
+}
+
+/// Returns the reason if a guarantee that hasn't been seen to break may still be broken.
+pub(super) fn why_unchecked(guarantee: &str, world: &World) -> Option<&'static str> {
+    let is_hidden = world.real_clients.has_consumers() && CONSUMER_GUARANTEES.contains(&guarantee);
+    (is_hidden && world.laws().iter().any(|law| law.name == guarantee && law.breach.is_none()))
+        .then_some(HIDDEN_PROCESSING)
+}
+
+/// Returns a note if an expression counts lost records, but some of the records were sent with `acks=0`.
+pub fn loss_note(expression: &Expression, world: &World) -> Option<String> {
+    expression.queries().into_iter().find_map(|query| match query {
+        Query::Lost(None) | Query::Metric(Measure::Lost) => acks_zero_note(world, None),
+        Query::Lost(Some(name)) | Query::LostIn(name) => acks_zero_note(world, Some(name)),
+        _ => None,
+    })
+}
+
+fn acks_zero_note(world: &World, producer_or_topic: Option<&str>) -> Option<String> {
+    let sent = world.law_state().records_without_acks().filter(|((host, topic), _)| {
+        producer_or_topic.is_none_or(|name| {
+            *topic == world.trace_name(name) || world.producers().any(|(id, it)| id == *host && it.name() == name)
+        })
+    });
+    let records = match sent.map(|(_, count)| count).sum::<u64>() {
+        0 => return None,
+        1 => "1 record".into(),
+        count => format!("{count} records"),
+    };
+    Some(format!("Losses aren't counted for {records} sent with acks=0, which Kafka never acknowledges."))
+}
+
+/// Returns a sentence for each part of a run that the guarantees and the history check don't cover.
+pub fn coverage_notes(world: &World) -> Vec<String> {
+    let mut notes: Vec<String> = acks_zero_note(world, None).into_iter().collect();
+    for topic in world.real_clients.written_topics() {
+        if let Err(reason) = world.law_state().duplicate_writes(topic, world) {
+            notes.push(format!("Duplicate writes to {topic} aren't counted: {reason}."));
+        }
+    }
+    if world.real_clients.has_consumers() {
+        notes.push(format!("Only simulated consumers' reads are checked: {HIDDEN_PROCESSING}."));
+    }
+    notes
+}

@@ -1,0 +1,25 @@
+//! Expression functions that have no variant of their own in `Query`.
+//!
+//! `Query` is a released enum, so it can't grow. The payload of `Query::Streams` isn't exported, so new functions go here.
+
+use super::expression::Kind;
+use super::streams::StreamsQuery;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ExtendedQuery {
+    /// A query about a Kafka Streams application.
+    Streams(StreamsQuery),
+    /// `refetched(group)`.
+    Refetched(String),
+    /// `duplicate-writes(topic)`.
+    DuplicateWrites(String),
+}
+
+impl ExtendedQuery {
+    pub(super) fn kind(&self) -> Kind {
+        match self {
+            Self::Streams(query) => query.kind(),
+            Self::Refetched(_) | Self::DuplicateWrites(_) => Kind::Number,
+        }
+    }
+}

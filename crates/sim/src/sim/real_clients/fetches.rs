@@ -1,0 +1,162 @@
+//! Works out which groups have real consumers, and counts the records that brokers sent them more than once.
+//!
+//! A Fetch request doesn't name its group, so it's matched by `client.id`. If several groups match, it counts for all of
+//! them, because the count must stay an upper bound.
+
+use super::{Peers, RealConnection};
+use crate::base::{OrdMap, TopicPartition};
+use crate::check::Offsets;
+use crate::machine::qualified;
+use crate::sim::World;
+use crate::wire::messages::{FetchRequest, FetchResponse};
+use crate::wire::{RequestKind, records};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// FindCoordinator's key type for a group.
+const GROUP_KEY: i8 = 0;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct RealGroup {
+    /// The offsets that it has fetched from each partition, and the ID of the topic that they belong to.
+    fetched: OrdMap<TopicPartition, (Uuid, Offsets)>,
+    refetched: u64,
+    /// Whether a consumer fetched records before any of its requests named the group.
+    is_incomplete: bool,
+}
+
+/// A connection's fetches from one partition.
+#[derive(Clone, Debug, Default)]
+pub(super) struct FetchState {
+    /// The last offset that it asked for. In a fetch session, a request leaves it out until it changes.
+    offset: i64,
+    /// The groups that it may be fetching for.
+    groups: Vec<Arc<str>>,
+}
+
+impl RealGroup {
+    /// Counts the records at or after `from` in a response. A client discards the earlier part of the first batch.
+    fn add(&mut self, (tp, topic_id): (&TopicPartition, Uuid), from: i64, mut batches: &[u8]) {
+        let (known_id, fetched) = self.fetched.entry(tp.clone()).or_default();
+        if std::mem::replace(known_id, topic_id) != topic_id {
+            *fetched = Offsets::default();
+        }
+        let mut end = from;
+        // The last batch may be truncated.
+        while let Ok(header) = records::header(batches) {
+            end = header.next_offset();
+            if !header.is_control() {
+                self.refetched += fetched.count((header.base_offset.max(from), end)).min(header.record_count as u64);
+            }
+            batches = &batches[header.size..];
+        }
+        fetched.set((from, end), true);
+    }
+}
+
+impl World {
+    /// Returns how many times brokers sent a group's real consumers a record that the group had already fetched.
+    ///
+    /// # Errors
+    /// Returns the reason if that isn't known.
+    pub(crate) fn refetched(&self, group: &str) -> Result<u64, &'static str> {
+        let real = self.real_clients.groups.get(&self.trace_name(group));
+        let real = real.ok_or("it has had no real consumers (for simulated ones, use `duplicates`)")?;
+        if real.is_incomplete {
+            return Err("a consumer fetched records before any of its requests named the group");
+        }
+        let redelivered: u64 = self.share_progress(group).iter().map(|(_, progress)| progress.redelivered()).sum();
+        Ok(real.refetched + redelivered)
+    }
+
+    pub(super) fn observe_group_request(&mut self, peers: &Peers, request: &RequestKind) {
+        let (names, joins): (Vec<&str>, bool) = match request {
+            RequestKind::JoinGroup(body) => (vec![body.group_id.as_str()], true),
+            RequestKind::ConsumerGroupHeartbeat(body) => (vec![body.group_id.as_str()], true),
+            RequestKind::ShareGroupHeartbeat(body) => (vec![body.group_id.as_str()], true),
+            RequestKind::OffsetCommit(body) => (vec![body.group_id.as_str()], false),
+            RequestKind::TxnOffsetCommit(body) => (vec![body.group_id.as_str()], false),
+            RequestKind::OffsetFetch(body) => {
+                (body.groups.iter().map(|it| it.group_id.as_str()).chain([body.group_id.as_str()]).collect(), false)
+            }
+            RequestKind::FindCoordinator(body) if body.key_type == GROUP_KEY => {
+                (body.coordinator_keys.iter().chain([&body.key]).map(|key| key.as_str()).collect(), false)
+            }
+            _ => return,
+        };
+        for name in names.into_iter().filter(|name| !name.is_empty()) {
+            let group = qualified(self.prefix(self.cluster_of(peers.broker)), name);
+            let real = &mut self.real_clients;
+            let client = real.clients.entry(peers.client.clone()).or_default();
+            *client.groups.entry(group.clone()).or_default() |= joins;
+            // An admin client commits offsets too, but it doesn't fetch or use transactions.
+            let commits_own_work = match request {
+                RequestKind::OffsetCommit(_) => client.fetched_without_group,
+                _ => matches!(request, RequestKind::TxnOffsetCommit(_)),
+            };
+            if joins || commits_own_work {
+                real.groups.entry(group).or_insert_with(|| RealGroup { is_incomplete: !joins, ..RealGroup::default() });
+            }
+        }
+    }
+
+    pub(super) fn observe_fetch(
+        &mut self,
+        state: &mut RealConnection,
+        peers: &Peers,
+        request: &FetchRequest,
+        response: &FetchResponse,
+    ) {
+        for asked in &request.topics {
+            let Some((topic, _)) = self.resolve_topic(peers.broker, &asked.topic, asked.topic_id) else { continue };
+            for partition in &asked.partitions {
+                let tp = TopicPartition::new(topic.clone(), partition.partition);
+                if let Some(fetch) = state.fetches.get_mut(&tp) {
+                    fetch.offset = partition.fetch_offset;
+                } else if self.law_state().committed_end(&tp).is_some() {
+                    self.real_clients.fetched_partitions.insert(tp.clone());
+                    state.fetches.insert(tp, FetchState { offset: partition.fetch_offset, groups: Vec::new() });
+                }
+            }
+        }
+        for served in &response.responses {
+            let Some((topic, id)) = self.resolve_topic(peers.broker, &served.topic, served.topic_id) else { continue };
+            for data in &served.partitions {
+                let Some(batches) = data.records.as_deref().filter(|bytes| !bytes.is_empty()) else { continue };
+                let tp = TopicPartition::new(topic.clone(), data.partition_index);
+                let Some(fetch) = state.fetches.get_mut(&tp) else { continue };
+                if fetch.groups.is_empty() {
+                    fetch.groups = self.groups_fetching(peers, &tp);
+                    let client = self.real_clients.clients.entry(peers.client.clone()).or_default();
+                    client.fetched_without_group |= fetch.groups.is_empty();
+                }
+                for group in &fetch.groups {
+                    self.real_clients.groups.entry(group.clone()).or_default().add((&tp, id), fetch.offset, batches);
+                }
+            }
+        }
+    }
+
+    /// Returns the groups that a client may be fetching a partition for.
+    fn groups_fetching(&self, peers: &Peers, tp: &TopicPartition) -> Vec<Arc<str>> {
+        let Some(client) = self.real_clients.clients.get(&peers.client) else { return Vec::new() };
+        let may_own = |group: &str| {
+            self.group(group).is_none_or(|info| {
+                info.members.iter().any(|member| member.client == peers.client.1 && member.assigned.contains(tp))
+            })
+        };
+        let (mut likely, mut former) = (Vec::new(), Vec::new());
+        for (group, &has_joined) in &client.groups {
+            match has_joined {
+                true if may_own(group) => likely.push(group.clone()),
+                // An evicted member keeps fetching until it finds out.
+                true => former.push(group.clone()),
+                // The client is only inspecting a simulated group.
+                false if self.group_consumers(group).next().is_some() => {}
+                // A consumer with manually assigned partitions never joins.
+                false => likely.push(group.clone()),
+            }
+        }
+        if likely.is_empty() { former } else { likely }
+    }
+}

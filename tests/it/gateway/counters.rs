@@ -1,0 +1,245 @@
+//! Tests that the guarantees and counters cover real clients, or say that they don't.
+
+use super::client::{Client, produce};
+use super::{ORDERS, connect};
+use kafka_terrarium::gateway::{Gateway, GatewaySpec};
+use kafka_terrarium::script::Summary;
+use kafka_terrarium::session::Session;
+use kafka_terrarium::sim::History;
+use kafka_terrarium::wire::messages::{FindCoordinatorRequest, GroupId, JoinGroupRequest};
+use kafka_terrarium::wire::records::{self, ProducerStamp, Record};
+use kafka_terrarium::wire::{ApiKey, Compression, RequestKind, StrBytes};
+
+const POWER_LOSS: [&str; 3] = ["power-loss broker 1", "start broker 1", "run 30s"];
+
+fn start(script: &str) -> Gateway {
+    Gateway::start(GatewaySpec { record: true, ..GatewaySpec::new(script) }).expect("free ports")
+}
+
+#[track_caller]
+fn run(gateway: &Gateway, lines: &[&str]) {
+    for line in lines {
+        assert_eq!(gateway.command(line).err(), None, "{line}");
+    }
+}
+
+fn error(gateway: &Gateway, line: &str) -> String {
+    gateway.command(line).expect_err(line).message
+}
+
+fn status(gateway: &Gateway) -> String {
+    gateway.command("status").expect("a response").out.expect("the status")
+}
+
+/// Waits in real time until the gateway has read a request that gets no response.
+fn wait_for(gateway: &Gateway, condition: &str) {
+    let is_true = |_| {
+        std::thread::sleep(std::time::Duration::from_millis(2));
+        let value = gateway.command(&format!("show {condition}")).expect("a response").value;
+        value == Some(kafka_terrarium::script::Value::Truth(true))
+    };
+    assert!((0..10_000).any(is_true), "{condition}");
+}
+
+/// Stops the gateway and checks that its recording has the same verdict. Also returns the history check's anomalies.
+fn stop(gateway: Gateway) -> (Summary, Vec<String>) {
+    let stopped = gateway.stop().expect("it ran");
+    let mut session = Session::from_save(&stopped.save.expect("a recording")).expect("it replays");
+    assert_eq!(session.summary(), stopped.summary);
+    let mut history = History::default();
+    for event in session.take_trace() {
+        history.read(&event);
+    }
+    let kinds = history.judge(session.world()).kinds;
+    (stopped.summary, kinds.iter().map(|kind| format!("{}: {}", kind.name, kind.count)).collect())
+}
+
+/// Returns a request with one record for each letter.
+fn batch(letters: &str, timestamp_ms: i64, stamp: ProducerStamp) -> RequestKind {
+    let record = |letter: char| Record { timestamp_ms, value: Some(letter.to_string().into()), ..Record::default() };
+    let all: Vec<Record> = letters.chars().map(record).collect();
+    let RequestKind::Produce(mut request) = produce("", -1) else { panic!("Produce") };
+    request.topic_data[0].partition_data[0].records =
+        Some(records::build_with(all.iter(), Compression::None, 0, stamp));
+    RequestKind::Produce(request)
+}
+
+fn write(client: &mut Client, letters: &str, timestamp_ms: i64) {
+    client.ask(ApiKey::Produce, 9, batch(letters, timestamp_ms, ProducerStamp::NONE));
+}
+
+/// Sends the first batch of `orders-0`, and loses its acknowledgment.
+fn lose_acknowledgment(gateway: &Gateway, request: RequestKind) {
+    let mut client = connect(gateway);
+    client.metadata();
+    run(gateway, &["cut broker 1 outside --one-way"]);
+    client.send(ApiKey::Produce, 9, request);
+    wait_for(gateway, "hw(orders-0) > 0");
+    run(gateway, &["run 10ms", "reset outside broker 1", "heal"]);
+    assert_eq!(client.receive(), None);
+}
+
+fn find_coordinator(client: &mut Client, group: &'static str) {
+    let request = FindCoordinatorRequest::default().with_key(StrBytes::from_static_str(group));
+    client.ask(ApiKey::FindCoordinator, 2, RequestKind::FindCoordinator(request));
+}
+
+#[test]
+fn a_power_loss_loses_acknowledged_records_even_if_the_broker_rewrote_them() {
+    for config in ["", " --config message.timestamp.type=LogAppendTime", " --config compression.type=gzip"] {
+        let gateway = start(&format!("{}{config}\n", ORDERS.trim_end()));
+        write(&mut connect(&gateway), "abcde", 5);
+        run(&gateway, &["expect lost() = 0 and laws hold"]);
+        run(&gateway, &POWER_LOSS);
+        run(&gateway, &["expect leo(orders-0) = 0 and lost() = 5 and lost(orders) = 5 and metric(lost) = 5"]);
+        assert!(status(&gateway).contains("real producers · 5 acked · 5 lost"));
+        let (summary, anomalies) = stop(gateway);
+        assert_eq!(summary.laws_broken, ["acked-lost"]);
+        assert_eq!(anomalies, ["lost-write: 5"]);
+    }
+}
+
+#[test]
+fn an_isolated_leader_loses_only_its_unreplicated_records() {
+    let gateway =
+        start("cluster --brokers 2\nkafka-topics.sh --create --topic orders --replica-assignment 1:2\nrun 1s\n");
+    let mut client = Client::connect(gateway.ready().bootstrap.split(',').next().expect("broker 1"));
+    client.produce("replicated");
+    run(&gateway, &["cut broker 1 broker 2"]);
+    for value in ["a", "b", "c"] {
+        client.ask(ApiKey::Produce, 9, produce(value, 1));
+    }
+    run(&gateway, &["crash broker 1", "run 15s"]);
+    run(&gateway, &["expect leader(orders-0) = 2 and leo(orders-0) = 1 and lost() = 3"]);
+    run(&gateway, &["heal", "start broker 1", "run 30s", "expect leo(orders-0, 1) = 1 and lost() = 3"]);
+    assert_eq!(stop(gateway).0.laws_broken, ["acked-lost"]);
+}
+
+#[test]
+fn a_record_whose_acknowledgment_never_arrived_is_not_lost() {
+    let gateway = start(ORDERS);
+    lose_acknowledgment(&gateway, produce("a", -1));
+    run(&gateway, &POWER_LOSS);
+    run(&gateway, &["expect leo(orders-0) = 0 and lost() = 0"]);
+    connect(&gateway).produce("a");
+    run(&gateway, &["expect duplicate-writes(orders) = 0 and laws hold"]);
+}
+
+#[test]
+fn a_retry_is_a_duplicate_write_but_a_repeated_value_is_not() {
+    let gateway = start(ORDERS);
+    lose_acknowledgment(&gateway, batch("ab", 5, ProducerStamp::NONE));
+    run(&gateway, &["expect duplicate-writes(orders) = 0"]);
+    let mut client = connect(&gateway);
+    write(&mut client, "abc", 6);
+    write(&mut client, "cc", 7);
+    run(&gateway, &["expect duplicate-writes(orders) = 2"]);
+    assert!(error(&gateway, "show duplicate-writes(order)").contains("there is no topic order"));
+    assert_eq!(stop(gateway).1, ["duplicate: 2"]);
+}
+
+#[test]
+fn a_retry_after_a_timeout_is_a_duplicate_write_even_if_both_attempts_get_a_response() {
+    let gateway = start(ORDERS);
+    let mut client = connect(&gateway);
+    client.metadata();
+    run(&gateway, &["pause broker 1"]);
+    for timestamp_ms in [5, 6] {
+        client.send(ApiKey::Produce, 9, batch("ab", timestamp_ms, ProducerStamp::NONE));
+    }
+    run(&gateway, &["run 1s", "resume broker 1"]);
+    assert!(client.receive().is_some() && client.receive().is_some());
+    run(&gateway, &["expect duplicate-writes(orders) = 2"]);
+    write(&mut client, "aa", 7);
+    assert!(error(&gateway, "show duplicate-writes(orders)").contains("identical records look like retries"));
+}
+
+#[test]
+fn an_idempotent_batch_counts_once_however_it_is_retried() {
+    let gateway = start(ORDERS);
+    let stamp = ProducerStamp { producer_id: 7, epoch: 0, base_sequence: 0 };
+    lose_acknowledgment(&gateway, batch("ab", 5, stamp));
+    for timestamp_ms in [6, 7] {
+        connect(&gateway).ask(ApiKey::Produce, 9, batch("ab", timestamp_ms, stamp));
+    }
+    run(&gateway, &["expect leo(orders-0) = 2 and duplicate-writes(orders) = 0 and laws hold"]);
+    run(&gateway, &POWER_LOSS);
+    run(&gateway, &["expect leo(orders-0) = 0 and lost() = 2"]);
+}
+
+#[test]
+fn duplicate_writes_covers_simulated_producers_too() {
+    for (idempotence, duplicates) in [(false, 1), (true, 0)] {
+        let gateway = start(&format!(
+            "{ORDERS}producer p --topic orders --producer-property enable.idempotence={idempotence}\n\
+             send p value=a\nrun 2s\ncut broker 1 producer p --one-way\nsend p value=a\nrun 1s\n"
+        ));
+        run(&gateway, &["expect duplicate-writes(orders) = 0", "reset producer p broker 1", "heal", "run 5s"]);
+        run(&gateway, &[&format!("expect acked(p) = 2 and duplicate-writes(orders) = {duplicates}")]);
+    }
+}
+
+#[test]
+fn refetched_counts_from_the_fetch_offset() {
+    let gateway = start(ORDERS);
+    let mut client = connect(&gateway);
+    write(&mut client, "abcde", 5);
+    find_coordinator(&mut client, "billing");
+    assert!(error(&gateway, "show refetched(billing)").contains("no real consumers"));
+    for (offset, refetched) in [(0, 0), (5, 0), (3, 2), (0, 7)] {
+        connect(&gateway).fetch(offset, 0);
+        run(&gateway, &[&format!("expect refetched(billing) = {refetched}")]);
+    }
+    assert!(status(&gateway).contains("group billing · real consumers · 7 refetched · processing unknown"));
+    run(&gateway, &["kafka-topics.sh --delete --topic orders", "kafka-topics.sh --create --topic orders", "run 1s"]);
+    client.produce("new");
+    assert_eq!(client.fetch(0, 0), ["new"]);
+    run(&gateway, &["expect refetched(billing) = 7"]);
+}
+
+#[test]
+fn what_brokers_cannot_see_is_an_error_in_any_expression() {
+    let gateway = start(&format!("{ORDERS}consumer c --topic orders --group audit\nrun 5s\n"));
+    let mut client = connect(&gateway);
+    client.produce("a");
+    run(&gateway, &["expect metric(duplicates) = 0"]);
+    find_coordinator(&mut client, "audit");
+    let join = JoinGroupRequest::default().with_group_id(GroupId(StrBytes::from_static_str("billing")));
+    client.ask(ApiKey::JoinGroup, 5, RequestKind::JoinGroup(join));
+    client.fetch(0, 0);
+    let of_group = ["duplicates", "unprocessed", "skipped", "revoked", "rebalancing", "mirror-skipped"];
+    let metrics = ["duplicates", "skipped", "peak-lag", "unowned-max", "produce-p99", "failed"];
+    let calls =
+        [of_group.map(|name| format!("{name}(billing)")), metrics.map(|name| format!("metric({name})"))].concat();
+    for call in calls.iter().map(String::as_str).chain(["unread(orders-0)", "acked(test)"]) {
+        for line in ["show @", "expect @ = none", "expect not @ != none", "run until not @ != none"] {
+            let message = error(&gateway, &line.replace('@', call));
+            assert!(message.contains(&format!("{call} is unknown: ")), "{message}");
+        }
+    }
+    assert!(error(&gateway, "run until duplicates(billing) != 0").contains("Use `refetched(billing)`"));
+    assert!(error(&gateway, "expect law(one-owner) holds").contains("law(one-owner) is unknown"));
+    assert!(status(&gateway).contains("guarantee one-owner isn't checked for real consumers"));
+    run(&gateway, &["expect duplicates(audit) = 0 and metric(lost) = 0 and laws hold and time() < 4m"]);
+}
+
+#[test]
+fn lost_says_that_it_leaves_out_acks_0() {
+    let gateway = start(&format!("{ORDERS}producer p --topic orders\nsend p value=a\nrun 1s\n"));
+    let mut client = connect(&gateway);
+    client.send(ApiKey::Produce, 9, produce("b", 0));
+    client.metadata();
+    let note = "Losses aren't counted for 1 record sent with acks=0, which Kafka never acknowledges.\n";
+    for line in ["show lost()", "expect lost(orders) = 0", "show metric(lost)"] {
+        assert_eq!(gateway.command(line).expect("a response").err.as_deref(), Some(note), "{line}");
+    }
+    assert_eq!(gateway.command("show lost(p)").expect("a response").err, None);
+    assert!(status(&gateway).ends_with(note));
+}
+
+#[test]
+fn a_run_until_that_times_out_is_a_failed_expectation() {
+    let gateway = start(ORDERS);
+    assert!(error(&gateway, "run until hw(orders-0) = 1 within 1s").starts_with("waited for hw(orders-0) = 1"));
+    assert_eq!(stop(gateway).0.failed, 1);
+}
