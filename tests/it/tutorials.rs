@@ -172,7 +172,7 @@ fn setup_steps_are_skipped_and_the_rest_is_rejected_with_advice() {
         assert!(typed(&mut session, line).starts_with("Nothing to do"), "{line}");
     }
     for (line, expected) in [
-        ("docker compose down -v", "this `docker compose down` command isn't simulated: use `stop broker 1`"),
+        ("docker compose down --rmi all", "the option `--rmi` isn't simulated"),
         ("docker rm -f kafka2", "this `docker rm` command isn't simulated"),
         ("docker network disconnect lab kafka2", "this `docker network` command isn't simulated: use `cut`"),
         ("kubectl delete pod kafka-0", "this `kubectl delete` command isn't simulated"),
@@ -186,7 +186,8 @@ fn setup_steps_are_skipped_and_the_rest_is_rejected_with_advice() {
         ("docker exec kafka kafka-server-stop.sh", "cannot run `kafka-server-stop.sh`: use `stop broker 1`"),
         ("docker exec kafka bash -c 'for i in 1 2; do echo; done'", "cannot run `for` in a shell"),
         ("docker exec -i kafka bash <<END\nkafka-topics --list\nEND", "expected `bash -c 'COMMAND'`"),
-        ("docker stop kafka1; sleep 5", "cannot run `sleep`: use `run 10s`"),
+        ("docker stop kafka1; sleep long", "invalid duration `long`"),
+        ("at 1h sleep 5", "cannot schedule `sleep`"),
         ("brew services stop kafka", "cannot run `brew`: use `stop broker 1`"),
         ("java -jar kafka-app.jar", "cannot run `java`: the simulation doesn't run Java programs"),
         ("> bin/kafka-topics.sh --list", "remove the `>` to run this command"),
@@ -363,5 +364,90 @@ fn commands_for_missing_features_say_so() {
     ] {
         let output = typed(&mut session, line);
         assert!(output.contains(expected), "{line}: {output}");
+    }
+}
+
+/// Returns everything that a script printed.
+fn printed(session: &Session) -> String {
+    session.outputs().iter().filter_map(|output| output.printed()).collect()
+}
+
+#[test]
+fn a_whole_tutorial_runs_as_a_script() {
+    let create = "./kafka-topics.sh --create --topic notes --bootstrap-server broker:29092";
+    let produce = "./kafka-console-producer.sh --topic notes \\\n  --bootstrap-server broker:29092";
+    let consume = "./kafka-console-consumer.sh --topic notes --from-beginning --bootstrap-server broker:29092";
+    let records = "it's the first\nmore tea\nstop the press # 3\n";
+    let prompted: String = records.lines().map(|record| format!(">{record}\n")).collect();
+    for text in [
+        format!(
+            "git clone https://example.com/a.git\ndocker compose up -d && sleep 2\ndocker logs broker\n\
+             docker exec -it broker sh\n{create}\n\n{produce}\n\n{records}\nsleep 1\n{consume}\nexit\ndocker compose down -v\n"
+        ),
+        format!(
+            "$ {create}\nCreated topic notes.\n$ {produce}\n{prompted}>^C\n$ {consume}\n{records}\
+             ^CProcessed a total of 3 messages\n$ docker rm -f broker\n$ rm -rf /tmp/kafka-logs"
+        ),
+        format!(
+            "# Notes\nHere's the file:\n```yaml\nservices:\n```\n```shell\n{create}\n```\n```\nCreated topic notes.\n```\n\
+             ```\ndocker exec -it broker bash -c \"{produce}\"\n```\nNow type:\n```text\n{records}```\n\
+             run this next:\n  ```bash\n  {consume}\n  ```\n```sh\ndocker-compose down\n```"
+        ),
+    ] {
+        let session = run(&text);
+        let output = printed(&session);
+        assert!(output.contains(records) && output.contains("Processed a total of 3 messages"), "{output}");
+        assert!(output.ends_with("Skipped this cleanup step, so the cluster keeps running.\n"), "{output}");
+        assert_eq!(states(&session), ["running"; 3]);
+        assert_eq!(Session::from_save(&session.to_save()).expect("a save").summary(), session.summary());
+    }
+}
+
+#[test]
+fn a_mistyped_command_is_never_skipped_silently() {
+    for text in [
+        "kafka-topics.sh --list\ncrsh broker 1",
+        "kafka-console-producer.sh --topic t\nhello\n\ncrsh broker 1",
+        "kafka-console-producer.sh --topic t\nhello\nkafka-topic.sh --list",
+        "echo a | kafka-console-producer.sh --topic t\ncrsh broker 1",
+        "```sh\ncrsh broker 1\n```",
+    ] {
+        assert!(Script::parse(text).expect_err(text).message.starts_with("unknown command"), "{text}");
+    }
+    assert!(printed(&run("$ kafka-topics.sh --list\ncrsh broker 1")).contains("crsh broker 1\nSkipped"));
+    assert!(printed(&run("cat <<END\n```\nexit\nEND\necho next")).contains("```\nexit\necho next\nnext\n"));
+}
+
+#[test]
+fn sleep_passes_time_and_compose_down_stops_the_nodes() {
+    let mut session = run(THREE);
+    for (line, output, millis) in
+        [("sleep 5", "", 5_000), ("echo a; sleep 0.5 && echo b", "a\nb\n", 500), ("bash -c 'sleep 1m'", "", 60_000)]
+    {
+        let before = session.world().now();
+        assert_eq!(typed(&mut session, line), output);
+        assert_eq!(session.world().now().since(before), SimDuration::from_millis(millis), "{line}");
+    }
+    assert!(typed(&mut session, "docker compose down -v").contains("the simulated nodes keep their data"));
+    assert!(session.world().servers().all(|(host, _)| !session.world().is_running(host)));
+    run("docker compose down -v\ndocker compose up -d\nsleep 20\nkafka-topics.sh --create --topic t");
+}
+
+#[test]
+fn random_tutorials_keep_their_line_numbers() {
+    let pieces: Vec<&str> =
+        "\n|\n|\n|\r|```|sh|$ |>|é|'|\\|<<END|END|kafka-console-producer --topic t|^C|exit|sleep 1|status\
+        |docker compose down|;|# |\u{1b}[|Error: "
+            .split('|')
+            .collect();
+    let mut rng = Rng::stream(1, "whole tutorials");
+    for _ in 0..20_000 {
+        let text: String = (0..=rng.below(14)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
+        let numbers: Vec<u32> = match Script::parse(&text) {
+            Ok(script) => script.lines.iter().map(|line| line.at.line).collect(),
+            Err(error) => vec![error.line],
+        };
+        let lines = 1..=text.split(['\n', '\r']).count() as u32;
+        assert!(numbers.is_sorted_by(|a, b| a < b) && numbers.iter().all(|line| lines.contains(line)), "{text:?}");
     }
 }

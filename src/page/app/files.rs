@@ -107,7 +107,7 @@ fn pasted(event: &Event, link: &Scope<App>) {
 pub(crate) fn read_text(file: gloo::file::File, then: impl FnOnce(String, String) + 'static) {
     wasm_bindgen_futures::spawn_local(async move {
         match gloo::file::futures::read_as_bytes(&file).await.ok().and_then(text_of_file) {
-            Some(text) => then(file.name(), text),
+            Some(text) => then(file.name(), crate::base::syntax::source::restored(text)),
             None => gloo::dialogs::alert(&format!("Cannot open {}: it isn’t a text file.", file.name())),
         }
     });

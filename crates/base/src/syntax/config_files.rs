@@ -20,6 +20,7 @@ impl FileKind {
 
     /// Guesses the kind of file from its contents.
     pub fn of_text(text: &str) -> Option<Self> {
+        let text = &plain_text(text);
         let has = |starts: &[&str]| text.lines().any(|line| starts.iter().any(|it| line.trim_start().starts_with(it)));
         if is_describe_output(text) {
             // The tools may have logged their configs.
@@ -51,7 +52,10 @@ pub fn is_describe_output(text: &str) -> bool {
         ["GROUP", "TOPIC", "CONSUMER-ID", "COORDINATOR"].iter().any(|title| line.starts_with(title))
             && ["CURRENT-OFFSET", "#PARTITIONS", "ASSIGNMENT-STRATEGY"].iter().any(|title| line.contains(title))
     };
-    text.split(['\n', '\r']).map(bare_line).any(|line| is_topic_line(&line) || is_header(&line))
+    // In a narrow terminal, a long topic name fills the whole line.
+    let has_fields = text.contains("Leader:") && text.contains("Replicas:") || text.contains("ReplicationFactor:");
+    let is_wrapped = |line: &str| has_fields && line.starts_with("Topic:");
+    text.split(['\n', '\r']).map(bare_line).any(|line| is_topic_line(&line) || is_header(&line) || is_wrapped(&line))
 }
 
 /// Returns `true` if a [`bare_line`] describes a topic or one of its partitions, even if the rest is damaged.
@@ -59,13 +63,36 @@ pub fn is_topic_line(line: &str) -> bool {
     line.starts_with("Topic:") && (line.contains("PartitionCount:") || line.contains("Partition:"))
 }
 
-/// Strips a line of a tool's output of its color codes, its indentation, and the prefix from `docker compose logs`.
+/// Returns `true` if a [`bare_line`] starts the error message of one of Kafka's tools, or is a failure that it logged.
+pub fn is_tool_error(line: &str) -> bool {
+    ["Error while executing ", "Error: ", "Exception in thread "].iter().any(|start| line.starts_with(start))
+        || line.starts_with('[') && (line.contains("] ERROR ") || line.contains("] WARN [AdminClient "))
+}
+
+/// Strips a line of a tool's output of its color codes, its indentation, the marks that quote it in Markdown or email,
+/// and the prefix from `docker compose logs`.
 pub fn bare_line(line: &str) -> String {
-    let mut parts = line.trim_start_matches('\u{feff}').split("\u{1b}[");
-    let mut text = parts.next().unwrap_or_default().to_owned();
-    text.extend(parts.map(|part| part.split_once(|c: char| c.is_ascii_alphabetic()).map_or("", |(_, rest)| rest)));
-    match text.split_once(" |") {
-        Some((service, rest)) if !service.trim().contains(char::is_whitespace) => rest.trim().to_owned(),
-        _ => text.trim().to_owned(),
+    let text = without_colors(line.trim_start_matches('\u{feff}'));
+    let text = text.trim_start_matches(|c: char| c == '>' || c.is_whitespace());
+    let text = match text.split_once(" |") {
+        Some((service, rest)) if !service.trim().contains(char::is_whitespace) => rest.trim(),
+        _ => text.trim(),
+    };
+    let unquoted = ['`', '"'].into_iter().find_map(|quote| text.strip_prefix(quote)?.strip_suffix(quote));
+    unquoted.unwrap_or(text).trim().to_owned()
+}
+
+/// Strips the byte order mark and a terminal's color codes, and converts every line ending to `\n`.
+pub fn plain_text(text: &str) -> String {
+    without_colors(text.trim_start_matches('\u{feff}')).replace("\r\n", "\n").replace('\r', "\n")
+}
+
+fn without_colors(text: &str) -> String {
+    let mut parts = text.split("\u{1b}[");
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let rest = part.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, ';' | ':' | '?'));
+        plain += rest.strip_prefix(|c: char| c.is_ascii_alphabetic()).unwrap_or(rest);
     }
+    plain
 }

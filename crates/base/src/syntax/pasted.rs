@@ -96,7 +96,8 @@ pub fn sets_up(line: &str) -> bool {
     let (first, rest) = split_word(unwrapped(without_prompt(line)));
     let names_kafka = || rest.to_lowercase().contains("kafka");
     match first {
-        "tar" | "unzip" | "cd" => !rest.is_empty(),
+        "tar" | "unzip" | "cd" | "mkdir" => !rest.is_empty(),
+        "git" => rest.starts_with("clone "),
         "wget" => names_kafka(),
         "curl" => rest.contains("https://") && !rest.contains("localhost") && names_kafka(),
         "brew" => (rest.starts_with("install ") || rest.starts_with("services start ")) && names_kafka(),
@@ -123,7 +124,7 @@ pub fn not_here(word: &str) -> Option<&'static str> {
             "use kafka-console-share-consumer.sh or `consumer --share`"
         }
         "kcat" | "kafkacat" => "use kafka-console-producer.sh or kafka-console-consumer.sh",
-        "sleep" => "use `run 10s` on its own line to let time pass",
+        "sleep" => "expected a number of seconds, such as `sleep 10`",
         "export" => "variables aren't supported, so use literal values",
         "kill" | "pkill" => "use `stop broker 1` to stop a broker, or `crash broker 1` to kill it",
         "brew" | "systemctl" => "use `stop broker 1` and `start broker 1` to stop and start a broker",
@@ -230,8 +231,9 @@ pub fn is_long_dash(c: char) -> bool {
 /// Returns `true` if the line is a shell command rather than a script command.
 pub fn is_for_shell(line: &str) -> bool {
     let command = without_prompt(line.trim_start());
-    let first = split_word(command).0;
+    let (first, rest) = split_word(command);
     SHELL_PROGRAMS.contains(&first)
+        || first == "sleep" && rest.starts_with(|c: char| c.is_ascii_digit())
         || is_shell(first)
         || container_call(command).is_some()
         || calls_tool(command)

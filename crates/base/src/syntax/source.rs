@@ -63,6 +63,23 @@ pub fn text_of_file(bytes: Vec<u8>) -> Option<String> {
     }
 }
 
+/// Undoes what a terminal or an old editor did to a script file: colored lines, and lone CRs as line endings. A color
+/// code elsewhere stays, because it may be part of a record.
+pub fn restored(text: String) -> String {
+    let (mut command, mut is_open) = (Continuation::default(), false);
+    let is_colored = |line: &str| {
+        let starts_command = !std::mem::replace(&mut is_open, command.goes_on(line));
+        starts_command && line.split_whitespace().next().is_some_and(|word| word.contains("\u{1b}["))
+    };
+    if text.contains('\u{1b}') && text.lines().any(is_colored) {
+        super::plain_text(&text)
+    } else if text.split('\r').skip(1).any(|rest| !rest.starts_with('\n')) {
+        with_plain_ends(&text).into_owned()
+    } else {
+        text
+    }
+}
+
 /// Splits a script into commands and notes.
 pub fn read(text: &str) -> Result<Vec<Item>, Error> {
     let start = Position { line: 1, column: 1 };

@@ -61,7 +61,7 @@ pub fn reads_lines(line: &str) -> bool {
 /// stops or starts a container, or starts with `$`.
 pub fn is_command(line: &str) -> bool {
     let first = line.split_whitespace().next().unwrap_or_default();
-    let changes = |verb| matches!(verb, "stop" | "kill" | "restart" | "pause" | "unpause" | "start" | "up");
+    let changes = |verb| matches!(verb, "stop" | "kill" | "restart" | "pause" | "unpause" | "start" | "up" | "down");
     first == "$"
         || pasted::calls_tool(line)
         || pasted::container_call(pasted::without_prompt(line)).is_some_and(|call| changes(call.verb))

@@ -254,6 +254,7 @@ impl Broker {
         let has_too_much = self.has_fetched_too_much(now);
         let is_held_back = |f: &Fetched| has_too_much && !f.in_sync && self.fetches_slowly(&f.tp);
         let ready = fetcher.partitions.iter().filter(|(_, f)| !f.fenced && f.not_before <= now && !is_held_back(f));
+        let ready = ready.filter(|(key, _)| !serving.disk.stalled.contains_key(*key));
         ready.filter_map(|(key, fetched)| Some((*key, self.fetch_from(fetched, serving)?))).collect()
     }
 

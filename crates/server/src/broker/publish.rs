@@ -217,6 +217,10 @@ impl Broker {
     ) {
         self.stop_fetching(topic_id, tp.partition);
         self.alter_partitions.forget(tp);
+        let key = (topic_id, tp.partition);
+        if serving.disk.stalled.get(&key).is_some_and(|since| registration.leader_epoch > *since) {
+            serving.disk.stalled.remove(&key);
+        }
         // Parked requests keep waiting unless the high watermark moves, even if their leader epoch has ended
         // (`Partition.makeLeader`).
         self.stir(tp);
@@ -271,6 +275,7 @@ impl Broker {
     pub(super) fn drop_replica(&mut self, tp: &TopicPartition, topic_id: Uuid, serving: &mut Serving<'_, '_>) {
         self.log_dirs.offline.remove(tp);
         serving.disk.delete(tp);
+        serving.disk.stalled.remove(&(topic_id, tp.partition));
         self.stop_replica(tp, topic_id, serving);
     }
 

@@ -40,6 +40,7 @@ mod mutation_quota;
 mod names;
 mod partition;
 mod partition_change;
+mod partition_state;
 mod placement;
 mod reassignment;
 mod replication;
@@ -71,6 +72,7 @@ pub use partition::{
     PartitionRegistration,
 };
 pub use partition_change::{Election, ElectionResult, PartitionChangeBuilder, default_directory};
+pub use partition_state::PartitionState;
 pub use placement::{PlacementRandom, UsableBroker, place_replicas};
 pub use replication::{ReplicationControl, TopicInfo};
 pub use result::{ApiError, Outcome};

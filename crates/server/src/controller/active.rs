@@ -73,6 +73,11 @@ impl QuorumController {
         }
     }
 
+    /// Returns the metadata with its uncommitted records, if this is the active controller.
+    pub(crate) fn active_metadata(&self) -> Option<&Controller> {
+        self.active.as_ref().map(|active| &active.state)
+    }
+
     /// Refreshes the next write offset, because the Raft replica appends its own records when the voters change.
     pub(super) fn look_at_log(&mut self, node: &Node<'_, '_>) {
         if let (Some(active), Some(next)) = (&mut self.active, node.raft.replica().next_offset()) {
@@ -81,7 +86,7 @@ impl QuorumController {
     }
 
     /// Appends and replays records. Returns the last record's offset, or `None` if this node is no longer the leader.
-    pub(super) fn append(&mut self, mut records: Vec<VersionedRecord>, node: &mut Node<'_, '_>) -> Option<i64> {
+    pub(crate) fn append(&mut self, mut records: Vec<VersionedRecord>, node: &mut Node<'_, '_>) -> Option<i64> {
         self.look_at_log(node);
         if node.ctx.is_mutant(Mutant::UncleanElectionKeepsIsr) {
             records.iter_mut().for_each(keep_isr);

@@ -11,6 +11,7 @@ use crate::machine::{Ctx, Fact, Input};
 use crate::network::controller_channel::ActiveController;
 use crate::quorum::{DurableRaftState, LogBatch, QuorumConfig, RaftEvent, RaftManager, Voters};
 use crate::storage::Disk;
+use crate::wire::VersionedRecord;
 use crate::zk_mode::ServerExit;
 use std::sync::Arc;
 
@@ -106,6 +107,15 @@ impl KraftProcess {
         }
         // A fatal fault may have occurred during startup.
         stopped | self.raft_events(events, ctx, disk) | (self.stopping == Stopping::Halted)
+    }
+
+    /// Makes the active controller append records. Returns `true` if the process has stopped.
+    pub(super) fn append(&mut self, records: Vec<VersionedRecord>, ctx: &mut Ctx<'_>, disk: &mut Disk) -> bool {
+        let mut events = Vec::new();
+        if let Some(controller) = &mut self.controller {
+            controller.append(records, &mut Node { ctx, raft: &mut self.raft, events: &mut events });
+        }
+        self.raft_events(events, ctx, disk)
     }
 
     fn is_for_controller(&self, input: &Input) -> bool {

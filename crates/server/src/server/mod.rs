@@ -5,6 +5,7 @@
 
 mod disks;
 mod kraft;
+pub mod partition_state;
 
 use crate::base::{Endpoint, Rng, SimTime};
 use crate::broker::{Broker, BrokerSetup, ConfigLayers, Listener};

@@ -36,6 +36,8 @@ pub struct Disk {
     /// until they change.
     newest: Option<Arc<Log>>,
     pub(super) dirs: Dirs,
+    /// The replicas that the simulation keeps from fetching, by topic ID and index, with the leader epoch at the time.
+    pub(crate) stalled: OrdMap<(uuid::Uuid, i32), i32>,
 }
 
 /// A handle for direct access to a log. A disk never reuses an ID.

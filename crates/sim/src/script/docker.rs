@@ -28,6 +28,8 @@ pub(super) enum Meaning {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Stop,
+    /// `docker compose down`, which is like `stop`, with a notice that the data stays.
+    Down,
     Kill,
     Restart,
     Pause,
@@ -75,6 +77,7 @@ pub(super) fn meaning(call: &ContainerCall<'_>, at: Position) -> Result<Meaning,
         "unpause" => return Ok(Meaning::Manages(Action::Unpause)),
         "start" => return Ok(Meaning::Manages(Action::Start)),
         "up" if is_compose => return Ok(Meaning::Manages(Action::Up)),
+        "down" if is_compose => return Ok(Meaning::Manages(Action::Down)),
         "down" | "rm" | "delete" => "use `stop broker 1` to stop a node, and `replace disk broker 1` to erase its data",
         "network" => "use `cut` and `heal` to disconnect and reconnect nodes",
         "scale" => "use `broker 4` to add a broker",
@@ -104,7 +107,7 @@ impl Lifecycle {
             let mut value = || attached.or_else(|| words.next().map(|word| &*word.text)).unwrap_or_default();
             match (action, flag) {
                 _ if !flag.starts_with('-') => read.names.push(word.text.clone()),
-                (Action::Stop | Action::Restart, "-t" | "--time" | "--timeout") => {
+                (Action::Stop | Action::Down | Action::Restart, "-t" | "--time" | "--timeout") => {
                     let invalid = |_| word.error(format!("invalid `{flag}`: expected a number of seconds, such as 30"));
                     read.timeout = SimDuration::from_secs(value().parse::<u32>().map_err(invalid)?.into());
                 }
@@ -113,6 +116,7 @@ impl Lifecycle {
                         return Err(word.error("only SIGKILL is simulated: use `docker stop` or `docker pause`"));
                     }
                 }
+                (Action::Down, "-v" | "--volumes" | "--remove-orphans") => {}
                 (Action::Up, "-d" | "--detach" | "--build" | "--no-deps" | "--remove-orphans" | "--wait") => {}
                 _ => return Err(word.error(format!("the option `{flag}` isn't simulated"))),
             }

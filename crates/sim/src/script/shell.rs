@@ -11,6 +11,8 @@ use super::programs::Program;
 use super::source::{self, Item};
 use super::{pasted, tools};
 use crate::base::syntax::commands::{SHELL_PROGRAMS, tool_named};
+use crate::base::{SimDuration, SortedSet, TopicPartition};
+use crate::cluster::PartitionState;
 use crate::tools::Invocation;
 use std::sync::Arc;
 
@@ -37,12 +39,40 @@ pub(super) enum Part {
     Small(Program),
     /// A setup step, or a look at containers, which only gets this reply.
     Skipped(String),
+    /// A part of a pasted tutorial that doesn't run, and the notice about it.
+    Omitted(&'static str),
     /// A line that starts Kafka. It gets this reply if every node is running.
     Launch(&'static str),
     /// A command such as `docker stop`.
     Containers(Lifecycle),
     /// The script of `bash -c`.
     Subshell(Arc<[Pipeline]>),
+    /// `sleep 5`, in a line with other commands.
+    Sleep(SimDuration),
+    /// A command of the script language.
+    Command(ScriptCommand),
+}
+
+/// The script commands that have no variant in [`Statement`], which is released and can't get new ones.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum ScriptCommand {
+    /// `partition orders-0 --leader 2 --isr 2,3`.
+    SetPartition(TopicPartition, Box<PartitionState>),
+    /// `heal partition orders-0`.
+    HealPartition(TopicPartition),
+}
+
+impl ScriptCommand {
+    pub(super) fn into_statement(self) -> Statement {
+        Part::Command(self).into_statement()
+    }
+}
+
+impl Part {
+    /// Returns a line that has only this part.
+    pub(super) fn into_statement(self) -> Statement {
+        Statement::Shell([Pipeline { parts: vec![self], ..Pipeline::default() }].into())
+    }
 }
 
 /// The source of a program's standard input.
@@ -105,7 +135,8 @@ fn pipelines(cursor: &mut Cursor<'_>) -> Result<Vec<Pipeline>, Error> {
     }
 }
 
-/// Turns a lone tool call into `Statement::Tool`, so that code that looks for tool calls can find it.
+/// Turns a lone tool call into `Statement::Tool`, so that code that looks for tool calls can find it. A lone
+/// `sleep` becomes `Statement::Run`.
 fn statement(line: Vec<Pipeline>) -> Statement {
     let is_alone = |pipeline: &Pipeline| {
         let reads_file = matches!(pipeline.input, Some(Source::File(_)));
@@ -113,6 +144,7 @@ fn statement(line: Vec<Pipeline>) -> Statement {
     };
     match &line[..] {
         [pipeline] if is_alone(pipeline) => match &pipeline.parts[..] {
+            [Part::Sleep(span)] => Statement::Run(*span),
             [Part::Tool(invocation, _)] => {
                 let stdin = match &pipeline.input {
                     Some(Source::Text(text)) => Some(text.clone()),
@@ -129,9 +161,10 @@ fn statement(line: Vec<Pipeline>) -> Statement {
 impl Statement {
     /// Returns `true` for a shell line that stops, kills, restarts, or pauses a container.
     pub fn disrupts_containers(&self) -> bool {
-        use Action::{Kill, Pause, Restart, Stop};
-        self.parts()
-            .any(|part| matches!(part, Part::Containers(Lifecycle { action: Stop | Kill | Restart | Pause, .. })))
+        use Action::{Down, Kill, Pause, Restart, Stop};
+        self.parts().any(|part| {
+            matches!(part, Part::Containers(Lifecycle { action: Stop | Down | Kill | Restart | Pause, .. }))
+        })
     }
 
     /// Returns `true` for a shell line that only installs or starts Kafka, so the script's setup can continue after it.
@@ -142,10 +175,56 @@ impl Statement {
         self.parts().next().is_some_and(prepares)
     }
 
+    /// Returns the script command that this statement wraps, if any.
+    pub(super) fn script_command(&self) -> Option<&ScriptCommand> {
+        self.parts().find_map(|part| if let Part::Command(command) = part { Some(command) } else { None })
+    }
+
+    /// Returns `true` for a `partition` command.
+    pub(crate) fn sets_partition(&self) -> bool {
+        matches!(self.script_command(), Some(ScriptCommand::SetPartition(..)))
+    }
+
+    /// Returns `true` if the line ends with a console producer that has no input but the keyboard.
+    pub(super) fn waits_for_records(&self) -> bool {
+        let is_producer = |tool: &Invocation| tool.tool.ends_with("console-producer");
+        match self {
+            Self::Tool(tool) => is_producer(tool) && tool.stdin.is_none(),
+            Self::Shell(line) => line.last().is_some_and(|last| match &last.parts[0] {
+                _ if last.input.is_some() => false,
+                Part::Tool(tool, _) => is_producer(tool),
+                Part::Subshell(inner) => Self::Shell(inner.clone()).waits_for_records(),
+                _ => false,
+            }),
+            _ => false,
+        }
+    }
+
     fn parts(&self) -> impl Iterator<Item = &Part> {
         let line: &[Pipeline] = if let Self::Shell(line) = self { line } else { &[] };
         line.iter().flat_map(|pipeline| &pipeline.parts)
     }
+}
+
+/// Returns a line's text with its standard input as a heredoc, or `None` if it has no such input. A tutorial lists a
+/// producer's records on the following lines instead, which only works in their original script.
+pub fn with_heredoc(line: &super::Line) -> Option<String> {
+    let input = match &line.kind {
+        Statement::Tool(tool) => tool.stdin.as_ref()?,
+        Statement::Shell(pipelines) => match &pipelines.last()?.input {
+            Some(Source::Text(text)) => text,
+            _ => return None,
+        },
+        _ => return None,
+    };
+    let taken: SortedSet<&str> = input.lines().map(str::trim_end).filter(|text| text.starts_with("END")).collect();
+    let tag = (0..=taken.len()).map(|n| format!("END{}", "_".repeat(n))).find(|tag| !taken.contains(&tag.as_str()))?;
+    Some(format!("{} <<{tag}\n{input}{tag}", line.text))
+}
+
+/// Returns `true` for a part of a pasted tutorial that doesn't run, such as its sample output.
+pub fn is_omitted(line: &super::Line) -> bool {
+    line.kind.parts().any(|part| matches!(part, Part::Omitted(_)))
 }
 
 impl Pipeline {
@@ -205,6 +284,9 @@ impl Pipeline {
             let invocation = tools::read(name, &verb, &words)?;
             return Ok(Part::Tool(invocation, cursor.text_since(start).into()));
         }
+        if verb.text == "sleep" {
+            return sleep(&verb, &words);
+        }
         if pasted::is_shell(&verb.text) {
             let has_input = cursor.stdin().is_some() || self.input.is_some() || !self.parts.is_empty();
             return subshell(&verb, &words, has_input);
@@ -259,6 +341,14 @@ impl Pipeline {
         }
         Ok(())
     }
+}
+
+/// Parses the argument of `sleep`, which is in seconds unless it has a unit.
+fn sleep(verb: &Word, words: &[Word]) -> Result<Part, Error> {
+    let [word] = words else { return Err(verb.error("expected one duration after `sleep`, such as `sleep 5`")) };
+    let span = word.text.parse().or_else(|_| format!("{}s", word.text).parse());
+    span.map(Part::Sleep)
+        .map_err(|_| word.error(format!("invalid duration `{}`: expected seconds, such as `5`", word.text)))
 }
 
 /// Parses the arguments of `bash` or `sh`.

@@ -94,7 +94,27 @@ pub const VERBS: &[Verb] = &[
         &["cut broker 1 broker 2", "cut producer p1 broker 1 --one-way", "cut rack a", "cut cluster A cluster B"],
         &[("--one-way", "blocks traffic only from the first node to the second")],
     ),
-    verb("heal", "restores every network link, or the one between two nodes", &["heal", "heal broker 1 broker 2"], &[]),
+    verb(
+        "heal",
+        "restores every network link and stalled replica, or just one link or partition",
+        &["heal", "heal broker 1 broker 2", "heal partition orders-0"],
+        &[],
+    ),
+    verb(
+        "partition",
+        "sets a partition's leader and ISR, and stalls its other replicas until you heal them",
+        &["partition orders-0 --leader 2 --isr 2,3", "partition orders-0 --leader none --isr none --elr 2"],
+        &[
+            ("--leader", "the leader's broker ID, or none"),
+            ("--isr", "the replicas that stay in the ISR, such as 2,3, or none"),
+            ("--elr", "the eligible leader replicas"),
+            ("--last-known-elr", "the last known leader"),
+            ("--offline", "the stalled replicas that can't be elected, even in an unclean election"),
+            ("--replicas", "the replicas to keep (default: all)"),
+            ("--adding", "the replicas that a reassignment is adding"),
+            ("--removing", "the replicas that a reassignment is removing"),
+        ],
+    ),
     verb(
         "slow",
         "slows down a network link, a disk, or a CPU",

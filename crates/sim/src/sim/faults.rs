@@ -40,7 +40,7 @@ pub enum Fault {
         /// If `false`, both directions are cut.
         one_way: bool,
     },
-    /// Restores the links between two hosts, or all links, to the network profile.
+    /// Restores the links between two hosts, or all links, to the network profile. `None` also heals stalled replicas.
     Heal(Option<(HostId, HostId)>),
     /// Sets the latency between two hosts, in both directions.
     SlowLink {
@@ -147,6 +147,9 @@ impl World {
             Fault::Heal(None) => {
                 let links: Vec<(HostId, HostId)> = self.links.keys().copied().collect();
                 links.into_iter().for_each(|(from, to)| self.heal(from, to, cause));
+                for tp in self.stalled_partitions() {
+                    self.resume_replicas(&tp, cause);
+                }
             }
             Fault::SlowLink { from, to, latency } => {
                 let limits = LinkLimits { latency: Some(latency), ..LinkLimits::default() };

@@ -35,6 +35,7 @@ mod requests;
 mod scheduler;
 mod shares;
 mod spec;
+mod stalled_replicas;
 mod streams;
 mod told;
 mod trace;

@@ -127,6 +127,7 @@ fn other_script(track: &Track) -> String {
         match &line.kind {
             Statement::SetUp { .. } if line.text.starts_with("broker") => out += &whole,
             Statement::Run(_) | Statement::RunUntil { .. } => waits += &whole,
+            _ if crate::script::is_omitted(line) => {}
             kind if acts(kind) => {
                 let mut rest = done.clone();
                 if let Some(mark) = rest.find(|mark| mark.text == *line.text) {

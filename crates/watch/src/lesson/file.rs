@@ -1,6 +1,7 @@
 //! Checks a lesson file that the user opens.
 
 use super::parts::Lesson;
+use crate::base::syntax::{plain_text, text_of_file};
 
 /// The maximum file size. No real lesson is this large.
 pub(crate) const LARGEST: usize = 1 << 18;
@@ -13,8 +14,7 @@ pub fn lesson_of_file(bytes: &[u8]) -> Result<String, String> {
     if bytes.len() > LARGEST {
         return Err(format!("it’s {} kB, and the limit for a lesson is {} kB", bytes.len() >> 10, LARGEST >> 10));
     }
-    let text = std::str::from_utf8(bytes).map_err(|_| "it isn’t a text file".to_owned())?;
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let text = plain_text(&text_of_file(bytes.to_vec()).ok_or("it isn’t a text file")?);
     if !text.lines().any(|line| line.starts_with("lesson ")) {
         return Err("it has no `lesson` line".into());
     }

@@ -147,8 +147,13 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
         while script < session.next_line() {
             let line = &lines[script];
             script += 1;
-            if let Some(deed) = deed(&line.kind, &written(&source, line.at.line as usize - 1), now, false, with_checks)
-            {
+            let text = written(&source, line.at.line as usize - 1);
+            let text = crate::script::with_heredoc(line).filter(|_| !text.contains("<<")).unwrap_or(text);
+            // A tutorial's sample output and cleanup steps are skipped, and aren't commands on their own.
+            if crate::script::is_omitted(line) {
+                continue;
+            }
+            if let Some(deed) = deed(&line.kind, &text, now, false, with_checks) {
                 open = Some(deeds.len());
                 deeds.push(deed);
             }

@@ -64,7 +64,7 @@ impl FirstRun {
                     | Statement::Roll(_)
                     | Statement::Change(Command::Rack(..))
             );
-            if !acts(&line.kind) || self.fails_on_purpose(line)? {
+            if !acts(&line.kind) || crate::script::is_omitted(line) || self.fails_on_purpose(line)? {
                 continue;
             }
             let text = self.text_of(line, lines.get(index + 1));
@@ -103,7 +103,10 @@ impl FirstRun {
             }
             whole.push('\n');
         }
-        if whole.contains("<<") { whole.trim().to_owned() } else { line.text.to_string() }
+        if whole.contains("<<") {
+            return whole.trim().to_owned();
+        }
+        crate::script::with_heredoc(line).unwrap_or_else(|| line.text.to_string())
     }
 }
 
@@ -164,6 +167,7 @@ pub(super) fn configures(line: &str) -> bool {
     match Line::parse(line).map(|line| line.kind) {
         Ok(Statement::Tool(tool)) => tool_configures(&tool),
         Ok(Statement::Change(Command::Restart(_))) => line.contains(" --"),
+        Ok(kind) if kind.sets_partition() => true,
         Ok(Statement::Shell(_)) => line.contains('>') || CHANGING.iter().any(|flag| line.contains(flag)),
         // `cluster` doesn't parse as a typed command.
         Err(_) | Ok(Statement::Change(Command::Broker(_) | Command::Controller(_))) => true,

@@ -13,10 +13,12 @@ mod flags;
 mod listeners;
 mod looking;
 mod parameters;
+mod partitions;
 mod programs;
 mod registry;
 mod setup;
 mod streams;
+mod tutorial;
 mod workload;
 
 use super::VERBS;
@@ -29,23 +31,29 @@ use crate::base::reports::Experiment;
 use crate::base::{SimDuration, SimTime};
 use crate::sim::Command;
 use crate::tools::ToolInput;
+use tutorial::Step;
 
 /// The timeout for `run until` without `within`. It's longer than any of Kafka's default timeouts.
 const DEFAULT_WITHIN: SimDuration = SimDuration::from_secs(300);
 
 /// Parses a whole script.
 pub(super) fn script(text: &str) -> Result<(Script, Experiment), Error> {
+    lines(text).map_err(|error| tutorial::explain(text, error))
+}
+
+fn lines(text: &str) -> Result<(Script, Experiment), Error> {
     let mut setup = setup::SetUp::default();
     let mut declared = parameters::Declarations::default();
     let (mut title, mut notes) = (None, Vec::new());
     let mut lines = Vec::new();
-    for item in source::read(text)? {
-        let line = match item {
-            Item::Command(mut source) => match declared.take(&mut source)? {
+    for step in tutorial::read(text)? {
+        let line = match step {
+            Step::Skipped(line) => *line,
+            Step::Item(Item::Command(mut source)) => match declared.take(&mut source)? {
                 true => continue,
                 false => command(&source, Some(&mut setup))?,
             },
-            Item::Note { at, text } => {
+            Step::Item(Item::Note { at, text }) => {
                 notes.push(text.clone());
                 let text = declared.note(text);
                 let heading = text.strip_prefix("# ").map(|heading| heading.trim().to_owned());
@@ -107,6 +115,7 @@ fn command(source: &Source, setup: Option<&mut setup::SetUp>) -> Result<Line, Er
     let line = statement(&mut Cursor::new(source), setup, false)?;
     let has_input = |kind: &Statement| {
         matches!(kind, Statement::Tool(_) | Statement::Shell(_) | Statement::Change(Command::Program(_)))
+            && kind.script_command().is_none()
     };
     let reads = match &line.kind {
         Statement::At { then, .. } => has_input(&then.kind),
@@ -125,6 +134,9 @@ fn statement(cursor: &mut Cursor<'_>, setup: Option<&mut setup::SetUp>, nested: 
         cursor.skip(pasted::before_command(&rest));
         let (at, start) = (cursor.position(), *cursor);
         let kind = shell::read(cursor)?;
+        if nested && matches!(kind, Statement::Run(_)) {
+            return Err(Error::new(at, "cannot schedule `sleep` with `at`: add its duration to the time instead"));
+        }
         if let Some(setup) = setup {
             setup.over |= !kind.only_prepares();
         }
@@ -178,6 +190,8 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "reset" if cursor.take_word("metrics").is_some() => {
             cursor.end("the `reset metrics` command").map(|()| Statement::ResetMetrics)
         }
+        "partition" => partitions::set_state(verb, cursor),
+        "heal" if cursor.take_word("partition").is_some() => partitions::heal(cursor),
         "producer" => clients::producer(verb, cursor),
         "consumer" => consumers::consumer(verb, cursor),
         "copier" => copiers::copier(verb, cursor),

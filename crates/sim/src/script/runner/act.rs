@@ -3,11 +3,11 @@
 use super::{CommandSource, Next, Runner, RunningTool, Scheduled, Strand, Wait};
 use crate::base::{HostId, SimTime};
 use crate::cluster::config_defs::is_built_for_brokers;
-use crate::script::ast::{Line, Statement};
+use crate::script::ast::{Fault, Line, Statement};
 use crate::script::built::kept_only;
 use crate::script::error::{Error, Position};
 use crate::script::output::{CommandResult, Origin, Output};
-use crate::script::shell::Pipeline;
+use crate::script::shell::{Pipeline, ScriptCommand};
 use crate::sim::{Applied, ClusterCommand, Command, ConnectCommand};
 use crate::tools::ToolInput;
 use crate::tools::numbered_properties;
@@ -174,6 +174,7 @@ impl Runner {
             Statement::ExpectOutput(text) => self.judge_output(text, &by),
             Statement::ExpectOutputMatches(pattern) => self.judge_pattern(pattern, &by),
             Statement::ExpectError(text) => self.judge_error(text, &by),
+            Statement::Fault(Fault::Heal(None)) => return self.heal_all(&by),
             Statement::Fault(fault) => {
                 return match self.choose(fault, &by).in_world(&self.world) {
                     Ok(fault) => self.change(&Command::Fault(fault), by).map(drop),
@@ -185,6 +186,13 @@ impl Runner {
             }
         }
         Ok(())
+    }
+
+    pub(super) fn run_script_command(&mut self, command: &ScriptCommand, by: CommandSource) -> Result<(), Error> {
+        match command {
+            ScriptCommand::SetPartition(tp, state) => self.set_partition(tp, state, &by),
+            ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &by),
+        }
     }
 
     /// Tells the user about any configs that have no effect in the simulation.

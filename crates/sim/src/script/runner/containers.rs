@@ -10,7 +10,7 @@ use crate::script::pasted;
 use crate::sim::{BrokerSpec, Command, Fault, World};
 use crate::tools::ToolOutput;
 
-/// A Docker command that may have to wait for its nodes to exit.
+/// A Docker command that may have to wait for its nodes to exit, or a `sleep`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shutdown {
     /// The nodes that are shutting down.
@@ -19,12 +19,18 @@ pub(super) struct Shutdown {
     pub(super) deadline: SimTime,
     /// Whether to start them again.
     restarts: bool,
+    /// Whether only the deadline ends the wait.
+    sleeps: bool,
     output: ToolOutput,
 }
 
 impl Shutdown {
+    pub(super) fn sleep(deadline: SimTime) -> Self {
+        Self { deadline, sleeps: true, ..Self::default() }
+    }
+
     pub(super) fn is_over(&self, world: &World) -> bool {
-        world.now() >= self.deadline || !self.hosts.iter().any(|host| world.is_running(*host))
+        world.now() >= self.deadline || !(self.sleeps || self.hosts.iter().any(|host| world.is_running(*host)))
     }
 }
 
@@ -66,9 +72,9 @@ impl Runner {
         for (host, name) in targets {
             let (is_up, is_paused) = (self.world.is_running(host), self.world.is_paused(host));
             let (steps, done): (&[Step], _) = match action {
-                Action::Stop | Action::Restart if is_paused => (&[RESUME, STOP], ""),
-                Action::Stop | Action::Restart if is_up => (&[STOP], ""),
-                Action::Stop => (&[], "is already down"),
+                Action::Stop | Action::Down | Action::Restart if is_paused => (&[RESUME, STOP], ""),
+                Action::Stop | Action::Down | Action::Restart if is_up => (&[STOP], ""),
+                Action::Stop | Action::Down => (&[], "is already down"),
                 Action::Restart | Action::Start | Action::Up if !is_up => (&[START], "started"),
                 Action::Restart | Action::Start | Action::Up if is_paused => (&[], "is paused"),
                 Action::Restart | Action::Start | Action::Up => (&[], "is already running"),
@@ -96,6 +102,9 @@ impl Runner {
             } else if action != Action::Up || !is_up || is_paused {
                 shutdown.output.stderr += &self.sentence(host, done);
             }
+        }
+        if action == Action::Down {
+            shutdown.output.stderr += "Unlike removed containers, the simulated nodes keep their data.\n";
         }
         if action == Action::Up && shutdown.output.stderr.is_empty() {
             shutdown.output.stdout += pasted::nothing_to_do("");

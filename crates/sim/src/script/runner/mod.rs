@@ -13,6 +13,7 @@ mod act;
 mod again;
 mod breaks;
 mod containers;
+mod partitions;
 mod roll;
 mod shell;
 mod status;

@@ -5,7 +5,7 @@ use super::{CommandSource, Runner, RunningTool, Wait};
 use crate::base::{Files, HostId};
 use crate::script::built::{kept_only, missing_features, not_yet};
 use crate::script::error::Error;
-use crate::script::output::Origin;
+use crate::script::output::{CommandResult, Origin};
 use crate::script::shell::{Part, Pipeline, Source, Target};
 use crate::sim::{Applied, Command};
 use crate::tools::{Invocation, Reading, ToolOutput};
@@ -207,6 +207,15 @@ impl Runner {
                 (Err(stderr), _) => ToolOutput { stderr, exit: 1, ..ToolOutput::default() },
                 (Ok(input), Part::Small(program)) => program.run(&input.unwrap_or_default(), self.world.files()),
                 (Ok(_), Part::Skipped(text)) => reply(text),
+                (Ok(_), Part::Command(command)) => return self.run_script_command(&command, by),
+                (Ok(_), Part::Omitted(notice)) => {
+                    self.say(&by, CommandResult::Status(format!("{notice}\n")));
+                    return Ok(());
+                }
+                (Ok(_), Part::Sleep(span)) => {
+                    self.wait_for(Shutdown::sleep(self.world.now() + span), job, by);
+                    return Ok(());
+                }
                 (Ok(_), Part::Launch(text)) => match self.cannot_launch() {
                     Some(message) => return self.refused(message, &by),
                     None => reply(text.into()),
@@ -219,12 +228,7 @@ impl Runner {
                     Err(message) => return self.refused(message, &by),
                     Ok(shutdown) if shutdown.is_over(&self.world) => self.end_shutdown(shutdown),
                     Ok(shutdown) => {
-                        let host = shutdown.hosts[0];
-                        if by.origin == Origin::Script {
-                            self.wait = Wait::Tool(host);
-                        }
-                        job.shutdown = Some(shutdown);
-                        self.tools.push_back(RunningTool { host, by, job });
+                        self.wait_for(shutdown, job, by);
                         return Ok(());
                     }
                 },
@@ -247,6 +251,17 @@ impl Runner {
         }
         self.end_tool(job.printed, &by);
         Ok(())
+    }
+
+    /// Suspends a line until a Docker command or a `sleep` is over.
+    fn wait_for(&mut self, shutdown: Shutdown, mut job: Job, by: CommandSource) {
+        // A `sleep` has no host, so it's filed under the first node, which is never a tool.
+        let host = shutdown.hosts.first().copied().unwrap_or(HostId(0));
+        if by.origin == Origin::Script {
+            self.wait = Wait::Tool(host);
+        }
+        job.shutdown = Some(shutdown);
+        self.tools.push_back(RunningTool { host, by, job });
     }
 
     fn start_tool(&mut self, invocation: Invocation, by: CommandSource) -> Result<ToolStart, Error> {

@@ -171,6 +171,10 @@ impl Runner {
                 );
             }
         }
+        let stalled = self.world.stalled_replicas(partition);
+        if !stalled.is_empty() {
+            push(text, format_args!("{partition} · stalled {} · run `heal partition {partition}`", join(&stalled)));
+        }
     }
 }
 
