@@ -58,6 +58,14 @@ fn configured(arguments: &ExperimentArguments) -> Result<Experiment, String> {
             read_bytes(file).map_err(|error| format!("{error}. The built-in experiments are {}", names()))?,
         )?,
     };
+    if super::import::describes_a_cluster(&text) {
+        return Err(format!(
+            "terrarium: {} is the output of `--describe`, not an experiment: open it with `terrarium sh`, or pass its \
+             numbers with `--set` to one of {}",
+            name_of(file),
+            names()
+        ));
+    }
     let mut experiment = read(&text).map_err(|error| error.in_file(&name_of(file)))?;
     for (name, value) in &arguments.set {
         let known: Vec<&str> = experiment.parameters.iter().map(|it| &*it.name).collect();

@@ -5,9 +5,10 @@ use super::Console;
 use super::run::{name_of, read};
 use crate::base::syntax::is_describe_output;
 use crate::import::{FileKind, Imported, Report, Warning, check_client, variables_error, variables_in};
-use crate::script::Script;
+use crate::script::{Line, Script, Statement};
 use serde_json::{Value, json};
 use std::path::Path;
+use terrarium_sim::script::with_heredoc;
 
 /// The warnings and notes for each imported file.
 #[derive(Default)]
@@ -18,8 +19,7 @@ impl Reports {
     /// brokers get the ports that the Compose file publishes.
     pub(super) fn script_of(&mut self, file: &Path, text: String, on_host: bool) -> Result<String, String> {
         let name = name_of(file);
-        // A script can contain a tool's output too.
-        let is_described = || !name.ends_with(".terra") && is_describe_output(&text) && Script::parse(&text).is_err();
+        let is_described = || !name.ends_with(".terra") && describes_a_cluster(&text);
         if !FileKind::is_named(&name) && !is_described() {
             return Ok(text);
         }
@@ -75,6 +75,17 @@ impl Reports {
             false => vec![("warnings", list(|it| &it.warnings)), ("notes", list(|it| &it.notes))],
         }
     }
+}
+
+/// Returns `true` for the output of `--describe`, but not for a script or a tutorial that contains such output. Parsing
+/// can't decide that alone, because quoted output parses as notes, and a terminal's transcript parses as a tutorial.
+pub(super) fn describes_a_cluster(text: &str) -> bool {
+    let does_more = |line: &Line| match &line.kind {
+        Statement::Note(_) | Statement::Run(_) => false,
+        Statement::Tool(_) | Statement::Shell(_) => line.text.contains("-console-") || with_heredoc(line).is_some(),
+        _ => true,
+    };
+    is_describe_output(text) && !Script::parse(text).is_ok_and(|script| script.lines.iter().any(does_more))
 }
 
 /// Returns a file's script, and prints any import warnings and notes.

@@ -3,6 +3,7 @@
 use super::arguments::LessonArguments;
 use super::{Console, Status};
 use crate::lesson::{Heading, Lesson, LessonCheck, LessonFinding, ResolvedLesson, lessons, text_of};
+use terrarium_base::syntax::{plain_text, text_of_file};
 use terrarium_model::lesson::varied;
 use terrarium_model::tour::Tour;
 
@@ -101,8 +102,9 @@ fn texts(what: Option<&str>) -> Result<Vec<(String, String)>, String> {
         let all = lessons().iter().filter_map(|lesson| own(&lesson.heading.id));
         return Ok(all.collect());
     };
-    match std::fs::read_to_string(what) {
-        Ok(text) => Ok(vec![(what.to_owned(), text)]),
+    match std::fs::read(what).map(text_of_file) {
+        Ok(Some(text)) => Ok(vec![(what.to_owned(), plain_text(&text))]),
+        Ok(None) => Err(format!("`{what}` isn't a lesson: it is not UTF-8 text")),
         Err(_) if text_of(what).is_some() => Ok(own(what).into_iter().collect()),
         Err(error) => Err(format!("`{what}` isn't a lesson in the course or a readable file: {error}")),
     }

@@ -59,7 +59,7 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
     let (session, saved) = match is_save(&bytes) {
         true => open(&bytes, arguments).map_err(|error| format!("terrarium: {name}: {error}"))?,
         false => {
-            let script = reports.script_of(&arguments.file, text_of(&arguments.file, bytes)?, false)?;
+            let script = reports.script_of(&arguments.file, nonempty_text_of(&arguments.file, bytes)?, false)?;
             let seed = arguments.seed.unwrap_or(DEFAULT_SEED);
             (Session::start(&script, seed).map_err(|error| error.in_file(&name))?, None)
         }
@@ -70,6 +70,8 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
     let wire = arguments.wire.as_deref().map(JsonLines::create).transpose()?.map(|file| (file, WireLog::default()));
     if session.source().trim().is_empty() {
         console.err(&format!("{name} is empty: there is nothing to run\n"));
+    } else if saved.is_none() && session.script().lines.iter().all(|line| matches!(line.kind, Statement::Note(_))) {
+        console.err(&format!("{name} has no commands: lines that start with `>` or `#` are notes and comments\n"));
     }
     let history = arguments.judged.then(History::default);
     let (plan, problems) = Plan::of_script(session.source());
@@ -285,8 +287,17 @@ pub(super) fn read(file: &Path) -> Result<String, String> {
 }
 
 pub(super) fn text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
-    let text = text_of_file(bytes);
+    let text = text_of_file(bytes).map(terrarium_base::syntax::source::restored);
     text.ok_or_else(|| format!("terrarium: {} is not a script: it is not UTF-8 text", name_of(file)))
+}
+
+/// Like [`text_of`], but rejects an empty file, which usually means that the command that wrote it failed.
+fn nonempty_text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+    let text = text_of(file, bytes)?;
+    match file != Path::new("-") && text.trim_start_matches('\u{feff}').trim().is_empty() {
+        true => Err(format!("{}:1:1: the file is empty", name_of(file))),
+        false => Ok(text),
+    }
 }
 
 /// Opens a save at its saved position, or a script at its start. The flag is `true` for a script.
@@ -298,7 +309,7 @@ pub(super) fn session_of(file: &Path, seed: Option<u64>, console: &mut Console<'
         }
         true => Ok((Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
         false => {
-            let script = super::import::script_of(file, text_of(file, bytes)?, console)?;
+            let script = super::import::script_of(file, nonempty_text_of(file, bytes)?, console)?;
             Ok((Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|error| error.in_file(&name))?, true))
         }
     }

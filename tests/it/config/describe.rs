@@ -148,6 +148,9 @@ run 15s
             text.replace([' ', '\t'], "\u{a0}"),
             format!("\u{feff}```text\n{text}```\n").replace('\n', "\r\n"),
             each_line(|line| line.split_whitespace().collect::<Vec<_>>().join(" ") + "\n"),
+            each_line(|line| format!("> {line}\n")),
+            text.replace("\tTopic: orders\tPartition:", "  Partition:"),
+            text.replace("retention.ms=50", "retention.ms=50\n"),
             each_line(|line| format!("\u{1b}[36minit-1  | \u{1b}[0m{line}\n")),
         ] {
             assert!(is_describe_output(&pasted) && FileKind::of_text(&pasted).is_none(), "{pasted}");
@@ -165,14 +168,14 @@ fn unreadable_lines_and_everything_left_out_are_reported() {
     assert_lists(
         &imported.report.warnings,
         &[
-            (1, "The output is missing 1 partition of a."),
             (1, "Config `message.format.version` was ignored."),
             (1, "Config `segment.bytes` was ignored."),
             (1, "Config `remote.storage.enable` was ignored."),
-            (3, "The Offline field was ignored."),
-            (5, "The partitions of a differ in replication factor."),
-            (6, "`Topic: a Partition: 4 Leader: 2 Repli` was ignored."),
-            (7, "`cas: 2,3 Isr: 2,3` was ignored."),
+            (2, "Topic a has 1 partition with a replica out of sync: a-0."),
+            (2, "Broker 1 has no replica in sync, so it may be down."),
+            (3, "Topic a has 1 partition without a leader: a-1."),
+            (3, "Topic a has 1 partition with Offline replicas: a-1."),
+            (4, "Topic a has 1 partition being reassigned: a-2."),
             (11, "`Error: Consumer group 'nope' does not exist.` was ignored."),
             (13, "Group g uses b, which the model doesn't have."),
             (15, "`g a 1 1 2` was ignored."),
@@ -187,13 +190,10 @@ fn unreadable_lines_and_everything_left_out_are_reported() {
         &[
             (1, "The output doesn't show racks, controllers, broker configs, or brokers without replicas."),
             (1, "preallocate has no effect in the simulation."),
-            (2, "a-0 has a leader that isn't the preferred replica."),
-            (2, "a-0 and 2 other partitions have a shrunken ISR."),
+            (2, "Topic a has 1 partition whose leader isn't the preferred replica: a-0."),
             (2, "The output doesn't show records or producers."),
-            (3, "a-1 has no leader."),
-            (4, "a-2 has a reassignment in progress."),
+            (6, "Rejoined 1 wrapped line."),
             (8, "Topic gone is left out."),
-            (9, "Internal topics are left out."),
             (13, "Offsets and lag are left out."),
             (13, "The output doesn't show the consumers' configs or subscriptions."),
             (13, "This group may also have members without partitions."),
@@ -203,9 +203,16 @@ fn unreadable_lines_and_everything_left_out_are_reported() {
     let expected = "> # prod
 cluster --brokers 4 --controllers 3 --set offsets.topic.num.partitions=1 --set offsets.topic.replication.factor=2
 broker 7
-kafka-topics.sh --create --topic a --replica-assignment 1:2,1:3,3:4,2:3,7:1 --config preallocate=true
+kafka-topics.sh --create --topic __consumer_offsets --replica-assignment 7:2 --config cleanup.policy=compact
+kafka-topics.sh --create --topic a --replica-assignment 1:2:3,1:3:2,3:4:2,2:3:4,2:3:7 --config preallocate=true
 consumer g-1 --topic a --group g --command-property client.id=app --command-property group.instance.id=pod-0
 run 15s
+# The current leaders and ISRs. Missing replicas stay out of sync until you run `heal`.
+partition a-0 --leader 2 --isr 2 --replicas 1,2 --offline 1
+partition a-1 --leader none --isr none --replicas 1,3 --offline 1,3
+partition a-2 --leader 3 --isr 3,2 --adding 4 --removing 2
+partition a-4 --leader 2 --isr 2,3 --replicas 2,3
+run 3s
 ";
     assert_eq!(imported.script(), expected);
     run(&format!("{expected}expect state(g) = Stable"));
@@ -286,13 +293,20 @@ fn partial_output_still_gives_a_cluster() {
         &overrides.report.warnings,
         &[
             (1, "The model adds 2 brokers that the output doesn't name."),
+            (1, "Topic a can't accept acks=all writes while a replica is down."),
             (1, "The output is missing 2 partitions of a."),
-            (1, "This topic can't accept acks=all writes while a replica is down."),
         ],
     );
     run(&format!("{}expect leader(a-1) = 2", overrides.script()));
     let rows = read("t", "\tTopic: a\tPartition: 0\tLeader: 2000001\tReplicas: 2000001,2000000\tIsr: 2000001\n");
-    assert_lists(&rows.report.warnings, &[(1, "Topic a has no line with its PartitionCount.")]);
+    assert_lists(
+        &rows.report.warnings,
+        &[
+            (1, "Topic a has 1 partition with a replica out of sync: a-0."),
+            (1, "Broker 2000000 has no replica in sync, so it may be down."),
+            (1, "Topic a has no line with its PartitionCount."),
+        ],
+    );
     run(&format!("{}run 1s\nexpect leader(a-0) = 2000001", rows.script()));
     // `--state` alone doesn't name the topics, and `--members` of an empty group has no rows.
     let state = "COORDINATOR (ID) ASSIGNMENT-STRATEGY STATE #MEMBERS\nk:9092 (9) stream Stable 3\n";
@@ -438,4 +452,49 @@ fn damaged_output_gives_an_error_or_a_script_that_runs() {
         }
     }
     assert!(imports > 1_500, "{imports}");
+}
+
+#[test]
+fn output_that_cannot_be_restored_gets_a_warning_with_the_cause() {
+    let whole = topic("a", 1, 2, 2).replace("Configs:", "Configs: retention.ms=604800000");
+    let wrapped_table = group("g", "a", 1).replace(" CONSUMER-ID", "\nCONSUMER-ID").replace(" c-0", "\nc-0");
+    for (text, cause) in [
+        (whole.replace("604800000", "60..."), "shortened or cut off"),
+        (whole.replace("604800000", "604800000,min.ins"), "shortened or cut off"),
+        (whole.replace("Isr: 1,2", "Isr: 1,"), "wrapped or cut off"),
+        (whole.replace("Isr: 1,2", "Isr:"), "the leader, broker 1, isn't in the ISR"),
+        (whole.clone() + "[...]\n", "The output was shortened here"),
+        (whole.clone() + &wrapped_table, "This table's lines were wrapped"),
+        (whole.clone() + "Topic: b/c\n\nPartition: 1 Leader: 1 Replicas: 1 Isr: 1", "its topic above it"),
+        (whole.clone() + "Consumer group 'g' has no active members.", "no members, and the output shows no committed"),
+    ] {
+        let imported = read("t", &text);
+        assert!(imported.report.warnings.iter().any(|it| it.reason.contains(cause)), "{text}\n{:#?}", imported.report);
+        assert_eq!(imported.summary, "2 brokers, 1 topic, 1 partition.", "{text}");
+    }
+    // A stray word isn't the rest of the line above it.
+    let stray = read("t", &whole.replace('\n', "\ndone\n"));
+    assert_eq!(stray.script(), read("t", &whole).script());
+    assert_lists(&stray.report.warnings, &[(2, "`done` was ignored.")]);
+}
+
+#[test]
+fn the_command_line_imports_quoted_output_and_names_what_it_cannot_use() {
+    let output = topic("a", 2, 2, 2);
+    let quoted: String = output.lines().map(|line| format!("> {line}\n")).collect();
+    for text in [quoted, format!("$ kafka-topics.sh --describe\n{output}")] {
+        let ran = terrarium(&["run", "-", "--show", "leader(a-1)"], &text);
+        assert!(ran.out.contains("show leader(a-1)\n2\n"), "{}{}", ran.out, ran.err);
+    }
+    let timeout = "Error while executing topic command : Timed out waiting for a node assignment. Call: listTopics\n";
+    for (command, text, cause) in [
+        ("run", timeout, "found an error from one of Kafka's tools"),
+        ("experiment", &output, "is the output of `--describe`, not an experiment"),
+    ] {
+        let ran = terrarium(&[command, "-"], text);
+        assert!(ran.status == 2 && ran.err.contains(cause), "{}", ran.err);
+    }
+    let error = Imported::read("t", timeout, &|_| None).expect_err("it has no cluster");
+    assert!(error.message.starts_with("cannot import an error from one of Kafka's tools"), "{error}");
+    assert!(terrarium(&["run", "-"], "> crash broker 1\n").err.starts_with("stdin has no commands"));
 }

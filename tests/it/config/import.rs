@@ -295,3 +295,60 @@ fn corrupt_files_give_a_script_or_an_error() {
     }
     assert!(read > 1_200, "{read}");
 }
+
+#[test]
+fn host_listeners_need_the_same_name_on_every_broker() {
+    let text = include_str!("../../config/files/listener-names-differ.yml");
+    let message = "The host listeners have different names: OUTER on k1, and HOST on k2.";
+    assert_warns(&read("c.yml", text).report, &[(21, message, Some("11.2"))]);
+    assert_warns(&read("c.yml", &text.replace("HOST", "OUTER")).report, &[]);
+    let without = text.replace("HOST", "OUTER").replace(",OUTER://:9096", "").replace(",OUTER://localhost:9096", "");
+    let report = read("c.yml", &without).report;
+    assert_warns(&report, &[(33, "Clients on the host can't reach k3.", Some("11.2"))]);
+    let advice = &report.warnings[0].reason;
+    assert!(advice.contains("`INNER://k3:19092,OUTER://localhost:29094`"), "{advice}");
+    assert!(advice.ends_with("`INNER:PLAINTEXT,CTRL:PLAINTEXT,OUTER:PLAINTEXT`."), "{advice}");
+}
+
+#[test]
+fn the_share_state_topic_uses_the_replication_factor_of_the_file() {
+    let text = include_str!("../../config/files/share-topic-one-broker.yml");
+    let fixed = format!("{text}      KAFKA_SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR: 1\n");
+    let note = "share.coordinator.state.topic.replication.factor is 3 by default, but the cluster has only 1 broker.";
+    for (text, has_note, worked) in [(text, true, "= 0"), (&fixed, false, "> 0")] {
+        let imported = read("c.yml", text);
+        assert_eq!(imported.report.notes.iter().any(|it| it.message == note), has_note);
+        run(&format!(
+            "{}kafka-topics.sh --create --topic jobs\nconsumer w --topic jobs --group workers --share
+producer p --topic jobs --rate 2/s\nrun 30s\nexpect worked(w) {worked}",
+            imported.script()
+        ));
+    }
+}
+
+#[test]
+fn the_addresses_in_a_command_are_checked() {
+    let text = include_str!("../../config/files/init-container-address.yml");
+    for text in [text, &text.replace("--bootstrap-server ", "--bootstrap-server=")] {
+        let report = read("c.yml", text).report;
+        let failure =
+            "setup can't use Kafka at kafka:9092. It connects, but then fails to reach the advertised address";
+        assert_warns(&report, &[(9, "Other containers can't use kafka", Some("11.2")), (19, failure, Some("11.2"))]);
+        assert!(report.warnings[1].reason.contains("its command fails to create the topics"));
+    }
+    assert_warns(&read("c.yml", &format!("{text}    network_mode: service:kafka\n")).report, &[]);
+}
+
+#[test]
+fn an_unrelated_port_is_ignored_if_the_service_has_a_working_address() {
+    let broker = include_str!("../../config/files/share-topic-one-broker.yml");
+    for (variables, warnings) in [
+        ("BOOTSTRAP: 'queue:19092', BROKER_METRICS: '127.0.0.1:8125'", 0),
+        ("BOOTSTRAP: 'queue:19092', OTHER_BROKER: '127.0.0.1:9092'", 1),
+        ("BROKER: '127.0.0.1:8125'", 1),
+    ] {
+        let report =
+            read("c.yml", &format!("{broker}  app:\n    image: app\n    environment: {{{variables}}}\n")).report;
+        assert_eq!(report.warnings.len(), warnings, "{:#?}", report.warnings);
+    }
+}

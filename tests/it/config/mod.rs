@@ -13,6 +13,7 @@ mod import;
 mod listeners;
 mod program;
 mod startup;
+mod unhealthy;
 
 use kafka_terrarium::import::Imported;
 use kafka_terrarium::session::Session;

@@ -103,3 +103,29 @@ fn the_exported_test_passes_and_can_fail() {
     fs::write(&test, fs::read_to_string(&test).expect("the test").replace("lost() = 0", "lost() = 1")).expect("a file");
     assert!(!node().expect("Node.js is installed").status.success());
 }
+
+#[test]
+fn an_empty_file_is_an_error() {
+    let output = terrarium(&folder("empty", &[("prod.txt", "\u{feff}\n")]), "check prod.txt", "");
+    assert_eq!((output.status.code(), &output.stderr[..]), (Some(2), &b"prod.txt:1:1: the file is empty\n"[..]));
+}
+
+#[test]
+fn color_codes_and_lone_carriage_returns_do_not_change_a_file() {
+    let script = "cluster --brokers 1\n#: nonsense\nkafka-topics.sh --create --topic t\n";
+    let lesson = include_str!("../../../www/lessons/1.1.lesson");
+    let colored = |text: &str| text.lines().map(|line| format!("\u{1b}[32m{line}\u{1b}[0m\n")).collect::<String>();
+    for (command, name, text) in
+        [("run", "a.terra", script), ("run", "a.yml", THREE_BROKERS), ("lesson check --seeds 1", "a.lesson", lesson)]
+    {
+        let output = |text: &str| terrarium(&folder("saved", &[(name, text)]), &format!("{command} {name}"), "");
+        let expected = output(text);
+        assert!(expected.status.success(), "{expected:?}");
+        assert_eq!(output(&colored(text)), expected);
+        assert_eq!(output(&text.replace('\n', "\r")), expected);
+    }
+    let opened = terrarium_watch::lesson::lesson_of_file(colored(lesson).replace('\n', "\r").as_bytes());
+    assert_eq!(opened.as_deref(), Ok(lesson));
+    let error = kafka_terrarium::script::Script::parse(&colored(script)).expect_err("it isn't from a file");
+    assert!(error.message.contains("color codes"), "{error}");
+}

@@ -12,6 +12,8 @@ use crate::broker::Listener;
 use crate::cluster::config_defs::file_config;
 use crate::sim::{BrokerSpec, ClusterSpec, NetworkLocation, Unreachable, is_loopback};
 
+const SHARE_FACTOR: &str = "share.coordinator.state.topic.replication.factor";
+
 const ADDRESSES: Option<&str> = Some("11.2");
 
 /// Returns a config's effective value on the cluster's first broker.
@@ -50,8 +52,47 @@ pub(super) fn check(spec: &ClusterSpec, nodes: &[&Node], described: &DescribedCl
         addresses.for_host(!described.neighbours.is_empty(), report);
         addresses.for_containers(report);
     }
+    listener_names(spec, nodes, report);
     for neighbour in &described.neighbours {
         bootstrap(spec, nodes, described, neighbour, report);
+    }
+}
+
+/// Returns the listeners through which clients in `from` can use a broker.
+fn working_listeners<'a>(
+    spec: &'a ClusterSpec,
+    from: NetworkLocation,
+    broker: &'a BrokerSpec,
+) -> impl Iterator<Item = &'a Listener> {
+    broker.own_listeners().filter(move |listener| dead_end(spec, from, broker, listener).is_none())
+}
+
+/// Warns about a working listener that another broker doesn't have. A broker only tells a client about the brokers
+/// that have a listener with the same name as the one that the client used.
+fn listener_names(spec: &ClusterSpec, nodes: &[&Node], report: &mut Report) {
+    let brokers = || spec.brokers.iter().zip(nodes);
+    for (from, kind) in [(NetworkLocation::Host, "host"), (NetworkLocation::Docker, "container")] {
+        let mut all =
+            brokers().flat_map(|(broker, node)| working_listeners(spec, from, broker).map(move |it| (node, it)));
+        // Other checks report a broker that has no working listener.
+        let mismatch = all.find_map(|(node, listener)| {
+            let mut lacking = brokers().filter(|(other, _)| other.own_listeners().all(|it| it.name != listener.name));
+            lacking.find_map(|(other, its_node)| {
+                Some((node, listener, its_node, working_listeners(spec, from, other).last()?))
+            })
+        });
+        let Some((node, Listener { name, advertised, .. }, other, own)) = mismatch else { continue };
+        let message = format!(
+            "The {kind} listeners have different names: {name} on {}, and {} on {}.",
+            node.name, own.name, other.name
+        );
+        let reason = format!(
+            "A client that starts at {advertised} only learns about brokers with a listener named {name}, so it can't \
+             use the partitions that {} leads. Give every broker a listener named {name}.",
+            other.name
+        );
+        let line = other.get(ADVERTISED).map_or(other.line_of(LISTENERS), |setting| setting.line);
+        return report.warn(line, message, &reason, ADDRESSES);
     }
 }
 
@@ -84,18 +125,19 @@ fn replicas(spec: &ClusterSpec, node: &Node, report: &mut Report) {
     let factors = [
         ("offsets.topic.replication.factor", "__consumer_offsets, so consumer groups won't receive any records"),
         ("transaction.state.log.replication.factor", "__transaction_state, so transactions won't work"),
+        (SHARE_FACTOR, "__share_group_state, so share consumers won't receive any records"),
         ("default.replication.factor", "topics that use the default replication factor"),
     ];
     for (name, what) in factors {
         let factor = number(spec, name);
-        if factor > brokers as i64 {
+        if factor > brokers as i64 && !(name == SHARE_FACTOR && spec.has_zookeeper()) {
             let by_default = if node.get(name).is_none() { " by default" } else { "" };
             let message =
                 format!("{name} is {factor}{by_default}, but the cluster has only {}.", count(brokers, "broker"));
             let reason = format!("Kafka can't create {what}. Set it to {brokers}, or add brokers.");
-            // Most clusters never use transactions, so this is only a note if the file leaves the default.
-            let tell =
-                if name.starts_with("transaction") && !by_default.is_empty() { Report::note } else { Report::warn };
+            // Most clusters never use transactions or share groups, so this is only a note if the file leaves the default.
+            let is_optional = name.starts_with("transaction") || name == SHARE_FACTOR;
+            let tell = if is_optional && !by_default.is_empty() { Report::note } else { Report::warn };
             tell(report, node.line_of(name), message, &reason, Some("11.1"));
         }
     }
@@ -103,6 +145,7 @@ fn replicas(spec: &ClusterSpec, node: &Node, report: &mut Report) {
         ("min.insync.replicas", "default.replication.factor"),
         ("min.insync.replicas", "offsets.topic.replication.factor"),
         ("transaction.state.log.min.isr", "transaction.state.log.replication.factor"),
+        ("share.coordinator.state.topic.min.isr", SHARE_FACTOR),
     ];
     for (least, factor) in pairs.into_iter().filter(|(least, _)| node.get(least).is_some()) {
         in_sync((least, number(spec, least)), (factor, number(spec, factor)), node.line_of(least), report);
@@ -307,8 +350,15 @@ impl Addresses<'_> {
         };
         // Each broker starts at a different port, so that their suggestions don't collide.
         let port = (29_092 + nth as u16..u16::MAX).step_by(100).find(is_free).unwrap_or(29_092);
-        let taken = |name: &&str| sockets.clone().any(|it| it.name == *name) || node.value(MAP).contains(name);
-        let name = ["HOST", "OUTSIDE", "DESKTOP"].into_iter().find(|name| !taken(name)).unwrap_or("HOST_2");
+        let is_bound = |name: &str| {
+            sockets.clone().any(|it| it.name == name) || broker.own_listeners().any(|it| &*it.name == name)
+        };
+        // Clients only find every broker if the host listeners all have the same name.
+        let existing = spec.brokers.iter().flat_map(|other| working_listeners(spec, NetworkLocation::Host, other));
+        let unused = ["HOST", "OUTSIDE", "DESKTOP"].into_iter().filter(|name| !node.value(MAP).contains(name));
+        let name = existing.map(|it| &*it.name).chain(unused).find(|name| !is_bound(name)).unwrap_or("HOST_2");
+        let is_mapped = node.get(MAP).is_some() && protocol(node, name).is_some();
+        let mapping = if is_mapped { String::new() } else { format!(",{name}:PLAINTEXT") };
         let given = |config: &str, default: String| match node.value(config) {
             "" => default,
             value => value.trim_end_matches(',').to_owned(),
@@ -319,7 +369,7 @@ impl Addresses<'_> {
         format!(
             "Add a separate listener for the host: publish `{port}:{port}`, and set listeners to \
              `{},{name}://:{port}`, {ADVERTISED} to `{},{name}://localhost:{port}`, and {MAP} to \
-             `{},{name}:PLAINTEXT`.",
+             `{}{mapping}`.",
             given(LISTENERS, Listener::list(&broker.listeners, |it| &it.socket)),
             given(ADVERTISED, Listener::list(&broker.listeners, |it| &it.advertised)),
             given(MAP, map.join(","))
@@ -422,7 +472,7 @@ pub(super) fn better_address(spec: &ClusterSpec, from: NetworkLocation) -> Strin
     works.map(|entrance| format!(" Use {entrance}.")).unwrap_or_default()
 }
 
-/// Checks that a non-Kafka service can reach the brokers listed in its environment.
+/// Checks that a non-Kafka service can reach the brokers listed in its environment and its command.
 fn bootstrap(
     spec: &ClusterSpec,
     nodes: &[&Node],
@@ -436,7 +486,18 @@ fn bootstrap(
         linked.filter_map(|(broker, _)| broker.container.as_mut()).for_each(|it| it.names.push(alias.as_str().into()));
     }
     let mut better: Option<String> = None;
+    let has_working_address = neighbour.bootstrap.iter().any(|(_, address)| trouble_at(&spec, from, address).is_none());
+    let is_broker_port = |port: u16| {
+        spec.brokers.iter().any(|broker| {
+            broker.own_listeners().any(|it| it.socket.port == port || it.advertised.port == port)
+                || broker.host_ports().iter().any(|(on_host, _)| *on_host == port)
+        })
+    };
     for (line, address) in &neighbour.bootstrap {
+        // A variable with BROKER in its name can also point to something else, such as a metrics agent.
+        if has_working_address && *line != neighbour.command_line && !is_broker_port(address.port) {
+            continue;
+        }
         let is_local = is_loopback(&address.host);
         let is_checked = match leads_elsewhere(&spec, described, address) {
             // In another service's network stack, localhost may be a different cluster or a proxy.
@@ -447,7 +508,7 @@ fn bootstrap(
             None => is_local || !address.host.contains('.'),
         };
         let target = nodes.iter().find(|node| has_name(node.names(), &address.host));
-        let reason = match target {
+        let mut reason = match target {
             _ if !is_checked || report.is_full() => continue,
             Some(node) if from == NetworkLocation::Docker && !share_a_network(&node.networks, &neighbour.networks) => {
                 format!("It doesn't share a network with {}.", node.name)
@@ -457,6 +518,9 @@ fn bootstrap(
                 None => continue,
             },
         };
+        if described.topics.iter().any(|topic| topic.line == neighbour.command_line && topic.host == *address.host) {
+            reason += " In Docker, its command fails to create the topics. The simulation creates them anyway.";
+        }
         report.warn(*line, format!("{} can't use Kafka at {address}.", neighbour.name), &reason, ADDRESSES);
     }
 }

@@ -1,6 +1,6 @@
 //! Turns the nodes from an imported file into a script that sets up the cluster.
 
-use super::images::FOR_ONE_BROKER;
+use super::images::for_one_broker;
 use super::node::{DescribedCluster, Node};
 use super::{Imported, Report, checks, count, error, listeners, settings};
 use crate::broker::Listener;
@@ -70,7 +70,7 @@ fn brokers<'a>(described: &'a DescribedCluster, report: &mut Report) -> Vec<Brok
         let mut configs = settings::kept(node, &listeners, described.has_zookeeper(), report);
         // Scripts give small clusters single-broker settings by default, but an imported cluster needs Kafka's
         // defaults.
-        for name in FOR_ONE_BROKER.into_iter().filter(|_| nodes.len() < 3) {
+        for name in for_one_broker(node).filter(|_| nodes.len() < 3) {
             let default =
                 file_config(name).and_then(|key| key.default).expect("Kafka defines a default for this config");
             if configs.iter().all(|(known, _)| known != name) {

@@ -2,11 +2,13 @@
 
 use super::checks::endpoints;
 use super::images::{self, Image};
+use super::listeners::is_name;
 use super::node::{DescribedCluster, Neighbour, Node, Setting, ZooKeeper};
 use super::service::{CHOSEN_PORTS, Port, Service, words};
 use super::variables::Variables;
 use super::yaml::{self, Entry, Yaml};
 use super::{MAX_EXPANDED, Report, error, has_word, listed, too_large, topics};
+use crate::base::Endpoint;
 use crate::script::Error;
 use crate::sim::Container;
 use crate::wire::http::Url;
@@ -78,7 +80,12 @@ pub(super) fn read(text: &str, variables: Variables<'_>, report: &mut Report) ->
     let others = || described.neighbours.iter().filter(|it| Some(&it.name) != registry);
     if let Some(first) = others().next() {
         let message = format!("These services aren't simulated: {}.", listed(others().map(|it| &it.name)));
-        report.note(first.line, message, "Only the broker addresses in their environment are checked.", None);
+        report.note(
+            first.line,
+            message,
+            "Only the broker addresses in their environment and commands are checked.",
+            None,
+        );
     }
     Ok(described)
 }
@@ -215,6 +222,15 @@ fn check_ports(parts: &[Part<'_>], report: &mut Report) {
     }
 }
 
+/// Returns the broker addresses that a shell command passes to Kafka's tools.
+fn addresses_in(command: &str) -> impl Iterator<Item = Endpoint> {
+    let words = command.split(|c: char| c.is_whitespace() || "=\"'\\;&|)".contains(c)).filter(|word| !word.is_empty());
+    let pairs = words.clone().zip(words.skip(1));
+    let lists = pairs.filter(|(flag, _)| has_word("--bootstrap-server --broker-list bootstrap.servers", flag));
+    // The import doesn't know the shell's variables.
+    lists.flat_map(|(_, list)| endpoints(list)).filter(|address| is_name(&address.host))
+}
+
 impl<'a> Part<'a> {
     fn is_zookeeper(&self) -> bool {
         self.image.contains("zookeeper") || self.command.contains("zookeeper-server-start")
@@ -299,6 +315,7 @@ impl<'a> Part<'a> {
         }
         let mut bootstrap = Vec::new();
         let hosts = owner.list("extra_hosts");
+        let is_checked = |host: &str| !hosts.iter().any(|it| it.split([':', '=']).next() == Some(host));
         // A helper that borrows a broker's environment doesn't use the addresses in it.
         let is_borrowed = !images::listener_variables(environment).is_empty();
         for Setting { name, value, line } in environment.iter().filter(|_| !is_borrowed) {
@@ -306,16 +323,22 @@ impl<'a> Part<'a> {
             // Other message brokers have their own URL schemes.
             let is_foreign = value.split_once("://").is_some_and(|it| has_word("amqp redis mqtt tcp http https", it.0));
             if (name.contains("BOOTSTRAP") || name.contains("BROKER")) && !is_foreign {
-                let is_checked = |host: &str| !hosts.iter().any(|it| it.split([':', '=']).next() == Some(host));
                 bootstrap.extend(endpoints(value).filter(|it| is_checked(&it.host)).map(|it| (*line, it)));
             }
         }
+        for address in addresses_in(command).filter(|it| is_checked(&it.host)) {
+            let entry = (command_line, address);
+            if bootstrap.len() <= MAX_BOOTSTRAP && !bootstrap.contains(&entry) {
+                bootstrap.push(entry);
+            }
+        }
+        let command_line = if command.is_empty() { 0 } else { command_line };
         if bootstrap.len() > MAX_BOOTSTRAP {
             report.over_limit(line, "broker addresses", MAX_BOOTSTRAP);
             bootstrap.truncate(MAX_BOOTSTRAP);
         }
         let (networks, links) = (owner.networks(), owner.links());
-        described.neighbours.push(Neighbour { name, line, stack, networks, links, bootstrap });
+        described.neighbours.push(Neighbour { name, line, stack, networks, links, command_line, bootstrap });
     }
 
     /// Gives a node its container, and reports the parts of its service that could change the broker but aren't read.

@@ -52,8 +52,19 @@ const BITNAMI_RENAMED: [(&str, &str); 4] = [
 ];
 
 /// Configs that Kafka's bundled `server.properties` sets to 1.
-pub(super) const FOR_ONE_BROKER: [&str; 3] =
-    ["offsets.topic.replication.factor", "transaction.state.log.replication.factor", "transaction.state.log.min.isr"];
+pub(super) const FOR_ONE_BROKER: [&str; 5] = [
+    "offsets.topic.replication.factor",
+    "transaction.state.log.replication.factor",
+    "transaction.state.log.min.isr",
+    "share.coordinator.state.topic.replication.factor",
+    "share.coordinator.state.topic.min.isr",
+];
+
+/// Returns the configs in [`FOR_ONE_BROKER`] that apply to a node. ZooKeeper mode has no share groups.
+pub(super) fn for_one_broker(node: &Node) -> impl Iterator<Item = &'static str> + use<> {
+    let has_shares = !node.is_in_zookeeper_mode();
+    FOR_ONE_BROKER.into_iter().filter(move |name| has_shares || !name.starts_with("share."))
+}
 
 /// The defaults of a combined node, as `NAME=VALUE`.
 const COMBINED: &str = "process.roles=broker,controller controller.listener.names=CONTROLLER node.id=1";
@@ -198,7 +209,7 @@ impl Image {
             node.set_defaults(COMBINED);
         }
         if node.is_self_contained || !matches!(self, Self::Apache | Self::Confluent) {
-            FOR_ONE_BROKER.into_iter().for_each(|name| node.set_default(name, "1"));
+            for_one_broker(node).for_each(|name| node.set_default(name, "1"));
         }
         if let Some(first) = unread.first() {
             let names = listed(unread.iter().map(|it| &it.name));
@@ -314,7 +325,7 @@ impl Script<'_> {
         };
         if !defaults.is_empty() {
             [COMBINED, defaults].into_iter().for_each(|defaults| self.node.set_defaults(defaults));
-            return FOR_ONE_BROKER.into_iter().for_each(|name| self.node.set_default(name, "1"));
+            return for_one_broker(self.node).for_each(|name| self.node.set_default(name, "1"));
         }
         let (roles, version) = (self.node.value(ROLES).to_owned(), self.node.version);
         if self.image == Image::Confluent {

@@ -46,6 +46,7 @@ pub use client::check_client;
 pub use variables::{Variables, variables_error, variables_in, variables_of};
 
 use crate::base::Sort;
+use crate::base::syntax::{bare_line, is_tool_error, plain_text};
 use crate::script::{Error, Position};
 use serde::Serialize;
 use std::fmt;
@@ -194,6 +195,12 @@ impl Imported {
             return Err(error(1, format!("cannot import a file of {} bytes: the limit is {MAX_BYTES}", text.len())));
         }
         let text = plain(text);
+        if FileKind::of_text(&text).is_none()
+            && let Some((line, _)) = (1..).zip(text.lines()).find(|(_, line)| is_tool_error(&bare_line(line)))
+        {
+            let advice = "run the tool again, and import its output once it succeeds";
+            return Err(error(line, format!("cannot import an error from one of Kafka's tools: {advice}")));
+        }
         if let Some(rejection) = kubernetes::rejection(&text) {
             return Err(rejection);
         }
@@ -227,9 +234,9 @@ impl Imported {
     }
 }
 
-/// Strips the byte order mark, normalizes line endings, and replaces Markdown code fences with empty lines.
+/// Returns the [`plain_text`], with empty lines in place of Markdown code fences.
 fn plain(text: &str) -> String {
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let text = plain_text(text);
     text.split('\n').map(|line| if line.starts_with("```") { "" } else { line }).collect::<Vec<_>>().join("\n")
 }
 

@@ -76,7 +76,9 @@ pub(super) struct Neighbour {
     pub(super) networks: Vec<String>,
     /// Names that only this service knows, each with the service that it stands for.
     pub(super) links: Vec<(String, String)>,
-    /// The broker addresses in the environment, with their lines.
+    /// The line of its command, or 0 if it has none.
+    pub(super) command_line: u32,
+    /// The broker addresses in the environment and the command, with their lines.
     pub(super) bootstrap: Vec<(u32, Endpoint)>,
 }
 

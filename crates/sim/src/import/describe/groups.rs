@@ -3,14 +3,13 @@
 //! Pasting can collapse the padding between columns, and some cells can be empty. So rows are split into words, and
 //! cells are found relative to those with a recognizable form, such as the host.
 
-use super::topics::Topic;
+use super::topics::Topics;
 use super::{Report, count, flag, number};
 use crate::base::names::{MAX_NAME_LENGTH, topic_name_error};
 use crate::base::{SortedMap, SortedSet};
 use crate::client::assignor::Assignor;
 
 type Groups = SortedMap<String, Group>;
-type Topics = SortedMap<String, Topic>;
 
 /// The fallback name for a group that isn't named in its table or its command.
 const UNNAMED: &str = "my-group";
@@ -276,7 +275,8 @@ impl Group {
         }
         if self.topics.is_empty() {
             // The output doesn't name the group's topics, but there may be only one candidate.
-            let created = topics.iter().filter(|(name, topic)| topic.is_created(name)).map(|(name, _)| name.as_str());
+            let created =
+                topics.iter().filter(|(name, topic)| topic.is_user_topic(name)).map(|(name, _)| name.as_str());
             return Some(created.take(2).collect::<Vec<_>>()).filter(|all| all.len() == 1).unwrap_or_default();
         }
         // During an eager rebalance, no partition has an owner.
@@ -328,7 +328,7 @@ impl Group {
             );
         }
         if self.is_rebalancing {
-            note("This group is rebalancing.", "In the model, it's stable.");
+            report.warn(self.line, format!("Group {name} is rebalancing."), "In the model, it's stable.", None);
         }
         let common = flag("topic", &reads.join(",")) + &flag("group", name) + &self.protocol_flags(name, report);
         let stem: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || "._-".contains(*c)).take(40).collect();
@@ -355,7 +355,7 @@ impl Group {
 }
 
 fn exists(name: &str, topics: &Topics) -> bool {
-    topics.get(name).is_some_and(|topic| topic.is_created(name))
+    topics.get(name).is_some_and(|topic| topic.is_user_topic(name))
 }
 
 fn property(name: &str, value: &str) -> String {
@@ -387,8 +387,17 @@ pub(super) fn commands(groups: &Groups, topics: &Topics, text: &mut String, repo
         }
         let idle: String = known.iter().filter(|topic| !reads.contains(topic)).map(|it| flag("topic", it)).collect();
         if idle.is_empty() && reads.is_empty() {
-            let reason =
-                "The output doesn't connect it to any of the topics. Describe it without --members or --state.";
+            let reason = if !unknown.is_empty() {
+                "The model has none of its topics."
+            } else if group.is_rebalancing {
+                "The output doesn't show its topics while it's rebalancing."
+            } else if group.size() == 0 {
+                "It has no members, and the output shows no committed offsets for it."
+            } else if groups.values().any(|other| other.has_offsets) {
+                "The output shows no assigned partitions or committed offsets for it, so its topics are unknown."
+            } else {
+                "The output doesn't show its topics. If it has any, --describe lists them without --members or --state."
+            };
             report.warn(line, format!("Group {name} is left out."), reason, None);
             continue;
         }

@@ -1,8 +1,8 @@
 //! Sorts the lines of pasted output into topics, groups, prompts, logs, and lines that can't be read.
 
 use super::groups::{self, Group, Table};
-use super::{CONSUMERS, Description, GROUPS, TOPICS, count, error, plain, too_large, topics};
-use crate::base::syntax::{bare_line, is_topic_line};
+use super::{CONSUMERS, Description, GROUPS, TOPICS, count, error, fields, plain, too_large, topics};
+use crate::base::syntax::bare_line;
 use crate::script::Error;
 
 /// Enough for the largest cluster that can be imported, along with its groups' tables.
@@ -25,27 +25,53 @@ pub(super) fn read(text: &str) -> Result<Description, Error> {
     // Before Kafka 2.3, only the command names the group.
     let mut group = String::new();
     let (mut continues, mut is_other_tool) = (false, false);
-    let (mut skipped, mut unreadable) = (Vec::new(), 0);
+    let (mut skipped, mut wrapped, mut unreadable) = (Vec::new(), Vec::new(), 0);
+    // The topic of the previous entry, and the index of the first line that hasn't been read.
+    let (mut topic, mut next): (Option<String>, usize) = (None, 0);
     // Text from a web page can have non-breaking spaces.
-    for (at, line) in (1..).zip(plain(text).replace('\u{a0}', " ").split('\n')) {
-        let line = bare_line(line);
+    let lines: Vec<String> = plain(text).replace('\u{a0}', " ").split('\n').map(bare_line).collect();
+    while let Some(line) = lines.get(next) {
+        let rest = &lines[next..];
+        next += 1;
+        let at = next as u32;
         let words: Vec<&str> = line.split_whitespace().collect();
         let was_continued = std::mem::take(&mut continues);
-        let result = if words.is_empty() {
+        let rejection;
+        let result = if words.is_empty() || words.len() == 1 && (line == "`" || line.starts_with("```")) {
             Ok(())
-        } else if is_topic_line(&line) {
+        } else if fields::starts_entry(line) {
             table = None;
-            topics::read(at, &words, topics)
+            // Rows must not fall through to an earlier topic if their own is unreadable.
+            topic.take_if(|_| line.starts_with("Topic:"));
+            match fields::read(at, rest, topic.as_deref()) {
+                Ok((entry, length)) => {
+                    wrapped.extend((length > 1).then_some(at));
+                    next += length - 1;
+                    topic = Some(entry.name.clone());
+                    topics::add(at, entry, topics, report);
+                    Ok(())
+                }
+                Err(reason) => {
+                    rejection = reason;
+                    Err(rejection.as_str())
+                }
+            }
+        } else if let Some(length) = wrapped_table(rest) {
+            table = None;
+            next += length - 1;
+            Err("This table's lines were wrapped, so it was skipped. Redirect the tool's output to a file instead.")
+        } else if words.len() == 1 && fields::is_shortened(line) {
+            Err("The output was shortened here, so the model may be missing topics, partitions, or groups.")
         } else if words[0] == "GROUP" && words.iter().all(|word| *word == word.to_ascii_uppercase())
-            || Table::of(&line).is_some()
+            || Table::of(line).is_some()
         {
-            table = Table::of(&line).filter(|_| !is_other_tool);
+            table = Table::of(line).filter(|_| !is_other_tool);
             table.as_ref().map(|_| ()).ok_or("Only the tables of kafka-consumer-groups.sh --describe are imported.")
-        } else if let Some(name) = groups::in_message(&line) {
-            groups::read_message(at, name, &line, groups);
+        } else if let Some(name) = groups::in_message(line) {
+            groups::read_message(at, name, line, groups);
             group = name.to_owned();
             Ok(())
-        } else if table.as_mut().is_some_and(|table| table.read(at, &line, &group, groups).is_some()) {
+        } else if table.as_mut().is_some_and(|table| table.read(at, line, &group, groups).is_some()) {
             Ok(())
         } else if was_continued || is_command(&words) {
             if line.contains("kafka-") && (line.contains("-groups") || line.contains("-topics")) {
@@ -61,15 +87,18 @@ pub(super) fn read(text: &str) -> Result<Description, Error> {
             Ok(())
         } else if words[0].starts_with("Error") || words.iter().take(4).any(|word| *word == "ERROR") {
             Err("A tool reported an error, so its output may be incomplete.")
-        } else if is_log(&line, &words) {
+        } else if is_log(line, &words) {
             skipped.push(at);
             Ok(())
         } else if table.is_some() {
             Err("It doesn't match the columns of the table above it. Check whether it was wrapped or cut off.")
+        } else if next > 1 && fields::starts_entry(&lines[next - 2]) {
+            Err("If the line above was wrapped, join the two, because its last value may be cut off.")
         } else {
             Err("Expected the output of kafka-topics.sh or kafka-consumer-groups.sh with --describe.")
         };
         if let Err(reason) = result {
+            topic.take_if(|_| line.contains("Topic"));
             unreadable += 1;
             if unreadable > MAX_UNREADABLE {
                 return Err(error(at, format!("cannot import more than {MAX_UNREADABLE} unreadable lines")));
@@ -87,7 +116,27 @@ pub(super) fn read(text: &str) -> Result<Description, Error> {
         let message = format!("Skipped {} of prompts and logs.", count(skipped.len(), "line"));
         report.note(*first, message, "They don't describe the cluster.", None);
     }
+    if let Some(first) = wrapped.first() {
+        let message = format!("Rejoined {}.", count(wrapped.len(), "wrapped line"));
+        report.note(*first, message, "Kafka prints one line for each topic and partition.", None);
+    }
     Ok(description)
+}
+
+/// Returns the number of lines in a group's table, if its header continues on the next line. Its cells have no labels,
+/// so there's no safe way to rejoin them.
+fn wrapped_table(lines: &[String]) -> Option<usize> {
+    let is_uppercase =
+        |line: &str| !line.is_empty() && line.chars().all(|c| c.is_ascii_uppercase() || " \t-#()".contains(c));
+    let [header, second, ..] = lines else { return None };
+    let starts_table = |line: &str| line.starts_with("GROUP ") || Table::of(line).is_some();
+    let is_wrapped = is_uppercase(header)
+        && starts_table(header)
+        && is_uppercase(second)
+        && !starts_table(second)
+        && second.contains(char::is_alphabetic);
+    let is_row = |line: &&String| !line.is_empty() && !fields::starts_entry(line) && !line.contains(" --");
+    is_wrapped.then(|| 2 + lines[2..].iter().take_while(is_row).count())
 }
 
 /// Returns `true` for a shell prompt, a comment, or a command that runs one of Kafka's tools.

@@ -4,10 +4,14 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `lines` | Sorts the lines into topics, groups, prompts, logs, and unreadable lines |
-//! | `topics` | Reads the topics, and writes the commands that create them |
+//! | `fields` | Parses a topic's or a partition's line, even if it was wrapped |
+//! | `topics` | Collects the topics, and writes the commands that create them |
+//! | `health` | Reports unhealthy partitions, and writes the commands that set their leaders and ISRs |
 //! | `groups` | Reads the groups' tables, and writes the commands that start their members |
 
+mod fields;
 mod groups;
+mod health;
 mod lines;
 mod topics;
 
@@ -62,7 +66,7 @@ pub fn shape(text: &str) -> Option<Shape> {
             *most = group.size().max(*most);
         }
     }
-    let topics = description.topics.iter().filter(|(name, topic)| topic.is_created(name));
+    let topics = description.topics.iter().filter(|(name, topic)| topic.is_user_topic(name));
     let topics = topics.map(|(name, topic)| (topic, readers.get(name.as_str()).copied().unwrap_or(0)));
     let (topic, consumers) = topics.max_by_key(|(topic, consumers)| (*consumers > 0, topic.partitions, *consumers))?;
     Some(Shape {
@@ -76,11 +80,16 @@ pub fn shape(text: &str) -> Option<Shape> {
 
 pub(super) fn import(name: &str, text: &str) -> Result<Imported, Error> {
     let mut description = lines::read(text)?;
-    let mut report = std::mem::take(&mut description.report);
+    topics::complete_internal(&mut description.topics);
+    let unread = std::mem::take(&mut description.report);
+    let mut report = Report { notes: unread.notes, ..Report::default() };
     let Description { topics, groups, .. } = &description;
     let Some(line) = topics.values().map(|topic| topic.line).min() else {
-        return Err(match report.warnings.first() {
-            Some(first) if groups.is_empty() => error(first.line, "cannot read this line, and found no other topics"),
+        return Err(match unread.warnings.first() {
+            Some(first) if groups.is_empty() => {
+                let reason = first.reason.trim_end_matches('.');
+                error(first.line, format!("cannot read this line, and found no other topics. {reason}"))
+            }
             _ => error(1, "missing topics: add the output of `kafka-topics.sh --describe` to the same text"),
         });
     };
@@ -90,7 +99,7 @@ pub(super) fn import(name: &str, text: &str) -> Result<Imported, Error> {
         (brokers.len().max(description.widest()), BROKERS),
         (topics.len(), TOPICS),
         (sum(|topic| topic.partitions), PARTITIONS),
-        (sum(|topic| topic.partitions.saturating_mul(topic.replication_factor())), REPLICAS),
+        (sum(|topic| topic.partitions.saturating_mul(topic.most_replicas())), REPLICAS),
         (groups.len(), GROUPS),
         (groups.values().map(Group::size).fold(0, usize::saturating_add), CONSUMERS),
     ];
@@ -114,10 +123,17 @@ pub(super) fn import(name: &str, text: &str) -> Result<Imported, Error> {
     let brokers: Vec<i32> = brokers.into_iter().collect();
     let title: String = name.rsplit(['/', '\\']).next().unwrap_or(name).chars().filter(|c| !c.is_control()).collect();
     let set_up = format!("> # {title}\n{}", set_up(&brokers, topics, line, &mut report));
+    // These warnings go first, because a report has limited room.
+    let states = health::commands(topics, &brokers, &mut report);
+    for warning in unread.warnings {
+        report.add(warning);
+    }
     let mut commands = topics::commands(topics, &brokers, &mut report);
     let (started, members) = groups::commands(groups, topics, &mut commands, &mut report);
+    // The groups form first, as they did in the real cluster, because an unhealthy partition could block them.
+    commands += &states;
     Script::parse(&format!("{set_up}{commands}")).map_err(|wrong| error(line, wrong.message))?;
-    let created = || topics.iter().filter(|(name, topic)| topic.is_created(name));
+    let created = || topics.iter().filter(|(name, topic)| topic.is_user_topic(name));
     let partitions = created().map(|(_, topic)| topic.partitions).sum();
     let mut parts = vec![count(brokers.len(), "broker"), count(created().count(), "topic")];
     parts.push(count(partitions, "partition"));

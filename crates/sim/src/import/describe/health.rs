@@ -1,0 +1,234 @@
+//! Reports what's unhealthy in the described cluster, and writes the commands that put the model in the same state.
+
+use super::fields::Partition;
+use super::topics::{OFFSETS_TOPIC, Topic, Topics, filled};
+use super::{Report, count};
+use crate::base::SortedSet;
+use crate::cluster::PartitionState;
+use crate::import::listed;
+
+/// If more topics than this have the same problem, they share one warning.
+const MAX_SEPARATE: usize = 5;
+
+/// The most partitions that one warning names.
+const MAX_NAMED: usize = 5;
+
+/// Something that's wrong with a partition now.
+#[derive(Clone, Copy, PartialEq)]
+enum Problem {
+    NoLeader,
+    BelowMinIsr,
+    UnderReplicated,
+    Reassigning,
+}
+
+impl Problem {
+    /// Returns a partition's most serious problem.
+    fn of(row: &Partition, topic: &Topic) -> Option<Self> {
+        let PartitionState { leader, replicas, isr, adding, removing, .. } = &row.state;
+        if leader.is_none() {
+            Some(Self::NoLeader)
+        } else if isr.len() < min_isr(topic).min(replicas.len()) {
+            Some(Self::BelowMinIsr)
+        } else if replicas.iter().any(|id| [isr, adding, &row.observers].iter().all(|list| !list.contains(id))) {
+            Some(Self::UnderReplicated)
+        } else {
+            (!adding.is_empty() || !removing.is_empty()).then_some(Self::Reassigning)
+        }
+    }
+
+    /// Returns the words that follow "2 partitions", and a sentence about the effect.
+    fn description(self) -> (&'static str, &'static str) {
+        match self {
+            Self::NoLeader => ("without a leader", "Clients can't write to or read from an offline partition."),
+            Self::BelowMinIsr => ("below min.insync.replicas", "Writes with acks=all fail with NOT_ENOUGH_REPLICAS."),
+            Self::UnderReplicated => {
+                ("with a replica out of sync", "An under-replicated partition survives fewer failures.")
+            }
+            Self::Reassigning => ("being reassigned", "A reassignment finishes when the new replicas are in sync."),
+        }
+    }
+}
+
+/// An imported topic, with the last row for each of its partitions.
+struct Described<'a> {
+    name: &'a str,
+    topic: &'a Topic,
+    rows: Vec<&'a Partition>,
+}
+
+fn min_isr(topic: &Topic) -> usize {
+    topic.min_insync_replicas().unwrap_or(1)
+}
+
+/// Returns the commands that give the partitions their described state, and reports the problems.
+pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) -> String {
+    let imported = topics.iter().filter(|(name, topic)| topic.is_imported(name));
+    let topics: Vec<Described<'_>> = imported
+        .map(|(name, topic)| Described { name, topic, rows: topic.placed().into_iter().flatten().collect() })
+        .collect();
+    for problem in [Problem::NoLeader, Problem::BelowMinIsr, Problem::UnderReplicated, Problem::Reassigning] {
+        report_problem(problem, &topics, report);
+    }
+    let suspects = suspect_brokers(&topics, report);
+    if brokers.len() > 1 {
+        report_fragile(&topics, report);
+    }
+    report_roles(&topics, report);
+    let mut text = String::new();
+    for Described { name, topic, .. } in &topics {
+        let (factor, created) = (topic.replication_factor(), topic.most_replicas());
+        for (index, row) in topic.placed().into_iter().enumerate() {
+            let mut state = row.map_or_else(|| healthy(filled(&[], index, factor, brokers)), |row| row.state.clone());
+            let is_offline = |id: &i32| state.offline.contains(id) || suspects.contains(id) && !state.is_in_sync(*id);
+            state.offline = state.replicas.iter().copied().filter(is_offline).collect();
+            if let Some(row) = row.filter(|_| !state.elr.is_empty() && state.isr.len() >= min_isr(topic)) {
+                let reason =
+                    "It means that the ISR is below min.insync.replicas, but the output doesn't show such a config.";
+                report.not_understood(row.line, &format!("The Elr field of {name}"), reason);
+                state.elr.clear();
+            }
+            text.extend(flags(state, created).map(|flags| format!("partition {name}-{index}{flags}\n")));
+        }
+    }
+    if text.is_empty() {
+        return text;
+    }
+    // The wait lets the brokers and clients learn about the new leaders.
+    format!("# The current leaders and ISRs. Missing replicas stay out of sync until you run `heal`.\n{text}run 3s\n")
+}
+
+/// Returns the state of a new partition.
+fn healthy(replicas: Vec<i32>) -> PartitionState {
+    PartitionState { leader: Some(replicas[0]), isr: replicas.clone(), replicas, ..PartitionState::default() }
+}
+
+/// Returns the flags of the `partition` command, or `None` if a partition that's created with `created` replicas is
+/// already in this state. The order of an ISR has no effect, so it doesn't need a command.
+fn flags(state: PartitionState, created: usize) -> Option<String> {
+    let PartitionState { leader, mut replicas, isr, elr, last_known_elr, adding, removing, offline } = state;
+    if isr.len() == created && leader == Some(replicas[0]) && adding.is_empty() && removing.is_empty() {
+        return None;
+    }
+    if replicas.len() == created {
+        replicas.clear();
+    }
+    let list = |ids: &[i32]| if ids.is_empty() { "none".into() } else { listed(ids.iter()).replace(' ', "") };
+    let mut flags = format!(" --leader {} --isr {}", list(leader.as_slice()), list(&isr));
+    let optional = [
+        ("replicas", replicas),
+        ("elr", elr),
+        ("last-known-elr", last_known_elr),
+        ("adding", adding),
+        ("removing", removing),
+        ("offline", offline),
+    ];
+    for (name, ids) in optional.iter().filter(|(_, ids)| !ids.is_empty()) {
+        flags += &format!(" --{name} {}", list(ids));
+    }
+    Some(flags)
+}
+
+/// Returns the topics that have matching partitions, each with only those partitions.
+fn matching<'a>(topics: &[Described<'a>], matches: impl Fn(&Partition, &Topic) -> bool) -> Vec<Described<'a>> {
+    let narrowed = topics.iter().map(|described| Described {
+        rows: described.rows.iter().copied().filter(|row| matches(row, described.topic)).collect(),
+        ..*described
+    });
+    narrowed.filter(|described| !described.rows.is_empty()).collect()
+}
+
+/// Splits topics into the groups that get one warning each.
+fn per_warning<T>(topics: &[T]) -> impl Iterator<Item = &[T]> {
+    topics.chunks(if topics.len() > MAX_SEPARATE { topics.len() } else { 1 })
+}
+
+/// Returns a sentence such as "Topic orders has 2 partitions without a leader: orders-0, orders-3."
+fn sentence(topics: &[Described<'_>], condition: &str) -> String {
+    let total = topics.iter().map(|topic| topic.rows.len()).sum();
+    let partitions = count(total, "partition");
+    let [Described { name, rows, .. }] = topics else {
+        let names = listed(topics.iter().map(|topic| format!("{} ({})", topic.name, topic.rows.len())));
+        return format!("{} topics have {partitions} {condition}: {names}.", topics.len());
+    };
+    let names = listed(rows.iter().take(MAX_NAMED).map(|row| format!("{name}-{}", row.index)));
+    let more = if total > MAX_NAMED { format!(", and {} more", total - MAX_NAMED) } else { String::new() };
+    format!("Topic {name} has {partitions} {condition}: {names}{more}.")
+}
+
+fn report_problem(problem: Problem, topics: &[Described<'_>], report: &mut Report) {
+    let (condition, effect) = problem.description();
+    for topics in per_warning(&matching(topics, |row, topic| Problem::of(row, topic) == Some(problem))) {
+        let (name, row) = (topics[0].name, topics[0].rows[0]);
+        let blocks_groups = matches!(problem, Problem::NoLeader | Problem::BelowMinIsr)
+            && topics.iter().any(|topic| topic.name == OFFSETS_TOPIC);
+        let groups = if blocks_groups { " Some consumer groups can't rebalance or commit offsets." } else { "" };
+        let reason = format!(
+            "{effect}{groups} In the model, the missing replicas stay out until you run `heal`. For just one partition, \
+             run `heal partition {name}-{}`.",
+            row.index
+        );
+        report.warn(row.line, sentence(topics, condition), &reason, None);
+    }
+}
+
+/// Returns the brokers that may be down, because none of their replicas is in sync, and warns about them.
+fn suspect_brokers(topics: &[Described<'_>], report: &mut Report) -> SortedSet<i32> {
+    let replicas = || {
+        topics.iter().flat_map(|topic| &topic.rows).flat_map(|row| row.state.replicas.iter().map(move |id| (row, *id)))
+    };
+    let alive: SortedSet<i32> = replicas().filter(|(row, id)| row.state.is_in_sync(*id)).map(|(_, id)| id).collect();
+    let missing = || {
+        replicas()
+            .filter(|(row, id)| !alive.contains(id) && !row.observers.contains(id) && !row.state.adding.contains(id))
+    };
+    let suspects: SortedSet<i32> = missing().map(|(_, id)| id).collect();
+    if let Some((row, id)) = missing().next() {
+        let message = match suspects.len() {
+            1 => format!("Broker {id} has no replica in sync, so it may be down."),
+            _ => format!("Brokers {} have no replica in sync, so they may be down.", listed(suspects.iter())),
+        };
+        let reason = format!(
+            "In the model, every broker is running, but these replicas can't catch up or be elected until you run \
+             `heal`. To take a broker down as well, run `stop broker {id}`."
+        );
+        report.warn(row.line, message, &reason, None);
+    }
+    suspects
+}
+
+/// Warns about topics that can't spare a replica.
+fn report_fragile(topics: &[Described<'_>], report: &mut Report) {
+    let is_fragile = |Described { topic, rows, .. }: &&Described<'_>| {
+        let fewest = rows.iter().map(|row| row.state.replicas.len() - row.state.removing.len()).min();
+        min_isr(topic) >= fewest.unwrap_or_else(|| topic.replication_factor())
+    };
+    for topics in per_warning(&topics.iter().filter(is_fragile).collect::<Vec<_>>()) {
+        let (plural, names) = (if topics.len() > 1 { "s" } else { "" }, listed(topics.iter().map(|topic| topic.name)));
+        let message = format!("Topic{plural} {names} can't accept acks=all writes while a replica is down.");
+        let mut reason = "The replication factor isn't higher than min.insync.replicas.".to_owned();
+        if topics.iter().any(|topic| topic.name == OFFSETS_TOPIC) {
+            reason += " With a broker down, some consumer groups can't rebalance or commit offsets.";
+        }
+        report.warn(topics[0].topic.line, message, &reason, None);
+    }
+}
+
+/// Reports offline replicas, observers, and leaders that aren't preferred.
+fn report_roles(topics: &[Described<'_>], report: &mut Report) {
+    for topics in per_warning(&matching(topics, |row, _| !row.state.offline.is_empty())) {
+        let reason = "Their brokers or disks are down. In the model, they can't be elected until you run `heal`.";
+        report.warn(topics[0].rows[0].line, sentence(topics, "with Offline replicas"), reason, None);
+    }
+    for topics in per_warning(&matching(topics, |row, _| !row.observers.is_empty())) {
+        let reason = "Apache Kafka doesn't have observers. In the model, they're ordinary replicas, and those outside \
+            the ISR stay out until you run `heal`. They're never promoted automatically.";
+        report.warn(topics[0].rows[0].line, sentence(topics, "with Observers"), reason, None);
+    }
+    let has_moved = |row: &Partition, _: &Topic| row.state.leader.is_some_and(|id| id != row.state.replicas[0]);
+    for topics in per_warning(&matching(topics, has_moved)) {
+        let reason = "The model starts with the same leaders. Every 5 minutes, its controller moves leadership back to \
+            the preferred replicas that are in sync.";
+        report.note(topics[0].rows[0].line, sentence(topics, "whose leader isn't the preferred replica"), reason, None);
+    }
+}
