@@ -63,8 +63,9 @@ Usage: cargo xtask COMMAND
   dist                                    write the site, the binary, the npm package, and the wheel to target/dist/
   packages [FOLDER] [--bench]             test the npm package and the wheel in FOLDER (default: target/dist/) without
                                           building them, or benchmark their startup against kfake and a real broker
-  test [--full] [--only PART]             run the checks and print one table; --full adds the slow parts, all seeds,
-                                          and all client combinations; with --require-all, a skipped part fails
+  test [--full[=PART]] [--only PART]      run the checks and print one table; --full adds the slow parts, all seeds,
+                                          and all client combinations, and --full=PART does that for one part;
+                                          with --require-all, a skipped part fails
   swarm [--seeds N] [--from S] [--jobs J] check all guarantees against random clusters, loads, and faults
   clients [--client C] [--scenario S]     run real Kafka clients against the gateway
   clients --suites[=NAME]                 run the clients' own test suites against the gateway

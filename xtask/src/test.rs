@@ -1,7 +1,7 @@
 //! `cargo xtask test`: runs the project's checks and prints one table of results.
 //!
 //! There are two tiers. The default one covers every area with fewer seeds, client combinations, and browser tests, so that CI
-//! fits on two cores. `--full` runs everything.
+//! fits on two cores. `--full` runs everything, and `--full=PART` runs all of one part.
 
 use crate::browser;
 use crate::clients;
@@ -27,7 +27,7 @@ use std::time::Instant;
 /// How thorough a test run is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tier {
-    /// What CI runs.
+    /// What `cargo xtask test` runs without options.
     Default,
     /// Every part, seed, and client combination.
     Full,
@@ -113,27 +113,34 @@ const PAGE_CRATES: [&str; 5] =
 pub struct Options {
     require_all: bool,
     tier: Tier,
+    /// The parts that run in the full tier, whatever `tier` is.
+    full: Vec<String>,
     only: Option<String>,
 }
 
 impl Options {
     pub fn read(arguments: &mut lexopt::Parser) -> Result<Self> {
-        let mut options = Self { require_all: false, tier: Tier::Default, only: None };
+        let mut options = Self { require_all: false, tier: Tier::Default, full: Vec::new(), only: None };
         while let Some(argument) = arguments.next()? {
             match argument {
                 Long("require-all") => options.require_all = true,
-                Long("full") => options.tier = Tier::Full,
+                Long("full") => match arguments.optional_value() {
+                    Some(part) => options.full.push(part.string()?),
+                    None => options.tier = Tier::Full,
+                },
                 Long("only") => options.only = Some(arguments.value()?.string()?),
                 other => return Err(other.unexpected().into()),
             }
         }
         let names = PARTS.map(|(name, _)| name);
-        match &options.only {
-            Some(only) if !names.contains(&only.as_str()) => {
-                bail!("unknown part {only:?}: expected one of {}", names.join(", "))
-            }
-            _ => Ok(options),
+        if let Some(part) = options.only.iter().chain(&options.full).find(|part| !names.contains(&part.as_str())) {
+            bail!("unknown part {part:?}: expected one of {}", names.join(", "));
         }
+        Ok(options)
+    }
+
+    fn tier_of(&self, part: &str) -> Tier {
+        if self.full.iter().any(|full| full == part) { Tier::Full } else { self.tier }
     }
 }
 
@@ -141,13 +148,13 @@ impl Options {
 pub fn run_all(project: &Project, options: &Options) -> bool {
     let chosen = |name: &str| match &options.only {
         Some(only) => only == name,
-        None => options.tier == Tier::Full || !FULL_TIER_ONLY.contains(&name),
+        None => options.tier_of(name) == Tier::Full || !FULL_TIER_ONLY.contains(&name),
     };
     let parts = PARTS.into_iter().filter(|(name, _)| chosen(name));
     let (background, others): (Vec<Part>, Vec<Part>) =
         parts.partition(|(name, _)| options.only.is_none() && IN_BACKGROUND.contains(name));
     let run_each = |project: &Project, parts: Vec<Part>| -> Vec<Row> {
-        parts.into_iter().map(|(name, part)| run_part(project, options.tier, name, part)).collect()
+        parts.into_iter().map(|(name, part)| run_part(project, options.tier_of(name), name, part)).collect()
     };
     let mut rows = std::thread::scope(|scope| {
         let beside = scope.spawn(|| run_each(&project.in_background(), background));
@@ -354,6 +361,17 @@ mod tests {
     use super::*;
 
     const TREE: &str = "kafka-terrarium v0.1.0 (/src)\nbytes v1.12.1\nxxhash-rust v0.8.19\n\nserde v1.0.2 (*)\n";
+
+    #[test]
+    fn one_part_can_run_in_the_full_tier() {
+        let tiers = |arguments: &[&str]| {
+            let options = Options::read(&mut lexopt::Parser::from_args(arguments)).ok()?;
+            Some(["browser", "rust"].map(|part| options.tier_of(part)))
+        };
+        assert_eq!(tiers(&["--full=browser"]), Some([Tier::Full, Tier::Default]));
+        assert_eq!(tiers(&["--full=browser", "--full"]), Some([Tier::Full; 2]));
+        assert_eq!(tiers(&["--full=browsers"]), None);
+    }
 
     #[test]
     fn package_names_skips_the_root() {
