@@ -169,6 +169,22 @@ fullTier("with reduced motion, a run is a few still pictures", () =>
     { path: "?lesson=6.1", reducedMotion: "reduce" },
   ));
 
+test("the page judges a challenge at the same moments as `lesson check`, whichever frames it draws", () =>
+  withPage(
+    async (page) => {
+      // This goal is false during the shutdown, which is over before the first of those moments in an 80-second wait.
+      await page.route(/3\.6\.lesson/, async (route) => {
+        const text = (await (await route.fetch()).text()).replace("stop broker 2\nrun 10s", "stop broker 2\nrun 80s");
+        await route.fulfill({ body: text.replace(/^(keep "[^"]*" --if) .*/m, "$1 coordinator(parcels) = 2 or state(broker 2) != running") });
+      });
+      await page.reload();
+      await makeMoves(page, "Start broker 3");
+      await button(page, "Shut down broker 2 with SIGTERM").click();
+      assert.match(await page.locator(".verdict").innerText({ timeout: 90_000 }), /^Solved!/);
+    },
+    { path: "?lesson=3.6&step=task", detail: null, reducedMotion: "reduce" },
+  ));
+
 // Set LESSONS to a regular expression to take only some of them.
 const ALL = readdirSync(new URL("../../www/lessons", import.meta.url))
   .filter((name) => /^[\d.]+lesson$/.test(name))

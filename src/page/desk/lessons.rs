@@ -6,6 +6,7 @@ use crate::base::{SimDuration, SimTime};
 use crate::browser::files::course_file;
 use crate::course::own;
 use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_course::Outline;
 use terrarium_model::lesson::ResolvedLesson;
@@ -39,9 +40,9 @@ pub(super) struct DeskLesson {
     told: RefCell<Option<Rc<ResolvedLesson>>>,
     /// Whether the learner has started the task.
     in_task: Cell<bool>,
-    /// The moment of the predicates that the worker has yet to evaluate.
-    asked: Cell<Option<SimTime>>,
-    sample: RefCell<Option<Sample>>,
+    /// The moments at which the worker has yet to evaluate the predicates, oldest first.
+    asked: RefCell<VecDeque<SimTime>>,
+    samples: RefCell<VecDeque<Sample>>,
     /// When the last `run until` that was asked about would finish.
     pub(super) until: Cell<Option<SimTime>>,
 }
@@ -79,7 +80,7 @@ impl DeskLesson {
     pub(super) fn begin(&self, player: &mut Player) {
         self.is_opening.set(self.told.borrow().is_none());
         self.asked.take();
-        self.sample.take();
+        self.samples.take();
         if let Some(told) = &*self.told.borrow() {
             player.let_pass(&told.moments.pauses);
         }
@@ -290,25 +291,32 @@ impl Desk {
     /// Asks which predicates are true now, unless the last question is still open. Returns whether it asked.
     pub(crate) fn ask_whether(&self, all: Vec<String>) -> bool {
         let Some(teaching) = self.teaches.as_ref().filter(|_| !self.is_sampling()) else { return false };
-        teaching.asked.set(Some(SimTime(self.playhead() as u64)));
+        teaching.asked.borrow_mut().push_back(SimTime(self.playhead() as u64));
         self.question(Question::Holds(all));
         true
     }
 
+    /// Asks which predicates were true at a moment that playback has passed.
+    pub(crate) fn ask_whether_at(&self, at: SimTime, all: Vec<String>) {
+        let Some(teaching) = &self.teaches else { return };
+        teaching.asked.borrow_mut().push_back(at);
+        self.ask(&ToWorker::Ask(Question::At(at, Box::new(Question::Holds(all)))));
+    }
+
     /// Whether [`Self::ask_whether`] is waiting for the worker.
     pub(crate) fn is_sampling(&self) -> bool {
-        self.teaches.as_ref().is_some_and(|teaching| teaching.asked.get().is_some())
+        self.teaches.as_ref().is_some_and(|teaching| !teaching.asked.borrow().is_empty())
     }
 
     pub(super) fn whether(&self, all: Vec<(String, bool)>) {
         if let Some(teaching) = &self.teaches {
-            teaching.sample.replace(teaching.asked.take().map(|at| (at, all)));
+            teaching.samples.borrow_mut().extend(teaching.asked.borrow_mut().pop_front().map(|at| (at, all)));
         }
     }
 
-    /// Takes the answer to [`Self::ask_whether`], if it has arrived.
+    /// Takes the oldest answer to [`Self::ask_whether`], if one has arrived.
     pub(crate) fn take_sample(&self) -> Option<Sample> {
-        self.teaches.as_ref()?.sample.take()
+        self.teaches.as_ref()?.samples.borrow_mut().pop_front()
     }
 
     /// Asks when a `run until` line would finish.

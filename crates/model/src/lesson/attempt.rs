@@ -18,6 +18,15 @@ pub struct Attempt {
     since: Option<SimTime>,
 }
 
+/// How many times the goals are checked for each wait, including once at its end.
+const SAMPLES: u64 = 20;
+
+/// Returns the moments within a wait at which the goals are checked. The page and `lesson check` both use them, so
+/// a verdict never depends on the frame rate.
+pub fn sample_times(from: SimTime, until: SimTime) -> impl Iterator<Item = SimTime> {
+    (1..SAMPLES).map(move |sample| SimTime(from.0 + until.since(from).0 * sample / SAMPLES))
+}
+
 impl Attempt {
     /// Updates the attempt with the cluster's state at `now`. `holds` says whether a predicate is true.
     pub fn observe(&mut self, task: &ResolvedTask, now: SimTime, holds: impl Fn(&str) -> bool) {

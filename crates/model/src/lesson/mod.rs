@@ -13,7 +13,7 @@ mod syntax;
 mod told;
 mod variables;
 
-pub use attempt::Attempt;
+pub use attempt::{Attempt, sample_times};
 pub use draft::{Draft, Field, Phase, letter};
 pub use findings::{DraftProblem, DraftReport, DraftSuggestions, Fact, LEFT_OUT, LessonFinding, OptionVariant, SEEDS};
 pub use learner::{Confidence, Reading, Step};

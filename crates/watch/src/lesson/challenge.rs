@@ -4,14 +4,11 @@ use super::parts::Task;
 use crate::base::SimDuration;
 use crate::script::{CommandResult, Error, Reply};
 use crate::session::Session;
-use terrarium_model::lesson::{Attempt, ResolvedTask, commands_in};
+use terrarium_model::lesson::{Attempt, ResolvedTask, commands_in, sample_times};
 use terrarium_model::terminal::Pacing;
 
 /// How long a tool may take to respond.
 const PATIENCE: SimDuration = SimDuration::from_secs(120);
-
-/// How many times the goals are checked during each wait. The page checks them once per frame.
-const SAMPLES: u64 = 20;
 
 /// A challenge in progress.
 struct Trial<'a> {
@@ -97,10 +94,8 @@ impl Trial<'_> {
             _ => {}
         }
         if Pacing::of(line).is_some() {
-            let from = self.session.world().now();
-            let span = end.world().now().since(from);
-            for sample in 1..SAMPLES {
-                self.session.advance_to(from + SimDuration(span.0 * sample / SAMPLES));
+            for at in sample_times(self.session.world().now(), end.world().now()) {
+                self.session.advance_to(at);
                 self.observe();
             }
         }

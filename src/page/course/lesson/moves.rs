@@ -1,12 +1,13 @@
 //! Plays a challenge's moves on the stage, one command at a time, and judges the attempt as it goes.
 //!
-//! Time pauses at the end of every wait, and the next command runs only after the goals were checked there. That makes a
-//! sequence of moves end the same way as in `lesson check`, however fast the learner clicks.
+//! Time pauses at the end of every wait, and the next command runs only after the goals were checked there. Within
+//! a wait, they're checked at fixed moments, even if playback skips those. That makes a sequence of moves end the same way
+//! as in `lesson check`, however fast the learner clicks and however slow the device is.
 
 use crate::base::SimTime;
 use crate::desk::Desk;
 use std::collections::VecDeque;
-use terrarium_model::lesson::{Attempt, ResolvedLesson};
+use terrarium_model::lesson::{Attempt, ResolvedLesson, sample_times};
 use terrarium_model::terminal::Pacing;
 
 /// For this many milliseconds, a wait slows down to show what happens in it. Then it rushes to its end.
@@ -34,6 +35,8 @@ pub(super) struct Moves {
     waiting: Waiting,
     /// The scene's version and the time at which the goals were last checked.
     checked: Option<(u64, f64)>,
+    /// The moments of the current wait at which the goals have yet to be checked.
+    due: VecDeque<SimTime>,
     has_started: bool,
     /// The commands of the learner's latest move.
     pub(super) latest: String,
@@ -78,7 +81,7 @@ impl Moves {
     /// Returns whether the goals have been checked at the current moment.
     fn judge(&mut self, told: &ResolvedLesson, desk: &Desk) -> bool {
         self.attempts.resize_with(told.tasks.len(), Attempt::default);
-        if let Some((at, results)) = desk.take_sample() {
+        while let Some((at, results)) = desk.take_sample() {
             let was_broken = self.is_broken();
             let holds = |predicate: &str| results.iter().any(|(text, holds)| text == predicate && *holds);
             self.attempts.iter_mut().zip(&told.tasks).for_each(|(attempt, task)| attempt.observe(task, at, holds));
@@ -87,9 +90,16 @@ impl Moves {
                 desk.play(false);
             }
         }
+        let predicates = || told.task_predicates().cloned().collect();
+        while let Some(at) = self.due.pop_front_if(|at| at.0 as f64 <= desk.playhead()) {
+            desk.ask_whether_at(at, predicates());
+        }
+        if matches!(self.waiting, Waiting::Time(until) if desk.playhead() < until.0 as f64) {
+            return false;
+        }
         // Every response refreshes the page, so asking about an unchanged moment would loop forever.
         let moment = desk.with(|player| (player.version(), player.now()));
-        if self.checked != moment && desk.ask_whether(told.task_predicates().cloned().collect()) {
+        if self.checked != moment && desk.ask_whether(predicates()) {
             self.checked = moment;
         }
         self.checked == moment && !desk.is_sampling()
@@ -150,6 +160,7 @@ impl Moves {
 
     fn wait(&mut self, until: SimTime, desk: &Desk) {
         (self.waiting, self.rush_at) = (Waiting::Time(until), Some(js_sys::Date::now() + PATIENCE_MS));
+        self.due = sample_times(SimTime(desk.playhead() as u64), until).collect();
         desk.pass_until(until);
     }
 }
