@@ -59,9 +59,13 @@ fullTier("every module's summary fits on one screen and prints on one page", () 
       for (let module = 1; module <= 12; module += 1) {
         await page.goto(new URL(`?summary=${module}`, page.url()).href);
         await page.locator(".takeaways li:last-child svg").waitFor({ timeout: 90_000 });
-        const height = await page.evaluate(() => document.documentElement.scrollHeight);
-        const pages = sheets(await page.pdf({ format: "Letter", preferCSSPageSize: true }));
-        if (height > 900 || pages > 1) tooLong.push({ module, height, pages });
+        // The page uses the system's fonts. DejaVu Sans is a wide one, and the usual fallback on Linux.
+        for (const font of ["", '"DejaVu Sans", sans-serif']) {
+          await page.evaluate((family) => document.documentElement.style.setProperty("--font-ui", family), font);
+          const height = await page.evaluate(() => document.documentElement.scrollHeight);
+          const pages = sheets(await page.pdf({ format: "Letter", preferCSSPageSize: true }));
+          if (height > 900 || pages > 1) tooLong.push({ module, font, height, pages });
+        }
       }
       assert.deepEqual(tooLong, []);
     },
