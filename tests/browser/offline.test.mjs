@@ -133,7 +133,10 @@ fullTier("the page shows how much is downloaded, and says so if the download fai
       await opened(page);
 
       resume = server.stall("engine_bg.wasm");
-      await page.reload();
+      // The app starts only after the download has stalled, so it misses every progress event.
+      const hasStalled = () => page.waitForFunction(() => window["terrarium-engine-progress"] > 0.49);
+      await page.route(/\/page\.js/, (route) => hasStalled().then(() => route.continue()), { times: 1 });
+      await page.reload({ waitUntil: "commit" });
       await page.getByText("Downloading the simulator…").waitFor();
       assert.equal(await page.locator(".tool").first().evaluate((tool) => getComputedStyle(tool).pointerEvents), "none");
       resume();

@@ -56,13 +56,13 @@ const page = download(PAGE, (fraction) => {
   /** @type {Element} */ (bar.nextElementSibling).textContent = `${Math.floor(fraction * 100)}%`;
 });
 
-let reportedAt = 0;
+let reportedAt = -Infinity;
 const engine = page.blob.then(() => {
   return download(ENGINE, (fraction) => {
+    Object.assign(window, { "terrarium-engine-progress": fraction });
     // Each report redraws the page.
     if (fraction < 1 && performance.now() - reportedAt < 200) return;
     reportedAt = performance.now();
-    Object.assign(window, { "terrarium-engine-progress": fraction });
     dispatchEvent(new Event("terrarium-engine-progress"));
   });
 });

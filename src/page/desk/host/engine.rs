@@ -4,6 +4,7 @@
 //! `window["terrarium-engine"]`. Under Trunk there is no such script, and each worker downloads the file itself.
 
 use gloo::events::EventListener;
+use gloo::timers::callback::Timeout;
 use gloo::utils::window;
 use js_sys::{Promise, Reflect};
 use terrarium_model::link::ToPage;
@@ -17,6 +18,7 @@ const PROGRESS: &str = "terrarium-engine-progress";
 
 /// Reports the download's progress until this value is dropped.
 pub(super) struct Download {
+    _first_report: Timeout,
     _listener: EventListener,
 }
 
@@ -34,11 +36,14 @@ impl Download {
                 failed(ToPage::Failed { message });
             }
         });
-        let report = move |_: &_| {
-            let permille = (global(PROGRESS).as_f64().unwrap_or(1.0) * 1_000.0) as u16;
-            told(ToPage::Downloading { permille });
+        let report = move || {
+            if let Some(fraction) = global(PROGRESS).as_f64() {
+                told(ToPage::Downloading { permille: (fraction * 1_000.0) as u16 });
+            }
         };
-        Self { _listener: EventListener::new(&window(), PROGRESS, report) }
+        // The download may have started, and stalled, before the page was listening.
+        let _first_report = Timeout::new(0, report.clone());
+        Self { _first_report, _listener: EventListener::new(&window(), PROGRESS, move |_| report()) }
     }
 }
 
