@@ -57,11 +57,16 @@ const BETWEEN_TESTS_MS = 500;
 
 /** Runs in the page. A level that the user has chosen is stored under a different key, and takes precedence. */
 function startAt(detail) {
-  try {
-    localStorage.setItem("terrarium-detail", JSON.stringify(detail));
-  } catch {
-    // Blank pages and sandboxed frames have no storage.
-  }
+  const store = () => {
+    try {
+      localStorage.setItem("terrarium-detail", JSON.stringify(detail));
+    } catch {
+      // Blank pages and sandboxed frames have no storage.
+    }
+  };
+  // A local file must not use its storage this early. See www/theme.js.
+  if (location.protocol === "file:") addEventListener("DOMContentLoaded", store);
+  else store();
 }
 
 /**

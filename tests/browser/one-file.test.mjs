@@ -59,6 +59,22 @@ fullTier("a lesson runs, and its progress survives a reload", () =>
     await page.getByRole("link", { name: "Continue with lesson 1.0" }).waitFor();
   }));
 
+fullTier("the file doesn't use its storage while it's loading, and still gets its saved theme", () =>
+  fromAStick("?sandbox", async (page) => {
+    await page.getByRole("button", { name: "Dark theme" }).click();
+    await page.addInitScript(() => {
+      const storage = Object.getOwnPropertyDescriptor(window, "localStorage");
+      const get = () => {
+        window.firstUse ??= document.readyState;
+        return storage.get.call(window);
+      };
+      Object.defineProperty(window, "localStorage", { get });
+    });
+    await page.reload();
+    await page.getByRole("button", { name: "Dark theme", pressed: true }).waitFor();
+    assert.deepEqual(await page.evaluate(() => [window.firstUse, document.documentElement.dataset.theme]), ["interactive", "dark"]);
+  }));
+
 fullTier("the page for teachers works from the file, and says that phones can't open its links", () =>
   fromAStick("?teach", async (page) => {
     await page.getByRole("button", { name: "20-minute demo" }).click();
