@@ -4,6 +4,7 @@ use super::arguments::CompareArguments;
 use super::{Console, Status};
 use crate::base::SimDuration;
 use crate::session::{MemberChange, PartitionOutcome, Rebalancing, TrialResult};
+use terrarium_model::text::count;
 
 pub(super) fn run(arguments: &CompareArguments, console: &mut Console<'_>) -> Status {
     let trial = &arguments.trial;
@@ -14,8 +15,8 @@ pub(super) fn run(arguments: &CompareArguments, console: &mut Console<'_>) -> St
             MemberChange::Dies => "A member dies in",
             MemberChange::Restarts => "A member restarts in",
         };
-        let (members, partitions, seed) = (trial.members, trial.partitions, trial.seed);
-        console.out(&format!("{what} a group of {members} that reads {partitions} partitions (seed {seed}).\n"));
+        let (members, partitions, seed) = (trial.members, count(trial.partitions.into(), "partition"), trial.seed);
+        console.out(&format!("{what} a group of {members} that reads {partitions} (seed {seed}).\n"));
         console.out("These results describe one run. Another seed can give different numbers.\n");
     }
     for how in Rebalancing::COMPARED {

@@ -5,6 +5,7 @@ use super::{Console, Status};
 use crate::explore::{Finding, explore};
 use std::io::Write;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
+use terrarium_model::text::count;
 
 /// Totals across all seeds.
 #[derive(Default)]
@@ -39,10 +40,11 @@ pub(super) fn run(arguments: &ExploreArguments, console: &mut Console<'_>) -> St
     }
     set_hook(hook);
     let SeedTotals { failed, with_loss, lost, messages } = sum;
-    let seeds = arguments.seeds;
+    let [seeds, with_loss] = [arguments.seeds, with_loss].map(|n| count(n as i64, "seed"));
+    let lost = count(lost as i64, "record");
     console.out(&format!(
-        "{seeds} seeds from {} · {failed} failed · {lost} records lost in {with_loss} seeds (allowed by \
-         their settings) · {messages} messages\n",
+        "{seeds} from {} · {failed} failed · {lost} lost in {with_loss} (allowed by \
+         the settings) · {messages} messages\n",
         arguments.from
     ));
     if failed == 0 { Status::Good } else { Status::Failed }

@@ -715,3 +715,11 @@ fn a_lesson_without_steps_passes_its_check_with_warnings() {
     assert_eq!((ran.status, ran.out.as_str()), (0, "tests/released/lessons/8.3.lesson: passed on 1 seed\n"));
     assert!(ran.err.contains(": warning: the right answer depends on `leo(orders-1)`"), "{}", ran.err);
 }
+
+#[test]
+fn a_count_of_one_is_singular() {
+    let compared = terrarium(&["compare", "joins", "--members", "1", "--partitions", "1"], "");
+    assert!(compared.out.contains("that reads 1 partition (seed"), "{}", compared.out);
+    let explored = terrarium(&["explore", "--seeds", "1"], "");
+    assert!(explored.out.starts_with("1 seed from "), "{}", explored.out);
+}

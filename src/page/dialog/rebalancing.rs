@@ -115,8 +115,8 @@ fn told(course: &TrialResult) -> String {
     let count = |of: fn(&PartitionOutcome) -> bool| course.partitions.iter().filter(|fate| of(fate)).count();
     let (stopped, moved) = (count(|fate| fate.unread.0 > 0), count(PartitionOutcome::has_moved));
     let again: u64 = course.partitions.iter().map(|fate| fate.again).sum();
-    let all = course.partitions.len();
-    let mut text = format!("In this run, {moved} of {all} partitions moved. ");
+    let all = terrarium_model::text::count(course.partitions.len() as i64, "partition");
+    let mut text = format!("In this run, {moved} of {all} moved. ");
     match stopped {
         0 => text.push_str("Every partition always had a consumer"),
         _ => {
