@@ -13,6 +13,7 @@ use crate::browser::icons::icon;
 use crate::course::lesson::panel::plain_prose;
 use crate::desk::{Desk, Phase};
 use crate::stage::screen::{Casting, Look, Screen, text_size};
+use crate::stage::suggestions::Suggestion;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::render::{AnimationFrame, request_animation_frame};
 use gloo::utils::document;
@@ -20,9 +21,10 @@ use parts::CachedMarkup;
 use stage::Stage;
 use std::rc::Rc;
 use terrarium_model::address::{Address, Dialog, View};
-use terrarium_model::compare::{PairPlayer, PairRequest, PairResponse, PairSpeed, Sides};
+use terrarium_model::compare::{PairPlayer, PairRequest, PairResponse, PairSpeed, Side, Sides};
 use terrarium_model::picture::Detail;
 use terrarium_model::presentation::Subject;
+use terrarium_model::scene::Tone;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, HtmlInputElement};
 use yew::prelude::*;
@@ -188,7 +190,7 @@ impl Component for Compare {
                     if self.shares { { link(around) } }
                     <div class="says" aria-live="polite">
                         <h1 tabindex="-1" ref={self.heading.clone()}>{ plain_prose(sentence) }</h1>
-                        <p>{ plain_prose(detail) }</p>
+                        <p>{ plain_prose(detail) }{ self.loss_offer(ctx) }</p>
                         if around.present { <button class="btn line" onclick={ctx.link().callback(|_| CompareMsg::Leave)}>{ icon("left", 18) }{ "Back" }</button> }
                     </div>
                     if let Some(player) = &self.player {
@@ -266,6 +268,16 @@ impl Compare {
             (self.rendered_ms, is_stale) = (now, true);
         }
         is_stale
+    }
+
+    /// Offers a run that loses a record, if this one didn't show the risk of the weaker `acks` setting.
+    fn loss_offer(&self, ctx: &Context<Self>) -> Html {
+        let looks_safe = |side: &Side| {
+            side.change == "acks" && matches!(&*side.value, "0" | "1") && !matches!(side.result, Some((_, Tone::Bad)))
+        };
+        let is_offered = self.player.as_ref().is_some_and(|player| player.comparison.sides.iter().any(looks_safe));
+        let onclick = ctx.props().app.reform(|_| Msg::Suggest(Suggestion::LoseRecord));
+        html! { if is_offered && !ctx.props().desk.is_for_lessons() { { " " }<button class="link" {onclick}>{ "See a run that loses records" }</button> } }
     }
 
     fn top(&self, ctx: &Context<Self>) -> Html {

@@ -15,7 +15,7 @@ test("a what-if can be compared, shared, and undone", () =>
     await press(page, "What if…?");
     await page.getByLabel("New value").fill("2");
     await press(page, "Run and compare");
-    const sentence = { name: /^In this run, Kafka lost \d+ orders with 1 and none with 2\.$/ };
+    const sentence = { name: /^In this run, Kafka lost \d+ orders with min\.insync\.replicas=1 and none with min\.insync\.replicas=2\.$/ };
     await page.getByRole("heading", sentence).waitFor();
     const row = page.getByRole("button", { name: /Writes continue/ });
     await row.click();

@@ -251,6 +251,19 @@ test("a teacher adds a consumer, crashes a leader, and asks what if acks=1", () 
     await page.locator("main.hall canvas").waitFor();
   }, { ...visitor, path: "?sandbox&present&seed=1" }));
 
+test("when acks=1 happens to lose nothing, the comparison says so and offers a run that loses records", () =>
+  withPage(async (page) => {
+    await button(page, "Lose a record").waitFor();
+    await button(page, "What if acks=1?").click();
+    await page.getByText("acks=1 can lose orders if the leader fails before its followers fetch them.").waitFor();
+    assert.equal(await page.locator(".ending.better").count(), 0);
+    await button(page, "See a run that loses records").click();
+    await page.locator("main.hall canvas").waitFor();
+    await until(page, (it) => it.scene.producers.some(({ name }) => name === "hasty"));
+    await page.evaluate(() => window.terrarium.seek(window.terrarium.state().end));
+    await page.getByText("Broken guarantee: No acknowledged record lost").waitFor();
+  }, { ...visitor, path: "?scenario=leader-crash&present" }));
+
 async function download(page, name) {
   const [file] = await Promise.all([page.waitForEvent("download", { timeout: 120_000 }), button(page, name).click()]);
   return [file.suggestedFilename(), await readFile(await file.path())];

@@ -230,8 +230,11 @@ fn a_what_if_without_a_loss_says_that_it_describes_one_run() {
     play(&mut branches, second(12));
     assert_eq!(what_if(&mut branches, &acks("all")), None);
     let it = compare(&branches).1.comparison;
-    assert_eq!(it.sentence, "In this run, Kafka lost no orders either way.");
-    assert!(it.detail.ends_with("Different faults or timing can change the result."), "{}", it.detail);
+    assert_eq!(it.sentence, "In this run, `acks=1` didn’t wait for the followers, but happened to lose no orders.");
+    assert_eq!(
+        it.detail,
+        "No leader was replaced. `acks=1` can lose orders if the leader fails before its followers fetch them."
+    );
 }
 
 #[test]

@@ -23,6 +23,7 @@ mod session;
 mod streams;
 mod tools;
 mod tutorials;
+mod what_ifs;
 mod world;
 mod zookeeper;
 mod zookeeper_view;

@@ -37,11 +37,12 @@ impl App {
         let (line, obstacle) = match suggestion {
             Suggestion::Dismiss => return,
             Suggestion::Acks(producer, acks) => {
-                let at = self.desk.with(before_last_fault).unwrap_or_default();
+                let at = self.desk.with(|player| before_first_fault(player, &producer)).unwrap_or_default();
                 return self.desk.what_if(WhatIf::setting(at, Owner::Producer(producer), "acks", acks));
             }
             Suggestion::LoseRecord => {
                 let scenario = Scenario::named("leader-cut-off").expect("the gallery has this scenario");
+                self.address.dialog = None;
                 self.desk.play(!self.preferences.still);
                 return self.desk.begin(Some(scenario.script.into()), scenario.seed());
             }
@@ -83,9 +84,13 @@ pub(crate) fn consumer_line(scene: &Scene, group: Option<&str>) -> Option<String
     member_line(scene, group, read.map(|tp| &*tp.topic))
 }
 
-/// When a changed setting should take effect: a second before the last fault, or five seconds ago if there was none.
-fn before_last_fault(player: &Player) -> SimTime {
-    let fault = player.chronicle().marks().iter().rfind(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
+/// When a producer's new setting should take effect: a second before the first fault since it started, or five seconds
+/// ago if there was none. After a fault, it may be unable to finish its writes and restart.
+fn before_first_fault(player: &Player, producer: &str) -> SimTime {
+    let scene = player.scene();
+    let host = scene.producers.get(producer).and_then(|view| scene.hosts.get(&view.host));
+    let mut marks = player.chronicle().marks().iter().filter(|mark| host.is_none_or(|host| mark.at > host.since));
+    let fault = marks.find(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
     SimTime(fault.map_or((player.now() as u64).saturating_sub(5_000_000), |mark| mark.at.0.saturating_sub(1_000_000)))
 }
 
@@ -133,6 +138,7 @@ pub(crate) fn for_teacher(app: &App, ctx: &Context<App>) -> Html {
         <>
             <button class="btn line" onclick={click(ctx, Suggestion::AddConsumer)}>{ "Add a consumer" }</button>
             <button class="btn line" onclick={click(ctx, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
+            <button class="btn line" onclick={click(ctx, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
             if let Some((question, label)) = question.flatten() {
                 <button class="btn line" onclick={click(ctx, question)} disabled={is_running}>{ if is_running { "Running…".into() } else { label } }</button>
             }

@@ -9,7 +9,7 @@ mod what_if;
 
 pub use loading::BranchesLoader;
 pub use track::Track;
-pub(crate) use what_if::aftermath;
+pub(crate) use what_if::{UNSET, aftermath};
 
 use crate::base::SimTime;
 use crate::history::Watch;

@@ -8,10 +8,13 @@ use crate::session::{ChangedSetting, Fork, TypedCommand};
 use std::collections::VecDeque;
 use terrarium_model::compare::WhatIf;
 
+/// Stands in for the old value of a setting that had none.
+pub(crate) const UNSET: &str = "no value";
+
 /// Returns the minimum time to simulate after a change. By default, Kafka detects a dead broker after 9 s and a dead
 /// consumer after 45 s.
 pub(crate) fn aftermath(line: &str) -> SimDuration {
-    SimDuration::from_secs(if line.contains(" consumer ") { 60 } else { 20 })
+    SimDuration::from_secs(if line.contains(" consumer ") || line.contains(" group ") { 60 } else { 20 })
 }
 
 /// A what-if that's being computed.
@@ -40,7 +43,7 @@ impl Rerun {
         let (at, before) = (session.world().now(), session.log().len());
         let setting = what.setting.clone().map(|(owner, name, value)| {
             let old = setting_in_force(session.world(), &owner, &name);
-            ChangedSetting { name, values: [old.as_deref().unwrap_or("no value").to_owned(), value] }
+            ChangedSetting { name, values: [old.as_deref().unwrap_or(UNSET).to_owned(), value] }
         });
         if let Some(same) = setting.as_ref().filter(|it| it.values[0] == it.values[1]) {
             return Err(format!("{} is already {} at this point", same.name, same.values[0]));

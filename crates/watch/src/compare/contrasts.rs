@@ -29,7 +29,7 @@ struct Event {
 
 /// Returns the differences between two tracks from `fork` onward. Both must be positioned at their ends.
 pub(super) fn between(tracks: &[Track; 2], fork: SimTime) -> Vec<Contrast> {
-    let [left, mut right] = [0, 1].map(|side| events(&tracks[side], side, fork));
+    let [left, mut right] = [0, 1].map(|side| events(tracks, side, fork));
     let (mut shared, mut own) = (Vec::new(), Vec::new());
     for event in left {
         match right.iter().position(|it| it.at.0.abs_diff(event.at.0) <= SAME && it.text == event.text) {
@@ -47,6 +47,7 @@ pub(super) fn between(tracks: &[Track; 2], fork: SimTime) -> Vec<Contrast> {
         rows.push(contrast(row, &own, &shared, tracks));
         rest = later;
     }
+    rows.retain(|row| row.sides[0] != row.sides[1]);
     rows
 }
 
@@ -113,7 +114,7 @@ fn meanwhile(track: &Track, event: &Event) -> String {
                 return "Still no writes".into();
             }
             let goes_on = track.chronicle.writes().of(tp).iter().any(|it| it.at >= at);
-            if goes_on { "Writes continue" } else { "No writes" }.into()
+            if goes_on { "Writes continue" } else { "No acknowledged writes" }.into()
         }
         (MarkKind::Cut, _) => "Nothing is truncated".into(),
         (MarkKind::Broken, _) if track.watch.session().world().laws_hold() => "All guarantees hold".into(),
@@ -121,7 +122,8 @@ fn meanwhile(track: &Track, event: &Event) -> String {
     }
 }
 
-fn events(track: &Track, side: usize, fork: SimTime) -> Vec<Event> {
+fn events(tracks: &[Track; 2], side: usize, fork: SimTime) -> Vec<Event> {
+    let (track, other) = (&tracks[side], &tracks[1 - side]);
     let (session, scene) = (track.watch.session(), track.watch.scene());
     let mut all = Vec::new();
     let mut add = |at, kind, about, text| all.extend((at >= fork).then_some(Event { side, at, kind, about, text }));
@@ -129,7 +131,13 @@ fn events(track: &Track, side: usize, fork: SimTime) -> Vec<Event> {
         add(mark.at, mark.kind, mark.about.clone(), words(mark, track));
     }
     for tp in scene.partitions.keys() {
+        let elsewhere = outages(&other.chronicle, other.watch.scene(), tp, other.end());
         for (from, _) in outages(&track.chronicle, scene, tp, track.end()) {
+            // It's no difference if the other side has stopped too, or is about to.
+            let is_idle = other.chronicle.writes().of(tp).last().is_none_or(|write| write.at < from);
+            if is_idle || elsewhere.iter().any(|(start, end)| start.0 <= from.0 + SAME && from <= *end) {
+                continue;
+            }
             add(from, MarkKind::Resumed, Some(Selection::Partition(tp.clone())), format!("Writes to `{tp}` stop"));
         }
     }
@@ -138,6 +146,8 @@ fn events(track: &Track, side: usize, fork: SimTime) -> Vec<Event> {
     for (at, line) in typed.chain(scripted.map(|it| (it.time, &*it.text))) {
         add(at, MarkKind::Command, None, format!("`{line}` is rejected"));
     }
+    // Acknowledgments that arrive together each mark the end of the same outage.
+    all.dedup_by(|next, last| next.kind == MarkKind::Resumed && (next.at, &next.text) == (last.at, &last.text));
     all
 }
 

@@ -3,14 +3,20 @@
 //! The worker owns a [`Pair`], which clones both runs so that comparing them changes neither. The page owns a
 //! `PairPlayer`. A [`Comparison`] summarizes the two.
 
+mod causes;
 mod contrasts;
+mod measures;
 mod modes;
 mod outcome;
+mod survey;
 
+use crate::base::reports::ChangedSetting;
 use crate::base::{SimDuration, SimTime};
-use crate::branches::{Branches, Track, aftermath};
+use crate::branches::{Branches, Track, UNSET, aftermath};
 use crate::session::{Fork, TypedCommand};
+use measures::Run;
 use std::sync::Arc;
+use survey::Survey;
 use terrarium_model::compare::{Comparison, Contrast, PairResponse, Side};
 use terrarium_model::presentation::{FALLING, Subject};
 use terrarium_model::stage::Selection;
@@ -22,6 +28,9 @@ const BEFORE: u64 = 1_000_000;
 /// The approximate number of frames in each span that the page requests: one per frame that the screen draws.
 const FRAMES: u64 = 24;
 
+/// The most characters of a setting's name or value that a sentence repeats.
+const LONG_WORD: usize = 20;
+
 /// Two runs and their comparison.
 #[derive(Debug)]
 pub struct Pair {
@@ -31,6 +40,8 @@ pub struct Pair {
     names: Option<[String; 2]>,
     /// The commands that are still pending, when comparing ZooKeeper mode with KRaft.
     modes: Option<modes::Modes>,
+    /// What happened on each side, while the summary is being prepared.
+    surveys: Option<[Survey; 2]>,
 }
 
 impl Pair {
@@ -54,23 +65,15 @@ impl Pair {
         if let Some(setting) = change.and_then(|fork| fork.setting.as_ref()) {
             for (n, value) in setting.values.iter().enumerate() {
                 (sides[n].change, sides[n].value) = (setting.name.clone(), value.clone());
-                // Omit a long name, since it appears right below the sentence.
-                names[n] = if setting.name.len() > 12 {
-                    format!("with {value}")
-                } else {
-                    format!("with `{}={value}`", setting.name)
-                };
             }
-            if setting.values.iter().any(|value| value.len() > 12) {
-                names = ["with the old value", "with the new one"].map(Into::into);
-            }
+            names = setting_names(setting);
         } else if let Some(fork) = change {
             let words = if fork.line.len() > 30 { "the command".into() } else { format!("`{}`", fork.line) };
             names = [format!("without {words}"), "with it".into()];
         }
         let from = SimTime(fork.0.saturating_sub(BEFORE));
         let comparison = Comparison { sides, from, fork, end, ..Comparison::default() };
-        Some(Self { tracks, comparison, names: Some(names), modes: None })
+        Some(Self { tracks, comparison, names: Some(names), modes: None, surveys: None })
     }
 
     /// Compares a branch in ZooKeeper mode and in KRaft. If the branch has no fault, a leader crashes on both sides.
@@ -79,12 +82,18 @@ impl Pair {
     /// Returns a sentence that explains why the branch can't run in the other mode.
     pub fn of_modes(branch: &Track) -> Result<Self, String> {
         let (modes, tracks, comparison) = modes::Modes::of(branch)?;
-        Ok(Self { tracks, comparison, names: Some(modes::IN_SENTENCE.map(Into::into)), modes: Some(modes) })
+        Ok(Self {
+            tracks,
+            comparison,
+            names: Some(modes::IN_SENTENCE.map(Into::into)),
+            modes: Some(modes),
+            surveys: None,
+        })
     }
 
     /// Compares two runs that are positioned at their ends. `comparison` must be complete except for the differences.
     pub fn of_runs(tracks: [Track; 2], comparison: Comparison) -> Self {
-        Self { tracks, comparison, names: None, modes: None }
+        Self { tracks, comparison, names: None, modes: None, surveys: None }
     }
 
     /// Does one slice of the initial computation. Returns the comparison when it's ready.
@@ -98,10 +107,16 @@ impl Pair {
                 return None;
             }
         }
+        if self.names.is_some() {
+            let start = || self.tracks.each_ref().map(|track| Survey::new(track, it.fork));
+            if !self.surveys.get_or_insert_with(start).iter_mut().all(Survey::advance) {
+                return None;
+            }
+        }
         it.contrasts = contrasts::between(&self.tracks, it.fork);
         it.producer = main_producer(&self.tracks);
-        if let Some(names) = self.names.take() {
-            outcome::tell(&self.tracks, &names, it);
+        if let Some((names, surveys)) = self.names.take().zip(self.surveys.take()) {
+            outcome::summarize([0, 1].map(|n| Run { track: &self.tracks[n], survey: &surveys[n] }), &names, it);
             let shown = it.contrasts.iter().rev().filter(|row| row.about.as_ref().and_then(subject).is_some());
             // A loss is easiest to see when a log is truncated.
             let loses = self.tracks.iter().any(|track| track.watch.session().world().lost() > 0);
@@ -150,6 +165,20 @@ impl Pair {
             }
         };
         PairResponse::Moved(to, self.tracks.iter_mut().zip(&self.comparison.sides).map(one).collect())
+    }
+}
+
+/// Returns how the summary refers to each value of a setting. A long name appears only once, and a long value only
+/// above its stage.
+fn setting_names(ChangedSetting { name, values: [old, new] }: &ChangedSetting) -> [String; 2] {
+    if old.len().max(new.len()) > LONG_WORD {
+        [format!("with the old `{name}`"), "with the new one".into()]
+    } else if old == UNSET {
+        [format!("without `{name}`"), format!("with it set to `{new}`")]
+    } else if name.len() > LONG_WORD {
+        [format!("with `{name}={old}`"), format!("with it set to `{new}`")]
+    } else {
+        [old, new].map(|value| format!("with `{name}={value}`"))
     }
 }
 
@@ -208,5 +237,5 @@ fn only_in(own: &[TypedCommand], other: &[TypedCommand]) -> String {
 fn sole_change<'a>(tracks: &'a [Track; 2], [left, right]: &[Vec<TypedCommand>; 2]) -> Option<&'a Fork> {
     let fork = tracks[1].branch.fork.as_ref()?;
     let is_sole = missing(left, right).is_empty() && matches!(missing(right, left)[..], [one] if one.line == fork.line);
-    (is_sole && !outcome::outside_differs(tracks)).then_some(fork)
+    (is_sole && !outcome::outside_differs(tracks.each_ref())).then_some(fork)
 }

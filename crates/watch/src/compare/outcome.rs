@@ -1,157 +1,220 @@
-//! Summarizes a comparison: the most serious figure that differs at the end, and then the next one.
+//! Summarizes a comparison: the most serious difference, its cause, and what the better side paid for it.
 //!
 //! A comparison is one run, so its sentences use the past tense and must never read as a rule about Kafka.
 
-use crate::base::{SimTime, SortedMap};
+use super::causes;
+use super::measures::{Measure, Run};
+use super::survey::partitions;
 use crate::branches::Track;
 use crate::session::External;
-use Measure::{BrokenLaws, Committed, Elections, GivenUp, Lag, Lost, Outage, Rebalances, Repeated, Skipped};
-use terrarium_model::compare::{Comparison, outages};
+use terrarium_model::compare::Comparison;
 use terrarium_model::scene::Tone;
-use terrarium_model::text::{capital, count};
-use terrarium_model::timeline::MarkKind;
-
-/// The metrics that two runs are compared on, most serious first.
-#[derive(Clone, Copy, PartialEq)]
-enum Measure {
-    Lost,
-    Skipped,
-    Repeated,
-    BrokenLaws,
-    GivenUp,
-    /// The longest outage, in tenths of a second.
-    Outage,
-    Committed,
-    Lag,
-    Rebalances,
-    Elections,
-}
-
-const ALL: [Measure; 10] =
-    [Lost, Skipped, Repeated, BrokenLaws, GivenUp, Outage, Committed, Lag, Rebalances, Elections];
-
-impl Measure {
-    /// Returns the metric for a track that's positioned at its end.
-    fn of(self, track: &Track, fork: SimTime) -> u64 {
-        let (world, scene, chronicle) = (track.watch.session().world(), track.watch.scene(), &track.chronicle);
-        let marks = |kinds: &[MarkKind]| {
-            chronicle.marks().iter().filter(|it| it.at >= fork && kinds.contains(&it.kind) && !it.is_internal()).count()
-                as u64
-        };
-        match self {
-            Lost => world.lost(),
-            Skipped => scene.groups.keys().map(|group| world.unprocessed(group)).sum(),
-            Repeated => scene.groups.keys().map(|group| world.duplicates(group)).sum(),
-            BrokenLaws => scene.laws.iter().filter(|law| !law.holds).count() as u64,
-            GivenUp => scene.producers.values().map(|producer| producer.failed).sum(),
-            Outage => {
-                let all = scene.partitions.keys().flat_map(|tp| outages(chronicle, scene, tp, track.end()));
-                all.filter(|(_, to)| *to > fork)
-                    .map(|(from, to)| (to.since(from).0 + 50_000) / 100_000)
-                    .max()
-                    .unwrap_or(0)
-            }
-            Committed => {
-                let mut highest: SortedMap<_, i64> = SortedMap::new();
-                for ((tp, _), replica) in
-                    scene.replicas.iter().filter(|((tp, _), _)| !terrarium_model::scene::is_system_topic(&tp.topic))
-                {
-                    let high = highest.entry(tp).or_default();
-                    *high = scene.leader_replica(tp).map_or(replica.hw.max(*high), |(_, leader)| leader.hw);
-                }
-                highest.values().sum::<i64>().max(0) as u64
-            }
-            Lag => scene.groups.values().map(|group| scene.group_lag(group).max(0) as u64).sum(),
-            Rebalances => marks(&[MarkKind::Assigned]),
-            Elections => marks(&[MarkKind::Election, MarkKind::UncleanElection]),
-        }
-    }
-
-    /// Returns whether two values differ by more than noise. Any change shifts the network's jitter a little.
-    fn differs(self, [left, right]: [u64; 2]) -> bool {
-        let (gap, most) = (left.abs_diff(right), left.max(right));
-        match self {
-            Outage => gap >= 10,
-            Committed => gap * 20 > most,
-            Lag => gap >= 20 && gap * 2 > most,
-            _ => gap > 0,
-        }
-    }
-
-    /// Formats a value three ways: as a sentence's first clause, as its second clause, and as a label.
-    fn words(self, n: u64, noun: &str) -> [String; 3] {
-        let some = |what: &str| if n == 0 { format!("no {what}s") } else { count(n as i64, what) };
-        let bare = if n == 0 { "none".to_owned() } else { n.to_string() };
-        let told = |verb: &str, what: &str, label: &str| {
-            [format!("{verb} {}", some(what)), bare.clone(), format!("{}{label}", count(n as i64, what))]
-        };
-        match self {
-            Lost => told("Kafka lost", noun, " lost"),
-            Skipped => told("consumers skipped", noun, " skipped"),
-            Repeated => told("consumers reprocessed", noun, " reprocessed"),
-            BrokenLaws => told("Kafka broke", "guarantee", " broken"),
-            GivenUp => told("producers failed to send", noun, " failed"),
-            Committed => told("Kafka committed", noun, " committed"),
-            Lag => told("consumers lagged by", noun, " behind"),
-            Rebalances => told("consumers went through", "rebalance", ""),
-            Elections => told("Kafka elected", "new leader", ""),
-            Outage => {
-                let stopped = match n {
-                    0 => "never stopped".to_owned(),
-                    _ => format!("stopped for {}.{}\u{a0}s", n / 10, n % 10),
-                };
-                [format!("writes {stopped}"), stopped.clone(), format!("writes {stopped}")]
-            }
-        }
-    }
-}
+use terrarium_model::text::capital;
 
 /// Returns whether real clients sent more to one side. A what-if doesn't replay their requests, which only make sense
 /// with the responses they got.
-pub(super) fn outside_differs(tracks: &[Track; 2]) -> bool {
+pub(super) fn outside_differs(tracks: [&Track; 2]) -> bool {
     let sent = |it: &Track| it.watch.whole().outside().filter(|it| matches!(it.what, External::Send { .. })).count();
-    sent(&tracks[0]) != sent(&tracks[1])
+    sent(tracks[0]) != sent(tracks[1])
 }
 
-/// Fills in the sentence, the detail and each side's result. `names` identify the sides, as in "with KRaft".
-pub(super) fn tell(tracks: &[Track; 2], names: &[String; 2], it: &mut Comparison) {
-    let topics = tracks.iter().flat_map(|track| track.watch.scene().topics.keys());
-    let noun = if topics.filter(|name| !terrarium_model::scene::is_system_topic(name)).all(|name| &**name == "orders") {
-        "order"
-    } else {
-        "record"
-    };
-    let all = ALL.map(|measure| (measure, tracks.each_ref().map(|track| measure.of(track, it.fork))));
-    let lost = all[0].1;
+/// Fills in the sentence, the detail, and each side's result. `names` identify the sides, as in "with KRaft".
+pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mut Comparison) {
+    let is_shop = runs.iter().flat_map(|run| partitions(run.scene())).all(|tp| &*tp.topic == "orders");
+    let summary = Summary { runs, names, noun: if is_shop { "order" } else { "record" } };
+    let lost = runs.map(|run| Measure::Lost.of(run));
+    let mut differences = Measure::all(runs);
     // A loss also breaks guarantees and shortens a log. Don't report it twice.
-    let is_news = |(measure, values): &(Measure, [u64; 2])| {
-        measure.differs(*values) && (!matches!(measure, BrokenLaws | Committed) || lost[0] == lost[1])
-    };
-    let mut different = all.into_iter().filter(is_news);
-    let sentence = |(measure, [left, right]): (Measure, [u64; 2])| {
-        let (left, right) = (measure.words(left, noun), measure.words(right, noun));
-        format!("{} {} and {} {}.", left[0], names[0], right[1], names[1])
-    };
+    differences.retain(|it| lost[0] == lost[1] || !matches!(it, Measure::BrokenGuarantees | Measure::Readable));
+    differences.retain(|measure| measure.differs(runs));
     // If both sides lose the same amount, that matters more than any other difference.
-    let first = if lost[0] == lost[1] && lost[0] > 0 { None } else { different.next() };
-    let result = first.map_or_else(|| format!("{} either way.", Lost.words(lost[0], noun)[0]), sentence);
-    it.sentence = format!("In this run, {result}");
-    it.detail = match different.next() {
-        _ if outside_differs(tracks) => "Only one run includes what real clients sent after the fork.".into(),
-        Some(second) => capital(&sentence(second)),
-        None => {
-            format!("Both ran until {:.1} s. Different faults or timing can change the result.", it.end.0 as f64 / 1e6)
+    let both_lose = lost[0] == lost[1] && lost[0] > runs[0].survey.lost_at_fork;
+    let first = differences.first().copied().filter(|_| !both_lose);
+    // A wait that's still going on may yet become the longer one.
+    let is_undecided =
+        first.is_some_and(|it| !it.is_unfinished(runs[it.worse(runs)]) && it.is_unfinished(runs[1 - it.worse(runs)]));
+    let pending = summary.pending_restart();
+    let risk = summary.acks_risk();
+    let warning = risk.as_ref().map(|risk| summary.warning(risk));
+    let (headline, cause, more) = match (first, &risk) {
+        _ if let Some(producer) = pending => (
+            format!("`{producer}` never got its new setting."),
+            Some(format!("It has to restart first, and it was still waiting to send its last {}s.", summary.noun)),
+            Some("Make the change at an earlier time.".into()),
+        ),
+        (Some(first), _) if is_undecided => {
+            (summary.contrast(first), None, Some("The run ended too soon to tell which wait is longer.".into()))
+        }
+        (Some(first), _) => {
+            let worse = first.worse(runs);
+            let cause = first.cause(runs[worse], Some(runs[1 - worse])).map(|it| format!("{}, {it}.", names[worse]));
+            let second = second_difference(&differences, runs).map(|measure| summary.contrast(measure));
+            (summary.contrast(first), cause, warning.or(second))
+        }
+        (None, _) if both_lose => {
+            let [loss, ..] = Measure::Lost.words(runs[0], summary.noun);
+            let [left, right] = runs.map(|run| Measure::Lost.cause(run, None));
+            let cause = left.filter(|left| Some(left) == right.as_ref()).map(|it| format!("On both sides, {it}."));
+            let second = differences.first().map(|measure| summary.contrast(*measure));
+            (format!("{loss} both {} and {}.", names[0], names[1]), cause, second)
+        }
+        (None, Some(risk)) => (summary.lucky_headline(risk), summary.luck(risk), warning),
+        (None, None) => {
+            let headline = format!("clients got about the same results {} as {}.", names[0], names[1]);
+            (headline, summary.shared_problem(), None)
         }
     };
-    let (measure, values) = first.unwrap_or(all[0]);
-    for (side, value) in it.sides.iter_mut().zip(values) {
-        let tone = match measure {
-            Committed | Rebalances | Elections => Tone::Quiet,
-            Outage | Lag if value == values[0].min(values[1]) => Tone::Plain,
-            _ if value == 0 => Tone::Plain,
-            _ => Tone::Bad,
+    comparison.sentence = format!("In this run, {headline}");
+    comparison.detail = if outside_differs(runs.map(|run| run.track)) {
+        "Only one run includes what real clients sent after the fork.".into()
+    } else {
+        let more = more.unwrap_or_else(|| summary.caveat().into());
+        cause.iter().chain([&more]).map(|sentence| capital(sentence)).collect::<Vec<_>>().join(" ")
+    };
+    for (n, side) in comparison.sides.iter_mut().enumerate() {
+        let tone = match first {
+            _ if is_undecided || pending.is_some() => Tone::Quiet,
+            None if both_lose => Tone::Bad,
+            None => Tone::Quiet,
+            Some(measure) => match tone(measure, runs, n) {
+                // A check mark would say that the weaker setting is safe.
+                Tone::Plain if risk.as_ref().is_some_and(|risk| risk.side == n) => Tone::Quiet,
+                tone => tone,
+            },
         };
-        let [.., label] = measure.words(value, noun);
+        let [.., label] = first.unwrap_or(Measure::Lost).words(runs[n], summary.noun);
         side.result = Some((label, tone));
+    }
+}
+
+fn tone(measure: Measure<'_>, runs: [Run<'_>; 2], side: usize) -> Tone {
+    match measure {
+        Measure::Readable | Measure::Rebalances | Measure::Elections => Tone::Quiet,
+        Measure::WriteLatency | Measure::EndToEndLatency => Tone::Quiet,
+        _ if measure.worse(runs) == side => Tone::Bad,
+        _ if measure.of(runs[side]) == 0 => Tone::Plain,
+        Measure::Outage | Measure::Blocked(_) | Measure::Stalled(_) | Measure::Lag => Tone::Quiet,
+        _ => Tone::Bad,
+    }
+}
+
+/// Picks the difference to report after the first: a cost of the better side, or else more damage to the records.
+fn second_difference<'a>(differences: &[Measure<'a>], runs: [Run<'_>; 2]) -> Option<Measure<'a>> {
+    use Measure::{Blocked, Failed, Outage, Reprocessed, Skipped, Stalled, WrittenTwice};
+    let (first, rest) = differences.split_first()?;
+    let is_damage = |it: &&Measure<'_>| matches!(it, Skipped | Failed | Reprocessed | WrittenTwice);
+    let is_cost = |it: &&Measure<'_>| {
+        it.worse(runs) != first.worse(runs) && (is_damage(it) || matches!(it, Outage | Blocked(_) | Stalled(_)))
+    };
+    rest.iter().find(is_cost).or_else(|| rest.iter().find(is_damage)).copied()
+}
+
+/// A producer that has a weaker `acks` setting on one side, and lost nothing because of it.
+struct AcksRisk<'a> {
+    side: usize,
+    acks: i16,
+    topic: &'a str,
+}
+
+struct Summary<'a> {
+    runs: [Run<'a>; 2],
+    names: &'a [String; 2],
+    noun: &'static str,
+}
+
+impl<'a> Summary<'a> {
+    /// States a measure's value on each side.
+    fn contrast(&self, measure: Measure<'_>) -> String {
+        let [[left, ..], [_, right, _]] = self.runs.map(|run| measure.words(run, self.noun));
+        format!("{left} {} and {right} {}.", self.names[0], self.names[1])
+    }
+
+    /// Describes what went wrong on both sides, so that "the same" doesn't read as "fine".
+    fn shared_problem(&self) -> Option<String> {
+        use Measure::{Blocked, Failed, Offline, Outage, Reprocessed, Skipped, Stalled};
+        let is_shared = |measure: &Measure<'_>| {
+            matches!(measure, Skipped | Failed | Outage | Blocked(_) | Stalled(_) | Offline | Reprocessed)
+                && self.runs.iter().all(|run| measure.of(*run) > 0)
+        };
+        Measure::all(self.runs).into_iter().find(is_shared).map(|measure| {
+            let [[left, ..], [right, ..]] = self.runs.map(|run| measure.words(run, self.noun));
+            if left == right { format!("On both sides, {left}.") } else { self.contrast(measure) }
+        })
+    }
+
+    /// Returns a producer that never got its new settings. It restarts only after its last records have finished.
+    fn pending_restart(&self) -> Option<&'a str> {
+        self.runs.iter().find_map(|run| {
+            let world = run.world();
+            let (_, closing) = world.producers().find(|(_, producer)| {
+                world.producer_to_be(producer.name()).is_some_and(|next| next.config() != producer.config())
+            })?;
+            Some(closing.name())
+        })
+    }
+
+    /// Says what the comparison can't show.
+    fn caveat(&self) -> &'static str {
+        let [left, right] = self.runs.map(Run::world);
+        let idempotence_differs = left.producers().any(|(_, own)| {
+            right.producer(own.name()).is_some_and(|it| it.config().is_idempotent() != own.config().is_idempotent())
+        });
+        if idempotence_differs {
+            "Without idempotence, retries can also reorder records, which this comparison doesn’t check."
+        } else {
+            "Different faults or timing can change the result."
+        }
+    }
+
+    fn acks_risk(&self) -> Option<AcksRisk<'a>> {
+        (0..2).find_map(|side| {
+            let (run, other) = (self.runs[side], self.runs[1 - side]);
+            run.scene().producers.iter().find_map(|(name, view)| {
+                let has_followers = run.scene().topics.get(&view.topic)?.replication_factor > 1;
+                let is_weaker = match (view.acks, other.scene().producers.get(name)?.acks) {
+                    (0, other) => other != 0,
+                    (1, -1) => has_followers,
+                    _ => false,
+                };
+                let risk = AcksRisk { side, acks: view.acks, topic: &view.topic };
+                (is_weaker && run.world().lost_of(name) == Some(0)).then_some(risk)
+            })
+        })
+    }
+
+    fn lucky_headline(&self, risk: &AcksRisk<'_>) -> String {
+        match risk.acks {
+            0 => format!("`acks=0` sent {}s without waiting for any broker.", self.noun),
+            _ => format!("`acks=1` didn’t wait for the followers, but happened to lose no {}s.", self.noun),
+        }
+    }
+
+    /// Explains why the weaker setting made no difference.
+    fn luck(&self, risk: &AcksRisk<'_>) -> Option<String> {
+        match (risk.acks, Measure::Elections.of(self.runs[risk.side])) {
+            (0, _) => self.shared_problem(),
+            (_, 0) => self.shared_problem().or_else(|| Some("No leader was replaced.".into())),
+            _ => Some(format!("The new leader already had every acknowledged {}.", self.noun)),
+        }
+    }
+
+    fn warning(&self, risk: &AcksRisk<'_>) -> String {
+        let (scene, noun) = (self.runs[risk.side].scene(), self.noun);
+        let is_unreadable = |tp| {
+            causes::of_held_watermark(scene, tp).is_some()
+                && causes::of_missing_leader(scene, tp).is_none()
+                && scene.leader_replica(tp).is_some_and(|(_, log)| log.leo > log.hw)
+        };
+        match risk.acks {
+            0 => {
+                format!("With `acks=0`, nothing is acknowledged, so {noun}s can vanish without being counted as lost.")
+            }
+            _ if partitions(scene).filter(|tp| &*tp.topic == risk.topic).any(is_unreadable) => {
+                format!(
+                    "With `acks=1`, consumers can’t read the latest {noun}s yet, and another failure could lose them."
+                )
+            }
+            _ => format!("`acks=1` can lose {noun}s if the leader fails before its followers fetch them."),
+        }
     }
 }

@@ -1,0 +1,133 @@
+//! Explains a problem from the state of the cluster at that moment.
+//!
+//! Each function returns a clause in the past tense, or `None` if the scene doesn't show a cause. None of them guesses.
+
+use crate::base::TopicPartition;
+use crate::base::reports::{Allowance, Loss};
+use terrarium_model::scene::{Process, ProducerView, Scene};
+use terrarium_model::text::count;
+
+/// Explains why a producer isn't getting an acknowledgment.
+pub(super) fn of_blocked_write(scene: &Scene, producer: &ProducerView) -> Option<String> {
+    let name = scene.host_name(producer.host);
+    if let Some(state) = host_trouble(scene, producer.host) {
+        return Some(format!("`{name}` {state}"));
+    }
+    let Some((tp, _)) = &producer.oldest else { return Some(format!("`{name}` was waiting for metadata")) };
+    let replication = || of_held_watermark(scene, tp).map(|cause| format!("{cause}, which blocks `acks=all` writes"));
+    let stale_leader = || {
+        let (_, leaders) = scene.clients.get(&producer.host)?.leaders.iter().find(|(topic, _)| *topic == tp.topic)?;
+        let cached = *leaders.get(usize::try_from(tp.partition).ok()?)?;
+        (cached >= 0 && Some(cached) != scene.partitions.get(tp)?.leader)
+            .then(|| format!("`{name}` was still sending to broker {cached}, which was no longer the leader"))
+    };
+    of_missing_leader(scene, tp)
+        .or_else(|| of_bad_link(scene, producer.host, tp))
+        .or_else(|| replication().filter(|_| producer.acks == -1))
+        .or_else(stale_leader)
+}
+
+/// Explains why a group or a standalone consumer isn't reading a partition.
+pub(super) fn of_stalled_read(scene: &Scene, name: &str, tp: &TopicPartition) -> Option<String> {
+    let consumer = match scene.groups.get(name) {
+        None if !scene.consumers.contains_key(name) => return Some(format!("`{name}` wasn’t running")),
+        None => scene.consumers.get(name)?,
+        Some(_) if scene.consumers_of(name).next().is_none() => {
+            return Some("the group had no running consumer".into());
+        }
+        Some(group) if group.coordinator.is_none_or(|id| !scene.broker_process(id).is_up()) => {
+            return Some("the group had no running coordinator".into());
+        }
+        Some(group) => {
+            let is_running = |host| scene.hosts.get(&host).is_some_and(|view| view.process == Process::Running);
+            let is_silent = |member| scene.consumer_of(member).is_none_or(|(_, view)| !is_running(view.host));
+            let awaited = group.members.iter().find(|it| is_silent(*it)).filter(|_| group.state.rebalances());
+            if let Some(member) = group.owner(tp).filter(|it| is_silent(*it)).or(awaited) {
+                return Some(format!(
+                    "`{}` stopped sending heartbeats, and the group waited for its session to expire",
+                    member.client
+                ));
+            }
+            if group.state.rebalances() {
+                return Some("the group was rebalancing".into());
+            }
+            let Some(owner) = group.owner(tp) else { return Some(format!("no member was assigned `{tp}`")) };
+            scene.consumer_of(owner)?.1
+        }
+    };
+    let name = scene.host_name(consumer.host);
+    let is_busy = scene.clients.get(&consumer.host).is_some_and(|client| client.backlog > 0);
+    let state = host_trouble(scene, consumer.host).or(is_busy.then_some("was still processing its last poll"));
+    state.map(|state| format!("`{name}` {state}")).or_else(|| of_bad_link(scene, consumer.host, tp))
+}
+
+/// Explains why a partition has no leader that can respond.
+pub(super) fn of_missing_leader(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+    let Some(leader) = scene.partitions.get(tp)?.leader else {
+        return Some(format!("`{tp}` had no leader, because no eligible replica was available"));
+    };
+    let state = process_trouble(scene.broker_process(leader))?;
+    let wait = match scene.ensemble.is_none() && scene.quorum_of(leader).active.is_none() {
+        true => "there was no active controller to replace it",
+        false => "the controller hadn’t replaced it yet",
+    };
+    Some(format!("the leader, broker {leader}, {state}, and {wait}"))
+}
+
+/// Explains why a partition's high watermark isn't advancing, although it has a leader.
+pub(super) fn of_held_watermark(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+    let isr = &scene.partitions.get(tp)?.isr;
+    if scene.hw_held(tp) {
+        let replicas = count(isr.len() as i64, "in-sync replica");
+        return Some(format!("`{}` had {replicas} but needed {}", tp.topic, scene.min_isr(tp)));
+    }
+    isr.iter().find_map(|id| Some(format!("{} but still in the ISR", of_lagging_replica(scene, tp, *id)?)))
+}
+
+/// Explains why a replica can't keep up with its leader.
+pub(super) fn of_lagging_replica(scene: &Scene, tp: &TopicPartition, broker: i32) -> Option<String> {
+    let link = scene.broker_link(scene.partitions.get(tp)?.leader?, broker);
+    let state = host_trouble(scene, scene.brokers.get(&broker)?.host)
+        .or(link.cut.then_some("was cut off from the leader"))
+        .or(link.latency.map(|_| "was on a slow link"))?;
+    Some(format!("broker {broker} {state}"))
+}
+
+/// Explains a loss of acknowledged records.
+pub(super) fn of_loss(loss: &Loss) -> Option<String> {
+    let clause = |cause: &Allowance| match cause {
+        Allowance::AcksOne => "the leader acknowledged `acks=1` writes before its followers had them",
+        Allowance::UncleanElection | Allowance::ForcedElection => "an unclean election chose a replica without them",
+        Allowance::LastKnownLeader => "the last known leader was elected without them",
+        Allowance::PowerLoss => "the power failed before they were flushed to disk",
+        Allowance::DiskReplaced => "the disk that stored them was replaced",
+        Allowance::ReassignedBack => "a new, empty replica was elected",
+    };
+    let clauses: Vec<_> = loss.causes.iter().map(clause).collect();
+    (!clauses.is_empty()).then(|| clauses.join(", and "))
+}
+
+/// Quotes the error with which a producer failed a record.
+pub(super) fn of_failure(producer: &str, error: &str) -> String {
+    format!("`{producer}` got “{}”", error.trim_end_matches('.'))
+}
+
+fn of_bad_link(scene: &Scene, client: u32, tp: &TopicPartition) -> Option<String> {
+    let leader = scene.partitions.get(tp)?.leader?;
+    let link = scene.link(client, scene.brokers.get(&leader)?.host);
+    let state = link.cut.then_some("was cut off from").or(link.latency.map(|_| "had a slow link to"))?;
+    Some(format!("`{}` {state} the leader, broker {leader}", scene.host_name(client)))
+}
+
+fn host_trouble(scene: &Scene, host: u32) -> Option<&'static str> {
+    let view = scene.hosts.get(&host)?;
+    process_trouble(view.process).or((view.slow_disk > 1 || view.slow_cpu > 1).then_some("was slow"))
+}
+
+fn process_trouble(process: Process) -> Option<&'static str> {
+    match process {
+        Process::Running => None,
+        Process::Paused => Some("was frozen"),
+        Process::Crashed | Process::Stopped => Some("was down"),
+    }
+}

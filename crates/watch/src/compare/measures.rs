@@ -1,0 +1,319 @@
+//! The figures that two runs are compared on: how each one is measured, worded, and explained.
+
+use super::causes;
+use super::survey::{Stall, Survey, partitions, readable};
+use crate::base::reports::Series;
+use crate::base::{SimDuration, SimTime, Sort, SortedMap, TopicPartition};
+use crate::branches::Track;
+use crate::sim::World;
+use terrarium_model::compare::outages;
+use terrarium_model::scene::{Process, Scene};
+use terrarium_model::text::{count, long};
+use terrarium_model::timeline::{Mark, MarkKind};
+
+const SECOND: u64 = 1_000_000;
+
+/// One side of a comparison, positioned at its end.
+#[derive(Clone, Copy)]
+pub(super) struct Run<'a> {
+    pub(super) track: &'a Track,
+    pub(super) survey: &'a Survey,
+}
+
+impl<'a> Run<'a> {
+    pub(super) fn scene(self) -> &'a Scene {
+        self.track.watch.scene()
+    }
+
+    pub(super) fn world(self) -> &'a World {
+        self.track.watch.session().world()
+    }
+
+    fn marks(self, kinds: &'a [MarkKind]) -> impl Iterator<Item = &'a Mark> {
+        let all = self.track.chronicle.marks().iter();
+        all.filter(move |mark| mark.at >= self.survey.fork && kinds.contains(&mark.kind) && !mark.is_internal())
+    }
+
+    fn longest_outage(self) -> Option<(&'a TopicPartition, SimTime, SimTime)> {
+        let all = partitions(self.scene()).flat_map(|tp| {
+            let periods = outages(&self.track.chronicle, self.scene(), tp, self.track.end());
+            periods.into_iter().map(move |(from, to)| (tp, from, to))
+        });
+        all.filter(|(.., to)| *to > self.survey.fork).max_by_key(|(_, from, to)| to.since(*from))
+    }
+
+    fn duplicate_writes(self) -> u64 {
+        let kinds = self.survey.history.iter().flat_map(|history| &history.kinds);
+        kinds.filter(|kind| kind.name == "duplicate").map(|kind| kind.count as u64).sum()
+    }
+
+    /// Returns a latency's median over the intervals after the fork, or 0 if it was never measured.
+    fn typical(self, series: Series) -> u64 {
+        let metrics = self.world().metrics();
+        let after_fork = metrics.samples.iter().skip(self.survey.fork.0.div_ceil(metrics.step.0.max(1)) as usize);
+        let mut values: Vec<u64> = after_fork.map(|sample| sample[series as usize]).filter(|it| *it > 0).collect();
+        values.order();
+        values.get(values.len() / 2).copied().unwrap_or(0)
+    }
+
+    /// Returns each under-replicated partition, with a replica that's out of sync.
+    fn out_of_sync(self) -> impl Iterator<Item = (&'a TopicPartition, i32)> {
+        partitions(self.scene()).filter_map(move |tp| {
+            let view = self.scene().partitions.get(tp)?;
+            Some((tp, *view.replicas.iter().find(|id| !view.isr.contains(id))?))
+        })
+    }
+}
+
+/// A figure that two runs are compared on. Times are in microseconds.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Measure<'a> {
+    /// The losses of a producer whose `acks` setting differs, if other producers lost records too.
+    LostBy(&'a str),
+    Lost,
+    Skipped,
+    BrokenGuarantees,
+    Failed,
+    WrittenTwice,
+    /// The longest time without writes to a partition.
+    Outage,
+    /// How long this producer was blocked.
+    Blocked(&'a str),
+    /// How long this group or standalone consumer was stalled.
+    Stalled(&'a str),
+    Reprocessed,
+    Offline,
+    /// The number of records that became readable after the fork.
+    Readable,
+    Lag,
+    UnderReplicated,
+    WriteLatency,
+    EndToEndLatency,
+    Rebalances,
+    Elections,
+}
+
+impl<'a> Measure<'a> {
+    /// Returns the measures that apply to both runs, most serious first.
+    pub(super) fn all(runs: [Run<'a>; 2]) -> Vec<Self> {
+        let gap = |measure: &Self| measure.of(runs[0]).abs_diff(measure.of(runs[1]));
+        let [left, right] = runs.map(|run| &run.scene().producers);
+        // A side must not look better because a producer stopped, or stopped asking for acknowledgments.
+        let has_same_load = left.keys().eq(right.keys()) && left.values().chain(right.values()).all(|it| it.acks != 0);
+        let producers = left.keys().filter(|name| right.contains_key(*name)).map(|name| Self::Blocked(name));
+        let consumers = runs.into_iter().flat_map(|run| run.survey.reads.keys()).map(|name| Self::Stalled(name));
+        let changed = left.iter().filter(|(name, view)| right.get(*name).is_some_and(|it| it.acks != view.acks));
+        let mut all: Vec<_> = changed.map(|(name, _)| Self::LostBy(name)).collect();
+        all.retain(|own| runs.iter().any(|run| own.of(*run) < Self::Lost.of(*run)));
+        all.extend([Self::Lost, Self::Skipped, Self::BrokenGuarantees, Self::Failed]);
+        all.extend(has_same_load.then_some(Self::Outage));
+        all.extend(producers.max_by_key(gap));
+        all.extend(consumers.max_by_key(gap));
+        all.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Readable, Self::Lag]);
+        all.extend([
+            Self::UnderReplicated,
+            Self::WriteLatency,
+            Self::EndToEndLatency,
+            Self::Rebalances,
+            Self::Elections,
+        ]);
+        all
+    }
+
+    pub(super) fn of(self, run: Run<'_>) -> u64 {
+        let (world, scene) = (run.world(), run.scene());
+        match self {
+            Self::LostBy(name) => world.lost_of(name).unwrap_or(0),
+            Self::Lost => world.lost(),
+            Self::Skipped => scene.groups.keys().map(|group| world.unprocessed(group)).sum(),
+            Self::Reprocessed => scene.groups.keys().map(|group| world.duplicates(group)).sum(),
+            Self::BrokenGuarantees => scene.laws.iter().filter(|law| !law.holds).count() as u64,
+            Self::Failed => run.survey.failed,
+            Self::WrittenTwice => run.duplicate_writes(),
+            Self::Outage => run.longest_outage().map_or(0, |(_, from, to)| to.since(from).0),
+            Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).into_iter().map(Stall::total).sum(),
+            Self::Offline => partitions(scene).filter_map(|tp| causes::of_missing_leader(scene, tp)).count() as u64,
+            Self::Readable => readable(scene).saturating_sub(run.survey.readable_at_fork),
+            Self::Lag => world.metrics().samples.last().map_or(0, |sample| sample[Series::Lag as usize]),
+            Self::UnderReplicated => run.out_of_sync().count() as u64,
+            Self::WriteLatency => run.typical(Series::Produce),
+            Self::EndToEndLatency => run.typical(Series::EndToEnd),
+            Self::Rebalances => run.marks(&[MarkKind::Assigned]).count() as u64,
+            Self::Elections => run.marks(&[MarkKind::Election, MarkKind::UncleanElection]).count() as u64,
+        }
+    }
+
+    /// Returns the waits that are behind this measure.
+    fn stalls<'r>(self, run: Run<'r>) -> Vec<&'r Stall> {
+        match self {
+            Self::Blocked(name) => Vec::from_iter(run.survey.writes.get(name)),
+            Self::Stalled(name) => Vec::from_iter(run.survey.reads.get(name)),
+            Self::Outage => Vec::from_iter(run.longest_outage().and_then(|(tp, ..)| run.survey.outages.get(tp))),
+            Self::Failed | Self::WriteLatency => run.survey.writes.values().collect(),
+            Self::Lag | Self::EndToEndLatency => run.survey.reads.values().collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns whether the runs differ by more than noise. Any change shifts the network's jitter and the clients'
+    /// backoffs a little.
+    pub(super) fn differs(self, runs: [Run<'_>; 2]) -> bool {
+        let [left, right] = runs.map(|run| self.of(run));
+        let (gap, most) = (left.abs_diff(right), left.max(right));
+        let is_longer = gap >= 3 * SECOND || gap >= SECOND && gap * 4 > most;
+        match self {
+            Self::Outage => is_longer,
+            Self::Blocked(_) | Self::Stalled(_) => is_longer && gap >= 2 * runs[0].survey.step.0.max(SECOND),
+            Self::Readable => gap * 10 > most,
+            Self::Lag => gap >= 20 && gap * 2 > most,
+            Self::WriteLatency | Self::EndToEndLatency => gap < most && gap >= 2_000 && gap * 3 > most,
+            _ => gap > 0,
+        }
+    }
+
+    /// Returns whether this is a wait that hadn't ended when the run did.
+    pub(super) fn is_unfinished(self, run: Run<'_>) -> bool {
+        let until = match self {
+            Self::Outage => run.longest_outage().map(|(.., to)| to),
+            Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).first().map(|stall| stall.until),
+            _ => None,
+        };
+        until >= Some(run.track.end())
+    }
+
+    /// Returns the index of the run that did worse, or had more events.
+    pub(super) fn worse(self, runs: [Run<'_>; 2]) -> usize {
+        usize::from((self.of(runs[1]) > self.of(runs[0])) != (self == Self::Readable))
+    }
+
+    /// Formats a run's value three ways: as a sentence's first clause, as its second clause, and as a label.
+    pub(super) fn words(self, run: Run<'_>, noun: &str) -> [String; 3] {
+        let n = self.of(run);
+        let counted = |verb: &str, what: &str, label: &str| {
+            let all = count(n as i64, what);
+            let (some, bare) =
+                if n == 0 { (format!("no {what}s"), "none".into()) } else { (all.clone(), n.to_string()) };
+            [format!("{verb} {some}"), bare, format!("{all}{label}")]
+        };
+        let time = |micros| long(SimDuration(micros)).replace(' ', "\u{a0}");
+        let lasted = |subject: &str, verb: &str, micros| {
+            let clause = match n {
+                0 => format!("never {verb}"),
+                _ if self.is_unfinished(run) => format!("{verb} for at least {}", time(micros)),
+                _ => format!("{verb} for {}", time(micros)),
+            };
+            [format!("{subject} {clause}"), clause.clone(), format!("{subject} {clause}")]
+        };
+        let latency =
+            |what: &str| [format!("{what} took about {}", time(n)), time(n), format!("{what} took {}", time(n))];
+        match self {
+            Self::LostBy(name) => counted(&format!("`{name}` lost"), noun, " lost"),
+            Self::Lost => counted("Kafka lost", noun, " lost"),
+            Self::Skipped => counted("consumers skipped", noun, " skipped"),
+            Self::Reprocessed => counted("consumers reprocessed", noun, " reprocessed"),
+            Self::BrokenGuarantees => counted("Kafka broke", "guarantee", " broken"),
+            Self::Failed => counted("producers failed to send", noun, " failed"),
+            Self::WrittenTwice => counted("retries duplicated", noun, " duplicated"),
+            Self::Offline => counted("the cluster ended up with", "offline partition", ""),
+            Self::UnderReplicated => counted("the cluster ended up with", "under-replicated partition", ""),
+            Self::Readable => counted("consumers could read", &format!("new {noun}"), ""),
+            Self::Lag => counted("consumers lagged by", noun, " behind"),
+            Self::Rebalances => counted("consumers went through", "rebalance", ""),
+            Self::Elections => counted("the controller elected", "new leader", ""),
+            Self::WriteLatency => latency("writes"),
+            Self::EndToEndLatency => latency("delivery"),
+            Self::Outage => lasted("writes", "stopped", n),
+            Self::Blocked(name) | Self::Stalled(name) => {
+                // The samples aren't precise enough for tenths of a second.
+                let rounded = (n + SECOND / 2).max(SECOND) / SECOND * SECOND;
+                lasted(&format!("`{name}`"), "stalled", rounded)
+            }
+        }
+    }
+
+    /// Explains the value in `run`. With `other`, it looks for what only `run` has.
+    pub(super) fn cause(self, run: Run<'_>, other: Option<Run<'_>>) -> Option<String> {
+        let scene = run.scene();
+        match self {
+            Self::Lost | Self::LostBy(_) => {
+                let causes_of = |run: Run<'_>| -> Vec<_> {
+                    run.world().losses().iter().map(|loss| (causes::of_loss(loss), loss.records)).collect()
+                };
+                main_cause(causes_of(run), other.map(causes_of))
+            }
+            Self::Skipped => Some(match scene.groups.keys().any(|group| run.world().skipped(group) > 0) {
+                true => "a consumer’s position was reset past them".into(),
+                false => "the group moved on before they were processed".into(),
+            }),
+            Self::Reprocessed => {
+                let excess = |id: &str| {
+                    run.world().duplicates(id).saturating_sub(other.map_or(0, |it| it.world().duplicates(id)))
+                };
+                let (id, group) = scene.groups.iter().max_by_key(|(id, _)| excess(id))?;
+                Some(match group.shares {
+                    Some(_) => format!("`{id}` got them again because the leader hadn’t recorded them as accepted"),
+                    None => format!("`{id}` resumed from an earlier offset than it had already processed"),
+                })
+            }
+            Self::BrokenGuarantees => {
+                let is_new =
+                    |name: &str| other.is_none_or(|it| it.scene().laws.iter().all(|law| law.holds || law.name != name));
+                let broken = scene.laws.iter().find(|law| !law.holds && is_new(&law.name))?;
+                Some(format!("“{}” no longer held", broken.title))
+            }
+            Self::WrittenTwice => Some("a producer without idempotence resent a batch that was already stored".into()),
+            Self::Offline => partitions(scene).find_map(|tp| causes::of_missing_leader(scene, tp)),
+            Self::UnderReplicated => run.out_of_sync().find_map(|(tp, id)| causes::of_lagging_replica(scene, tp, id)),
+            Self::Readable => {
+                let stopped = other?.scene().producers.iter().find(|(name, _)| {
+                    let host = scene.producers.get(*name).and_then(|producer| scene.hosts.get(&producer.host));
+                    host.is_none_or(|host| host.process != Process::Running)
+                });
+                stopped.map(|(name, _)| format!("`{name}` wasn’t running")).or_else(|| {
+                    let cause = partitions(scene).find_map(|tp| causes::of_held_watermark(scene, tp))?;
+                    Some(format!("{cause}, so the high watermark couldn’t advance"))
+                })
+            }
+            Self::Rebalances | Self::Elections => None,
+            Self::Failed => self.cause_of_stalls(run, other).or_else(|| run.survey.failure.clone()),
+            Self::WriteLatency | Self::EndToEndLatency => {
+                cause_of_latency(run, other?).or_else(|| self.cause_of_stalls(run, other))
+            }
+            Self::Outage | Self::Blocked(_) | Self::Stalled(_) | Self::Lag => self.cause_of_stalls(run, other),
+        }
+    }
+
+    fn cause_of_stalls(self, run: Run<'_>, other: Option<Run<'_>>) -> Option<String> {
+        let causes_of = |run: Run<'_>| -> Vec<_> {
+            let all = self.stalls(run).into_iter().flat_map(|stall| stall.causes.iter());
+            all.map(|(cause, micros)| (cause.clone(), *micros)).collect()
+        };
+        main_cause(causes_of(run), other.map(causes_of))
+    }
+}
+
+/// Finds a producer setting that makes writes slower in `run` than in `other`.
+fn cause_of_latency(run: Run<'_>, other: Run<'_>) -> Option<String> {
+    run.scene().producers.iter().find_map(|(name, view)| {
+        let linger = |run: Run<'_>| Some(run.world().producer(name)?.config().linger);
+        let wait = match (view.acks, other.scene().producers.get(name)?.acks) {
+            (-1, 0 | 1) => "for every in-sync replica",
+            (1, 0) => "for the leader’s response",
+            _ if linger(run)? > linger(other)? => "longer to fill each batch",
+            _ => return None,
+        };
+        Some(format!("`{name}` waited {wait}"))
+    })
+}
+
+/// Returns the cause that accounts for the most in `own`, beyond what it accounts for in `other`.
+fn main_cause(own: Vec<(Option<String>, u64)>, other: Option<Vec<(Option<String>, u64)>>) -> Option<String> {
+    let mut excess: SortedMap<Option<String>, i64> = SortedMap::new();
+    for (cause, amount) in own {
+        *excess.entry(cause).or_default() += amount as i64;
+    }
+    for (cause, amount) in other.into_iter().flatten() {
+        *excess.entry(cause).or_default() -= amount as i64;
+    }
+    excess.iter().filter(|(_, amount)| **amount > 0).max_by_key(|(_, amount)| **amount)?.0.clone()
+}

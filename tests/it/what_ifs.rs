@@ -1,0 +1,189 @@
+//! Tests what a what-if says: the difference, its cause, and the table of events.
+
+use kafka_terrarium::base::{SimDuration, SimTime};
+use kafka_terrarium::session::Session;
+use kafka_terrarium::view::{Branches, Comparison, Goal, MarkKind, Owner, Pair, PairResponse, Watch, WhatIf};
+use terrarium_model::scenarios::Scenario;
+use terrarium_model::scene::Tone;
+
+/// Runs a scenario from the gallery, followed by the lines in `more`.
+fn scenario(name: &str, more: &str) -> Branches {
+    let scenario = Scenario::named(name).expect("the gallery has it");
+    let session = Session::start(&format!("{}\n{more}\n", scenario.script), scenario.seed().unwrap_or(1));
+    Branches::new(Watch::start(session.expect("a valid script")))
+}
+
+/// Returns the moment that the form suggests: a second before the first fault, or else the end.
+fn suggested_time(branches: &Branches) -> SimTime {
+    let mut marks = branches.open().chronicle.marks().iter();
+    let fault = marks.find(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
+    fault.map_or(branches.open().end(), |mark| mark.at - SimDuration::from_secs(1))
+}
+
+fn compare(mut branches: Branches, what: &WhatIf) -> Result<Comparison, String> {
+    branches.what_if(what);
+    assert!(branches.seek(Goal::WhatIf));
+    while branches.seek_on(Goal::WhatIf, u64::MAX).is_none() {}
+    branches.list().refused.map_or(Ok(()), Err)?;
+    let mut pair = Pair::of_branches(&branches, branches.list().pair().expect("two branches")).expect("both exist");
+    match std::iter::repeat_with(|| pair.prepare()).flatten().next() {
+        Some(PairResponse::Opened(comparison, ..)) => Ok(*comparison),
+        other => panic!("expected a comparison, found {other:?}"),
+    }
+}
+
+/// Changes a setting at the suggested time.
+fn set(branches: Branches, owner: Owner, name: &str, value: &str) -> Comparison {
+    let what = WhatIf::setting(suggested_time(&branches), owner, name, value);
+    compare(branches, &what).expect("a valid setting")
+}
+
+/// Runs a command at the suggested time.
+fn run(branches: Branches, line: &str) -> Comparison {
+    let what = WhatIf::command(suggested_time(&branches), line);
+    compare(branches, &what).expect("a valid command")
+}
+
+fn producer(name: &str) -> Owner {
+    Owner::Producer(name.into())
+}
+
+fn tones(comparison: &Comparison) -> [Tone; 2] {
+    comparison.sides.each_ref().map(|side| side.result.as_ref().expect("a result").1)
+}
+
+/// Checks the headline, and that the detail contains `cause`. In `headline`, `8..11` stands for a number in that range.
+#[track_caller]
+fn assert_says(comparison: &Comparison, headline: &str, cause: &str) {
+    let expected = format!("In this run, {headline}");
+    let [expected, found] = [&expected, &comparison.sentence].map(|text| Vec::from_iter(text.split_whitespace()));
+    let matches = |(expected, found): (&&str, &&str)| match (expected.split_once(".."), found.parse::<f64>()) {
+        (Some((min, max)), Ok(n)) => {
+            (min.parse::<f64>().expect("a number")..=max.parse().expect("a number")).contains(&n)
+        }
+        _ => expected == found,
+    };
+    let is_right = expected.len() == found.len() && expected.iter().zip(&found).all(matches);
+    assert!(is_right && comparison.detail.contains(cause), "{}\n{}", comparison.sentence, comparison.detail);
+}
+
+#[test]
+fn a_lucky_run_does_not_make_a_weak_acks_setting_look_safe() {
+    let one = set(scenario("leader-crash", ""), producer("shop"), "acks", "1");
+    assert_says(
+        &one,
+        "`acks=1` didn’t wait for the followers, but happened to lose no orders.",
+        "The new leader already had every acknowledged order. `acks=1` can lose orders",
+    );
+    assert_eq!(tones(&one), [Tone::Quiet; 2]);
+    let rows = Vec::from_iter(one.contrasts.iter().map(|row| row.sides.clone()));
+    assert_eq!(rows, [["", "`acks=1`"]], "writes stop and resume on both sides");
+    let zero = set(scenario("leader-crash", ""), producer("shop"), "acks", "0");
+    assert_says(&zero, "`acks=0` sent orders without waiting for any broker.", "without being counted as lost");
+}
+
+#[test]
+fn with_two_brokers_down_only_acks_1_keeps_writing() {
+    let branches = scenario("first", "run 2s\ncrash broker 2\ncrash broker 3\nrun 25s");
+    let comparison = set(branches, producer("checkout"), "acks", "1");
+    assert_says(
+        &comparison,
+        "`checkout` stalled for at least 24..25 s with `acks=all` and stalled for 7..13 s with `acks=1`.",
+        "`orders` had 1 in-sync replica but needed 2, which blocks `acks=all` writes. With `acks=1`, consumers can’t read",
+    );
+    assert_eq!(tones(&comparison), [Tone::Bad, Tone::Quiet]);
+}
+
+#[test]
+fn a_setting_that_never_took_effect_is_not_a_tie() {
+    let branches = scenario("first", "crash broker 2\ncrash broker 3\nrun 12s");
+    let what = WhatIf::setting(branches.open().end(), producer("checkout"), "acks", "1");
+    assert_says(
+        &compare(branches, &what).expect("it runs"),
+        "`checkout` never got its new setting.",
+        "an earlier time",
+    );
+}
+
+#[test]
+fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
+    let branches = scenario("first", "crash broker 2\nrun 14s");
+    let what = WhatIf::setting(branches.open().end(), Owner::Topic("orders".into()), "min.insync.replicas", "3");
+    assert_says(
+        &compare(branches, &what).expect("it runs"),
+        "`checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
+         `min.insync.replicas=3`.",
+        "With `min.insync.replicas=3`, `orders` had 2 in-sync replicas but needed 3",
+    );
+}
+
+#[test]
+fn another_producers_losses_are_not_blamed_on_acks_all() {
+    assert_says(
+        &set(scenario("leader-cut-off", ""), producer("careful"), "acks", "1"),
+        "`careful` lost no orders with `acks=all` and 55..65 with `acks=1`.",
+        "before its followers had them. `careful` stalled for",
+    );
+}
+
+#[test]
+fn an_outage_names_its_cause() {
+    assert_says(
+        &run(scenario("first", ""), "crash broker 1"),
+        "writes never stopped without `crash broker 1` and stopped for 7..12 s with it.",
+        "the leader, broker 1, was down, and the controller hadn’t replaced it yet",
+    );
+    assert_says(
+        &run(scenario("leader-crash", ""), "crash broker 2"),
+        "writes stopped for 7..12 s without `crash broker 2` and stopped for at least 19..30 s with it.",
+        "there was no active controller",
+    );
+}
+
+#[test]
+fn stopping_a_client_is_neither_a_tie_nor_an_improvement() {
+    assert_says(
+        &run(scenario("leader-crash", ""), "crash producer shop"),
+        "consumers could read 390..600 new orders without `crash producer shop` and none with it.",
+        "`shop` wasn’t running",
+    );
+    assert_says(
+        &run(scenario("leader-crash", ""), "crash consumer billing"),
+        "`billing` never stalled without `crash consumer billing` and stalled for at least 48..60 s with it.",
+        "`billing` wasn’t running",
+    );
+}
+
+#[test]
+fn a_session_timeout_decides_how_long_a_group_stalls() {
+    let branches = scenario("first", "run 2s\ncrash consumer bill-1\nrun 5s");
+    assert_says(
+        &set(branches, Owner::Consumer("bill-1".into()), "session.timeout.ms", "10000"),
+        "`billing` stalled for 42..49 s with `session.timeout.ms=45000` and stalled for 8..17 s with \
+         `session.timeout.ms=10000`.",
+        "`bill-1` stopped sending heartbeats",
+    );
+}
+
+#[test]
+fn duplicate_writes_and_latency_are_differences() {
+    assert_says(
+        &set(scenario("retry-duplicates", ""), producer("plain"), "enable.idempotence", "true"),
+        "retries duplicated 1 order with `enable.idempotence=false` and none with `enable.idempotence=true`.",
+        "resent a batch that was already stored",
+    );
+    assert_says(
+        &set(scenario("leader-crash", ""), producer("shop"), "linger.ms", "200"),
+        "writes took about 5..10 ms with `linger.ms=5` and 200..210 ms with `linger.ms=200`.",
+        "`shop` waited longer to fill each batch",
+    );
+}
+
+#[test]
+fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
+    assert_says(
+        &set(scenario("leader-crash", ""), producer("shop"), "batch.size", "20000"),
+        "clients got about the same results with `batch.size=16384` as with `batch.size=20000`.",
+        "stopped for",
+    );
+}
