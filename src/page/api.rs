@@ -397,7 +397,7 @@ fn listening(api: &Object, desk: &Rc<Desk>) {
                 Event::Opened => ("opened", JsValue::UNDEFINED),
                 Event::Advanced => ("advanced", JsValue::UNDEFINED),
                 Event::Notice(notice) => ("notice", crate::app::notices::sentence(notice).into()),
-                Event::Changed | Event::Branched | Event::Download(..) | Event::Recorded(_) => return,
+                Event::Changed | Event::Branched | Event::Crashed | Event::Download(..) | Event::Recorded(_) => return,
             };
             if said.0 == name {
                 // Ignore exceptions from the caller's listener.

@@ -326,6 +326,16 @@ impl App {
         match self.turned_to(&msg).map_or(msg, |address| Msg::Visit(Box::new(address))) {
             Msg::Refresh | Msg::Resized => {}
             Msg::Opened => self.forget_session(),
+            Msg::Crashed => {
+                // A dialog or a comparison would repeat its request, even after a reload.
+                self.address.dialog = None;
+                self.resume_experiments(ctx);
+            }
+            Msg::StartOver => {
+                self.desk.start_over();
+                self.follow_link();
+                self.resume_experiments(ctx);
+            }
             Msg::Moved => {
                 let address = self.navigation.moved(&self.address);
                 if let Some(dialog) =
@@ -378,6 +388,9 @@ impl App {
             Msg::Export(action) => drop(self.export(ctx, action)),
             Msg::Open(dialog) => self.open(dialog),
             Msg::Step(step) => {
+                if step == dialog::Step::Import {
+                    self.show_cluster(ctx);
+                }
                 self.dialogs.has_stepped = self.step.replace(step).is_none();
                 self.address.dialog = Some(step.begin(&self.desk));
             }
@@ -459,6 +472,7 @@ impl App {
             Msg::Ask(question) => self.desk.question(question),
             Msg::Branched => compare::after_what_if(self),
             Msg::Begin(scenario) => {
+                self.show_cluster(ctx);
                 self.address.dialog = None;
                 self.desk.begin(Some(scenario.script.into()), scenario.seed());
             }
@@ -727,7 +741,7 @@ impl App {
 
     /// Renders the notices, the breakpoint bar, and the loading progress.
     pub(crate) fn news(&self, ctx: &Context<Self>) -> Html {
-        html! { <>{ notices::notices(self) }{ breakpoints::bar(self, ctx) }{ notices::progress(self) }</> }
+        html! { <>{ notices::notices(self) }{ breakpoints::bar(self, ctx) }{ notices::progress(self, ctx) }</> }
     }
 
     fn add(&mut self, addition: Addition) {

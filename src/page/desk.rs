@@ -101,6 +101,8 @@ pub(crate) enum Event {
     Advanced,
     /// A what-if has finished, and its branch is open.
     Branched,
+    /// The worker failed, and the pending requests will get no response.
+    Crashed,
     Notice(Notice),
     /// A file to download.
     Download(String, Vec<u8>),
@@ -212,7 +214,7 @@ impl Desk {
             ToPage::Vocabulary(vocabulary) => self.set_vocabulary(*vocabulary),
             ToPage::Parsed(parsed) => self.parsed(parsed),
             ToPage::LessonDetails(details) => self.set_lesson_details(details),
-            ToPage::Ready => self.opening().iter().for_each(|message| self.ask(message)),
+            ToPage::Ready => self.ready(),
             ToPage::Lesson(told) => self.taught(*told),
             ToPage::ScriptOutput(lines) => self.show_script_output(lines),
             ToPage::Recorded(lesson) => self.say(&Event::Recorded(lesson)),
@@ -260,6 +262,7 @@ impl Desk {
             ToPage::Renamed { title } => self.renamed(title),
             ToPage::Shared(shared) => self.is_shared(shared),
             ToPage::Followed { over } => {
+                self.life.follows_link.set(false);
                 if over {
                     navigation::leave_link();
                 }
@@ -280,6 +283,7 @@ impl Desk {
     }
 
     fn open(&self, opened: Opened) {
+        self.life.stage.set(life::WorkerStage::Opened);
         self.about.begin(&opened);
         let opened_to_stand = opened.stands;
         self.branching.computes.set(false);

@@ -176,9 +176,25 @@ impl App {
         }
         if state.draft.is_none() || known.is_some_and(|known| known != state.name) {
             state.name = known.unwrap_or(QUESTIONS[0].0).into();
+            state.status.clear();
             (state.editor, state.pool, state.results) = (None, None, None);
             let name = state.name.clone();
             self.load_experiment(ctx, name, false);
+        }
+    }
+
+    /// Continues after the worker has dropped this view's requests. They aren't repeated, because one of them may have
+    /// crashed it.
+    pub(crate) fn resume_experiments(&mut self, ctx: &Context<Self>) {
+        let state = &mut self.experiments;
+        state.wants_run = false;
+        if state.draft.is_none() && !state.name.is_empty() {
+            self.enter_experiments(ctx);
+        } else if state.draft.is_none() {
+            state.status = "The simulator stopped before it had read this experiment.".into();
+        } else if state.checked.as_ref().is_none_or(|(edit, _)| *edit != state.edits) {
+            let message = "the simulator stopped while it was checking these settings. Change one to try again";
+            state.checked = Some((state.edits, Err((0, message.into()))));
         }
     }
 

@@ -5,7 +5,7 @@ pub(crate) mod notes;
 pub(crate) mod speaker;
 
 use crate::app::held::Part;
-use crate::app::{App, Msg};
+use crate::app::{App, Msg, notices};
 use crate::browser::icons::icon;
 use crate::course::lesson;
 use crate::desk::Phase;
@@ -33,7 +33,7 @@ pub(super) fn hall(app: &App, ctx: &Context<App>) -> Html {
     };
     html! {
         <main key="hall" class="hall">
-            if app.desk.phase() != Phase::Open { { app.news(ctx) } }
+            { if app.desk.phase() == Phase::Open { notices::crash(app, ctx) } else { app.news(ctx) } }
             { app.part(Part::Top, || if has_slides { lesson::slide(app, ctx) } else { headline(app) }) }
             { app.part(Part::Stage, || html! { <>{ stage::stage(app, ctx) }{ tools::hint(app) }{ trouble(app) }</> }) }
             { app.part(Part::Bottom, || playbar(app, ctx, buttons())) }

@@ -122,8 +122,7 @@ fn post(scope: &DedicatedWorkerGlobalScope, message: &ToPage) {
 fn our_fault(panic: &std::panic::PanicHookInfo<'_>) {
     let place = panic.location().map(|place| format!(" ({place})")).unwrap_or_default();
     let what = panic.payload_as_str().unwrap_or("an internal check failed");
-    let message =
-        format!("The simulation stopped because of an internal error: {what}{place}. Your last save is safe.");
+    let message = format!("The simulation stopped because of an internal error: {what}{place}.");
     if let Some(scope) = scope() {
         post(&scope, &ToPage::Failed { message });
     }
@@ -156,7 +155,8 @@ impl Worker {
                 self.journal.left.replace(left);
             }
             ToWorker::Open { script, seed, alone } => {
-                wasm_bindgen_futures::spawn_local(self.open(script, seed, alone));
+                let skips_save = self.take_early_removal();
+                wasm_bindgen_futures::spawn_local(self.open(script, seed, alone, skips_save));
             }
             ToWorker::Teach { id, seed, still, text } => self.teach(&id, seed, still, text),
             ToWorker::Record => self.record(),

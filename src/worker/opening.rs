@@ -13,7 +13,7 @@ use std::rc::Rc;
 use terrarium_model::lesson::case_seed;
 use terrarium_model::lesson::{Draft, ResolvedLesson};
 use terrarium_model::link::LessonDetails;
-use terrarium_model::link::{Notice, SaveStatus, ToPage};
+use terrarium_model::link::{Notice, SaveStatus, ToPage, ToWorker};
 use terrarium_model::playback::Goal;
 use terrarium_model::save::{CURRENT, Mark, Memory, Shelf, StoreError, StoredSession, when_begun};
 use terrarium_watch::lesson::{Lesson, StartedLesson};
@@ -22,11 +22,18 @@ use terrarium_watch::lesson::{Lesson, StartedLesson};
 const REPLAY_TURNS: u64 = 4_000;
 
 impl Worker {
+    /// Returns whether the page has asked to remove the current session before opening it. That's the user's way out
+    /// of a session that crashes the worker whenever it's replayed.
+    pub(super) fn take_early_removal(&self) -> bool {
+        let is_removal = |message: &mut ToWorker| matches!(message, ToWorker::Remove { key } if key == CURRENT);
+        self.early.borrow_mut().as_mut().is_some_and(|early| early.pop_if(is_removal).is_some())
+    }
+
     /// Opens the saved session if there's a readable one, and otherwise starts a new one. With `alone`, it always
-    /// starts a new one and leaves the browser's storage untouched.
-    pub(super) async fn open(self: Rc<Self>, script: String, seed: Option<u64>, alone: bool) {
+    /// starts a new one and leaves the browser's storage untouched. With `skips_save`, it sets the saved session aside.
+    pub(super) async fn open(self: Rc<Self>, script: String, seed: Option<u64>, alone: bool, skips_save: bool) {
         let saver = Rc::new(if alone { in_memory() } else { self.storage().await });
-        let saved = self.resume(&saver).await;
+        let saved = self.resume(&saver, skips_save).await;
         self.saver.replace(Some(saver.clone()));
         match saved {
             Some((run, mark)) => {
@@ -167,7 +174,7 @@ impl Worker {
     }
 
     /// Replays the saved session and any journal entries after it. An unreadable save is set aside by the next save.
-    async fn resume(&self, saver: &Saver) -> Option<(Run, Mark)> {
+    async fn resume(&self, saver: &Saver, skips_save: bool) -> Option<(Run, Mark)> {
         // On a full disk the migration fails, but the old session can still be read.
         let old = if saver.writes() && adopt(saver).await.is_err() { shared_session().await } else { None };
         let stored = match saver.shelf.load().await {
@@ -179,7 +186,8 @@ impl Worker {
             }
         };
         let StoredSession { save, mark } = stored.or_else(|| Some(StoredSession { save: old?, mark: None }))?;
-        match self.replay(&save).await {
+        let replayed = if skips_save { Err("it didn’t finish loading".into()) } else { self.replay(&save).await };
+        match replayed {
             Ok(mut run) => {
                 if let Some(how) = run.difference() {
                     saver.put_aside(SetAsideReason::Differs(how));

@@ -225,6 +225,22 @@ test("the ready-made classes have their lengths, and old results files still loa
     { ...laptop, path: "?class" },
   ));
 
+test("a new cluster that starts from a playlist's scenario opens in the sandbox, and survives a reload", () =>
+  withPage(
+    async (page) => {
+      await page.locator(".topbar .scen", { hasText: "The leader dies" }).waitFor();
+      await button(page, "New cluster").click();
+      await page.locator(".dialog .scenario", { hasText: "An order is written twice" }).click();
+      const title = page.locator(".topbar .scen", { hasText: "An order is written twice" });
+      await title.waitFor();
+      assert.equal(await page.locator(".playlist-bar").count(), 0);
+      await page.evaluate(() => window.terrarium.save());
+      await page.reload();
+      await title.waitFor();
+    },
+    { path: "?lesson=leader-crash&playlist=leader-crash,1.1" },
+  ));
+
 test("a scenario in a playlist leaves the sandbox alone, and damaged links say so", () =>
   withPage(
     async (page) => {

@@ -160,7 +160,7 @@ fullTier("a worker that dies silently is detected, and a new one resumes from th
     const before = await state(page);
     await page.evaluate(() => window.workers.at(-1).terminate());
     const refused = page.evaluate(() => window.terrarium.command("status").then(String, (error) => error.message));
-    await page.getByText("The simulator stopped responding and was restarted. The session continues from its last save.").waitFor({ timeout: 30_000 });
+    await page.getByText("The simulator stopped responding. The session continues from its last save.").waitFor({ timeout: 30_000 });
     assert.match(await refused, /stopped responding/);
     await page.waitForFunction(() => window.workers.length === 2);
     assert.equal((await state(page)).traceHash, before.traceHash);

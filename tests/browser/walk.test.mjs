@@ -118,6 +118,16 @@ const MOVES = [
   ["zoom out", button("Zoom out"), { via: "zoom in" }],
 ].map(([name, find, more]) => ({ name, find, via: "sandbox", ...more }));
 
+/**
+ * A playlist's scenario runs in a temporary session, which `window.terrarium` doesn't control and a reload starts over.
+ * So the moves that change a session or its time have no fresh load to compare with there.
+ */
+const NEEDS_SAVED_SESSION = new Set([
+  "next step", "previous step", "presenter: crash a leader", "keep a copy", "open a copy", "undo",
+  "play", "previous event", "next event", "branch", "crash", "menu",
+]);
+const isTemporary = (page) => /^[a-z]/.test(new URL(page.url()).searchParams.get("lesson") ?? "");
+
 /** Open panels aren't stored, so a move that opens or closes one undoes that with `back` once the stage has followed. */
 function andBack(back) {
   return async (page, target) => {
@@ -129,9 +139,12 @@ function andBack(back) {
 }
 
 async function switchSession(page, target) {
-  await page.evaluate(() => void (window.switched = new Promise((done) => window.terrarium.on("opened", done))));
+  await page.evaluate(() => {
+    window.hasSwitched = false;
+    window.terrarium.on("opened", () => (window.hasSwitched = true));
+  });
   await target.click();
-  await page.evaluate(() => window.switched);
+  await page.waitForFunction(() => window.hasSwitched, undefined, { timeout: CLICK_TIMEOUT_MS / 2 });
 }
 
 async function undo(page, target) {
@@ -265,7 +278,8 @@ async function available(page) {
     // Going back from the course could leave the page, and a menu isn't in the browser's history.
     return { move, targets, count: (await page.locator(".hero, .menu").count()) > 0 ? 0 : 1 };
   };
-  return (await Promise.all(MOVES.map(look))).filter(({ count }) => count > 0);
+  const moves = MOVES.filter(({ name }) => !isTemporary(page) || !NEEDS_SAVED_SESSION.has(name));
+  return (await Promise.all(moves.map(look))).filter(({ count }) => count > 0);
 }
 
 /** Usually picks a move that is new, or that leads to a new one, so that the walk reaches everything soon. */

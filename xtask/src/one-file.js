@@ -9,7 +9,8 @@
   // Move the icons out of the body, which the app replaces.
   document.head.append(take("icons"));
   const glue = take("engine-script").textContent;
-  const start = "onmessage = ({ data }) => { onmessage = null; wasm_bindgen({ module_or_path: data }); };";
+  const start = `onunhandledrejection = ({ reason }) => reportError(reason);
+    onmessage = ({ data }) => { onmessage = null; wasm_bindgen({ module_or_path: data }); };`;
   const source = URL.createObjectURL(new Blob([glue, "\n", start], { type: "text/javascript" }));
   const unpack = (id) => {
     const packed = Uint8Array.from(atob(take(id).textContent), (letter) => letter.charCodeAt(0));

@@ -31,6 +31,10 @@ pub(crate) enum Msg {
     Refresh,
     /// Another session has opened.
     Opened,
+    /// The worker failed, and the pending requests will get no response.
+    Crashed,
+    /// Set the saved session aside, and start a new one.
+    StartOver,
     /// The window was resized, or the layout changed.
     Resized,
     /// The browser moved to another history entry.

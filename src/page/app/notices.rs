@@ -1,6 +1,6 @@
 //! Notices about the session, shown above everything else until they're dismissed.
 
-use super::App;
+use super::{App, Msg};
 use crate::browser::icons::icon;
 use crate::desk::Phase;
 use crate::desk::host::release;
@@ -66,6 +66,7 @@ fn sign(notice: &Notice) -> &'static str {
 fn topic(notice: &Notice) -> Option<&'static str> {
     match notice {
         Notice::SaveFailed { .. } | Notice::SavedAgain => Some("saving"),
+        Notice::Recovered { .. } | Notice::SetAside { .. } => Some("restart"),
         Notice::NewVersion => Some("version"),
         Notice::HistoryDiffers { .. } => Some("history"),
         _ => None,
@@ -77,12 +78,20 @@ pub(crate) fn notices(app: &App) -> Html {
     let all = app.desk.notices();
     let is_last_word =
         |n: usize| topic(&all[n]).is_none_or(|word| all[n + 1..].iter().all(|later| topic(later) != Some(word)));
-    let shown = (0..all.len()).filter(|n| !app.desk.is_dismissed(*n) && is_last_word(*n));
+    let is_outdated = |n: usize| {
+        matches!((&all[n], app.desk.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_last_word(n)
+    };
+    let shown = (0..all.len()).filter(|n| !app.desk.is_dismissed(*n) && !is_outdated(*n));
     shown.map(|n| one(app, n, &all[n])).collect()
 }
 
 /// Shows what the page is waiting for, or why it can't continue.
-pub(crate) fn progress(app: &App) -> Html {
+pub(crate) fn progress(app: &App, ctx: &Context<App>) -> Html {
+    let start_over = || {
+        let (onclick, title) =
+            (ctx.link().callback(|_| Msg::StartOver), "The saved session stays available under Sessions");
+        html! { if app.desk.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
+    };
     let text = match app.desk.phase() {
         Phase::Open if app.desk.is_switching_slowly() => {
             let desk = app.desk.clone();
@@ -104,9 +113,34 @@ pub(crate) fn progress(app: &App) -> Html {
         }
         Phase::Starting => "Starting the cluster…".to_owned(),
         Phase::Loading(permille) => format!("Replaying the saved session: {}%", permille / 10),
-        Phase::Failed(message) => message,
+        Phase::Failed(message) => {
+            return html! {
+                <div class="notice failure" role="alert">
+                    { icon("warn", 16) }<p>{ message }</p>{ reload_button("btn line") }{ start_over() }
+                </div>
+            };
+        }
     };
-    html! { <p class="notice" role="status">{ text }</p> }
+    html! { <div class="notice" role="status"><p>{ text }</p>{ start_over() }</div> }
+}
+
+/// Renders only the news of a crash, for a view that doesn't show the session's other notices.
+pub(crate) fn crash(app: &App, ctx: &Context<App>) -> Html {
+    if matches!(app.desk.phase(), Phase::Failed(_)) {
+        return progress(app, ctx);
+    }
+    let all = app.desk.notices();
+    let last = all.iter().rposition(|notice| matches!(notice, Notice::Recovered { .. }));
+    last.filter(|n| !app.desk.is_dismissed(*n)).map(|n| one(app, n, &all[n])).unwrap_or_default()
+}
+
+/// Renders the button that follows a failure.
+pub(crate) fn reload_button(class: &'static str) -> Html {
+    let onclick = |_| {
+        // This fails only for a cross-origin window.
+        let _ = gloo::utils::window().location().reload();
+    };
+    html! { <button {class} {onclick}>{ "Reload the page" }</button> }
 }
 
 fn one(app: &App, n: usize, notice: &Notice) -> Html {

@@ -28,6 +28,7 @@ pub(super) fn listen(ctx: &Context<App>, desk: &Rc<Desk>) {
         Event::Recorded(Err(reason)) => gloo::dialogs::alert(reason),
         Event::Download(key, bytes) => crate::browser::download::offer(&format!("kafka-terrarium-{key}.save"), bytes),
         Event::Opened => link.send_message(Msg::Opened),
+        Event::Crashed => link.send_message(Msg::Crashed),
         _ => {}
     });
 }

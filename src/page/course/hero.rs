@@ -1,6 +1,7 @@
 //! The top of the home page: a live cluster whose leader the visitor can crash.
 
 use crate::app::frame::FrameLoop;
+use crate::app::notices::reload_button;
 use crate::base::TopicPartition;
 use crate::browser::icons::icon;
 use crate::desk::{Desk, Event, Phase, SessionOptions};
@@ -99,6 +100,10 @@ impl Component for Hero {
             Msg::Crash | Msg::Refresh => {}
         }
         self.settle(ctx);
+        if matches!(self.desk.phase(), Phase::Failed(_)) {
+            self.shown.1 = false;
+            return true;
+        }
         let state = |scene: &Scene| {
             let partition = scene.partitions.get(&orders())?;
             Some((
@@ -150,12 +155,12 @@ impl Component for Hero {
                 <p class="hero-caption tone-plain" role="status">{ sentence(caption) }</p>
                 <div class="hero-stage">
                     <canvas ref={self.canvas.node.clone()} role="img" aria-label="A producer writes to a partition that has a replica on each of three brokers." />
-                    if self.desk.phase() != Phase::Open { <div class="first-frame" aria-hidden="true">{ first_frame() }</div> }
+                    if self.desk.with(|_| ()).is_none() { <div class="first-frame" aria-hidden="true">{ first_frame() }</div> }
                 </div>
                 <div class="hero-actions">
                     // A button that became `disabled` would lose the focus.
                     <button class="crash" onclick={ctx.link().callback(|_| Msg::Crash)} aria-disabled={(!is_ready).then_some("true")}>{ icon("crash", 24) }{ "Crash the leader" }</button>
-                    if let Phase::Failed(message) = self.desk.phase() { <small role="alert">{ message }</small> }
+                    if let Phase::Failed(message) = self.desk.phase() { <small role="alert">{ message }{ " " }{ reload_button("link") }</small> }
                     else if self.failover == Failover::Resumed { <button class="link" onclick={ctx.props().why.clone()}>{ "Find out why" }{ icon("right", 16) }</button> }
                     else if self.failover == Failover::Wanted { <small>{ "Loading the simulator…" }</small> }
                     else { <small>{ "Runs in your browser. No install, no account." }</small> }

@@ -3,9 +3,10 @@
 use super::lesson::panel::plain_prose;
 use super::{handout, lesson_address, link, module_title, print_button, to_next, top};
 use crate::app::App;
+use crate::app::notices::reload_button;
 use crate::browser::files::course_file;
 use crate::browser::icons::icon;
-use crate::desk::Desk;
+use crate::desk::{Desk, Phase};
 use crate::terms::named;
 use std::rc::Rc;
 use terrarium_course::{Outline, Path, Question, Summary, Takeaway, lessons};
@@ -93,7 +94,7 @@ impl Component for Sheet {
                 self.chosen.resize(self.summary.as_ref().map_or(0, |it| it.questions.len()), None);
                 self.run_next();
             }
-            Msg::Changed => return self.draw().is_some(),
+            Msg::Changed => return self.draw().is_some() || matches!(self.desk.phase(), Phase::Failed(_)),
             Msg::Answer(question, answer) => self.chosen[question] = Some(answer),
         }
         true
@@ -110,6 +111,9 @@ impl Component for Sheet {
         };
         html! {
             <>
+                if let Phase::Failed(message) = self.desk.phase() {
+                    <div class="notice failure" role="alert"><p>{ message }</p>{ reload_button("btn line") }</div>
+                }
                 <ol class="takeaways" aria-label="Takeaways">{ for summary.takeaways.iter().enumerate().map(takeaway) }</ol>
                 <div class="columns">
                     <section>

@@ -150,6 +150,7 @@ impl Desk {
 
     /// Opens the session encoded in a link.
     pub(crate) fn follow(&self, link: String) {
+        self.life.follows_link.set(true);
         self.ask(&ToWorker::Follow { link });
     }
 

@@ -10,8 +10,9 @@ use journal::Journal;
 use std::cell::RefCell;
 use std::rc::Rc;
 use terrarium_model::link::{ToPage, ToWorker, decode_plain, encode};
+use terrarium_model::save::CURRENT;
 use wasm_bindgen::prelude::*;
-use web_sys::{ErrorEvent, MessageEvent, Worker, WorkerOptions, WorkerType};
+use web_sys::{ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 /// Shown when the page and the worker were loaded from different releases.
 const DIFFERENT: &str = "Kafka Terrarium has been updated. Reload the page to continue.";
@@ -26,7 +27,7 @@ pub(crate) struct Host {
     _engine: engine::Download,
     _releases: release::Releases,
     _on_message: Closure<dyn Fn(MessageEvent)>,
-    _on_error: Closure<dyn Fn(ErrorEvent)>,
+    _on_error: Closure<dyn Fn(Event)>,
 }
 
 impl Drop for Host {
@@ -61,8 +62,11 @@ impl Host {
                 None => differ(ToPage::Failed { message: DIFFERENT.into() }),
             }
         });
-        let on_error = Closure::<dyn Fn(ErrorEvent)>::new(move |event: ErrorEvent| {
-            fail(ToPage::Failed { message: format!("The simulator crashed ({}).", event.message()) });
+        let crashed = worker.clone();
+        let on_error = Closure::<dyn Fn(Event)>::new(move |event: Event| {
+            // Its timers would keep running, and could save a half-updated session.
+            crashed.terminate();
+            fail(ToPage::Failed { message: error_message(&event) });
         });
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
@@ -93,11 +97,29 @@ impl Host {
         }
     }
 
+    /// Tells the worker to set the saved session aside instead of replaying it. Call this before opening the session.
+    pub(super) fn skip_saved_session(&self) {
+        self.post(&ToWorker::Remove { key: CURRENT.into() });
+    }
+
     fn post(&self, message: &ToWorker) {
         let bytes = js_sys::Uint8Array::from(encode(message).as_slice());
         let handed_over = js_sys::Array::of1(&bytes.buffer());
         // This fails only for a value that isn't transferable, and an `ArrayBuffer` is.
         let _ = self.worker.post_message_with_transfer(&bytes, &handed_over);
+    }
+}
+
+/// Describes a worker's `error` event.
+fn error_message(event: &Event) -> String {
+    // If the worker's script can't be downloaded, the event has no message.
+    let Some(error) = event.dyn_ref::<ErrorEvent>().map(ErrorEvent::message) else {
+        return "Cannot load the simulator. Check your connection and reload the page.".into();
+    };
+    // A failed allocation traps without a message. A panic traps the same way, but has been reported by then.
+    match error.to_lowercase().contains("unreachable") {
+        true => "The simulator crashed, probably because it ran out of memory.".into(),
+        false => format!("The simulator crashed ({}).", error.trim_start_matches("Uncaught ")),
     }
 }
 

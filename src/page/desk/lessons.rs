@@ -136,6 +136,7 @@ impl Desk {
     /// Starts a lesson. With `still`, its setup isn't played.
     pub(crate) fn teach(&self, id: &str, seed: u64, still: bool) {
         let Some(teaching) = &self.teaches else { return };
+        self.replace_failed_worker();
         let is_same = teaching.id.replace(id.to_owned()) == id && teaching.text.borrow().is_some();
         let is_of_course = terrarium_course::lesson(id).is_some();
         teaching.seed.set(seed);

@@ -1,16 +1,32 @@
 //! The worker's lifecycle: starts it, monitors it, and replaces it if it dies.
 
 use super::host::Host;
-use super::{Desk, Phase};
+use super::{Desk, Event, Phase};
+use crate::app::navigation;
 use gloo::timers::callback::Timeout;
 use std::cell::Cell;
 use std::rc::Rc;
 use terrarium_model::link::{Notice, ToWorker};
 use wasm_bindgen::JsValue;
 
+/// How far the current worker has gotten.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum WorkerStage {
+    #[default]
+    Loading,
+    /// The engine is running, and is opening its first session.
+    Opening,
+    Opened,
+}
+
 /// The worker's health.
 #[derive(Default)]
 pub(super) struct WorkerHealth {
+    pub(super) stage: Cell<WorkerStage>,
+    /// Whether the worker is opening the session in the page's URL.
+    pub(super) follows_link: Cell<bool>,
+    /// Whether the next worker sets the saved session aside.
+    skips_save: Cell<bool>,
     /// When the page started waiting for a response, in `performance.now()` milliseconds. `None` if it isn't waiting.
     owes: Cell<Option<f64>>,
     /// How much of the engine has arrived, in thousandths, while it's downloading.
@@ -47,7 +63,7 @@ const TOO_SOON_MS: f64 = 20_000.0;
 impl Desk {
     pub(super) fn downloaded(&self, permille: u16) {
         self.life.download.set(Some(permille).filter(|permille| *permille < 1_000));
-        self.say(&super::Event::Changed);
+        self.say(&Event::Changed);
     }
 
     /// How much of the engine has arrived, in thousandths, if it's still downloading.
@@ -73,7 +89,7 @@ impl Desk {
                 desk.hear(message);
             }
         };
-        match Host::start(told, self.teaches.is_none() && !self.wanted.alone) {
+        match Host::start(told, self.is_stored()) {
             Ok(host) => {
                 self.host.replace(Some(host));
             }
@@ -81,7 +97,23 @@ impl Desk {
         }
     }
 
-    /// Handles a worker failure. An open session continues with a new worker.
+    /// Whether the session is saved in the browser.
+    fn is_stored(&self) -> bool {
+        self.teaches.is_none() && !self.wanted.alone
+    }
+
+    /// Asks a worker that has just started to open the session.
+    pub(super) fn ready(&self) {
+        self.life.stage.set(WorkerStage::Opening);
+        if self.life.skips_save.take() {
+            self.host.borrow().iter().for_each(Host::skip_saved_session);
+        }
+        if let Some(message) = self.opening() {
+            self.ask(&message);
+        }
+    }
+
+    /// Handles a worker failure. A saved session continues with a new worker, unless that would fail the same way.
     ///
     /// Only the first report counts, because later ones are just the browser repeating it.
     pub(super) fn fail(&self, message: String) {
@@ -90,8 +122,20 @@ impl Desk {
         if self.life.recovering.get() || matches!(self.phase(), Phase::Failed(_)) {
             return;
         }
-        if self.phase() != Phase::Open || too_soon {
-            return self.enter(Phase::Failed(message));
+        let stage = self.life.stage.get();
+        // A reload must not open the same link again.
+        if stage == WorkerStage::Opened && self.life.follows_link.take() {
+            navigation::leave_link();
+        }
+        let was_request = stage == WorkerStage::Opened || stage == WorkerStage::Opening && self.parsing.is_waiting();
+        if !was_request || !self.is_stored() || too_soon {
+            self.let_play(false);
+            self.abandon_requests(&message);
+            self.enter(Phase::Failed(message));
+            if was_request {
+                self.say(&Event::Crashed);
+            }
+            return;
         }
         self.life.recovering.set(true);
         self.life.recovered.set(Some(now));
@@ -100,26 +144,63 @@ impl Desk {
         let recover = move || {
             if let Some(desk) = desk.upgrade() {
                 desk.recover(message);
+                desk.say(&Event::Crashed);
             }
         };
         Timeout::new(0, recover).forget();
     }
 
-    /// Starts a new worker, which resumes from the last save. Pending requests to the old one are rejected.
+    /// Starts a new worker, which resumes from the last save.
     pub(super) fn recover(&self, reason: String) {
         self.life.recovering.set(false);
-        self.host.replace(None);
-        self.life.owes.set(None);
-        self.switch.take();
-        self.parsing.forget();
-        for (_, refused) in self.lines.forget(&reason).into_iter().chain(self.travel.forget()) {
-            // A promise's reject function doesn't throw.
-            let _ = refused.call1(&JsValue::NULL, &js_sys::Error::new(&reason).into());
-        }
+        self.abandon_requests(&reason);
         self.notice(Notice::Recovered { reason });
+        self.replace_worker();
+    }
+
+    /// Whether the saved session may be what keeps the page from working.
+    pub(crate) fn can_start_over(&self) -> bool {
+        self.is_stored()
+            && matches!(
+                (self.phase(), self.life.stage.get()),
+                (Phase::Loading(_) | Phase::Failed(_), WorkerStage::Opening) | (Phase::Failed(_), WorkerStage::Opened)
+            )
+    }
+
+    /// Sets the saved session aside, and starts a new one in a new worker.
+    pub(crate) fn start_over(&self) {
+        self.life.skips_save.set(true);
+        self.life.recovered.take();
+        self.abandon_requests("A new session has started.");
+        self.replace_worker();
+    }
+
+    /// Gives the next lesson a new worker if the last one failed.
+    pub(super) fn replace_failed_worker(&self) {
+        if matches!(self.phase(), Phase::Failed(_)) {
+            self.replace_worker();
+        }
+    }
+
+    fn replace_worker(&self) {
+        self.host.replace(None);
+        self.life.stage.take();
+        self.parsing.forget();
+        if let Some(teaching) = &self.teaches {
+            teaching.making.listens.set(false);
+        }
         self.enter(Phase::Starting);
-        if let Some(desk) = self.me.upgrade() {
-            desk.start();
+        self.start_once();
+    }
+
+    /// Rejects the requests that the worker will never respond to.
+    fn abandon_requests(&self, reason: &str) {
+        self.life.owes.set(None);
+        self.stay();
+        self.branching.computes.set(false);
+        for (_, refused) in self.lines.forget(reason).into_iter().chain(self.travel.forget()) {
+            // A promise's reject function doesn't throw.
+            let _ = refused.call1(&JsValue::NULL, &js_sys::Error::new(reason).into());
         }
     }
 
@@ -128,7 +209,7 @@ impl Desk {
         let Some(since) = self.life.owes.get().filter(|_| self.phase() == Phase::Open) else { return };
         let silent = now_ms() - since;
         if silent > 2.0 * SILENCE_MS {
-            self.fail("The simulator stopped responding and was restarted.".into());
+            self.fail("The simulator stopped responding.".into());
         } else if silent > SILENCE_MS && !self.life.pinged.replace(true) {
             self.ask(&ToWorker::Ping);
         }

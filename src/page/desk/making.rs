@@ -46,6 +46,7 @@ impl Desk {
     /// Runs the lesson that's being edited. If it `is_new`, the previous lesson's state is dropped.
     pub(crate) fn make(&self, text: String, at_end: bool, is_new: bool) {
         let Some(teaching) = &self.teaches else { return };
+        self.replace_failed_worker();
         let making = &teaching.making;
         making.checked.take();
         making.checking.take();

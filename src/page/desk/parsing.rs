@@ -18,6 +18,10 @@ pub(super) struct Parsing {
 }
 
 impl Parsing {
+    pub(super) fn is_waiting(&self) -> bool {
+        !self.waiting.borrow().is_empty()
+    }
+
     /// Drops the pending requests after the worker has stopped.
     pub(super) fn forget(&self) {
         self.waiting.take();

@@ -45,7 +45,6 @@ impl Desk {
     /// Cancels the switch. The worker doesn't listen while it runs a script, so this replaces the worker.
     pub(crate) fn cancel_switch(&self) {
         if self.switch.get().is_some() {
-            self.stay();
             self.recover("Canceled.".into());
         }
     }

@@ -70,6 +70,8 @@ impl PlaybackState {
     /// Gives up on pending requests because the worker is gone. Returns their promises' callbacks.
     pub(super) fn forget(&self) -> Vec<(Function, Function)> {
         self.outstanding.set(0);
+        self.seeking.take();
+        self.wanted.take();
         self.until_done.take()
     }
 

@@ -52,7 +52,13 @@ impl Pool {
             (ToPage::Measured(Err(message)), Some(nth)) => {
                 return Err(format!("{} failed: {message}", results.name(results.experiment.run(nth).0)));
             }
-            (ToPage::Failed { message }, _) => return Err(message),
+            (ToPage::Failed { message }, Some(nth)) => {
+                let name = results.name(results.experiment.run(nth).0);
+                return Err(format!(
+                    "{message} It was running “{name}”. Try again with smaller numbers or a shorter run."
+                ));
+            }
+            (ToPage::Failed { message }, None) => return Err(message),
             _ => return Ok(()),
         }
         *running = Some(self.next).filter(|next| *next < results.runs.len());

@@ -6,6 +6,7 @@ use crate::app::App;
 use crate::base::SortedSet;
 use crate::base::reports::{Measure, NEVER, Unit};
 use crate::browser::icons::icon;
+use crate::desk::Phase;
 use crate::panels::charts::{Charts, Column, Plot};
 use std::rc::Rc;
 use terrarium_model::experiment::{Results, assumptions};
@@ -28,6 +29,15 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
     let results = state.results.as_ref().filter(|results| state.pool.is_some() || results.finished() > 0);
     let checked = state.checked.as_ref().and_then(|(_, checked)| checked.as_ref().ok());
     let experiment = results.map(|it| &it.experiment).or(checked).or(state.draft.as_ref());
+    let obstacle = match app.desk.phase() {
+        _ if experiment.is_some() => None,
+        Phase::Failed(_) => Some(("The simulator isn’t running", "Experiments need it to read and run their scripts.")),
+        _ if state.name.is_empty() && !state.status.is_empty() => Some((
+            "Cannot open this experiment",
+            "Ask its author for a corrected link, or choose one of the questions.",
+        )),
+        _ => None,
+    };
     let question =
         experiment.map_or("Loading the simulator…", |it| if it.question.is_empty() { &it.title } else { &it.question });
     let width = app.canvas.width - if app.canvas.width < NARROW { 58.0 } else { 426.0 };
@@ -35,6 +45,9 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
         (Some((kind, text)), _) => editor(*kind, text, ctx),
         (None, Some(results)) => {
             html! { <div class={classes!("outcome", state.is_stale().then_some("stale"))}>{ outcome(state, results, width, ctx) }</div> }
+        }
+        (None, None) if let Some((title, advice)) = obstacle => {
+            html! { <><h1>{ title }</h1><p class="invitation">{ advice }</p></> }
         }
         (None, None) => html! {
             <>
@@ -65,6 +78,7 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
                     { tool("code", "View script", || ExperimentAction::Edit(Some(Editor::Script))) }
                 }
             </header>
+            { crate::app::notices::crash(app, ctx) }
             <p class="status" aria-live="polite">{ status }</p>
             { body }
             if let Some(experiment) = experiment {

@@ -13,7 +13,7 @@ use terrarium_model::lesson::{DraftProblem, Field, LEFT_OUT, OptionVariant, Phas
 use yew::prelude::*;
 
 pub(crate) fn maker(app: &App, ctx: &Context<App>) -> Html {
-    let told = app.desk.lesson();
+    let told = app.desk.lesson().filter(|_| app.desk.phase() == crate::desk::Phase::Open);
     html! {
         <div key="maker" class="lesson maker">
             { top(app, ctx) }
