@@ -38,6 +38,7 @@ mod wire;
 use bytes::Bytes;
 use kafka_terrarium::base::{murmur2, partition_for_key};
 use kafka_terrarium::cluster::uuid_text;
+use kafka_terrarium::wire::control::{end_of_transaction, end_transaction};
 use kafka_terrarium::wire::records::{self, BatchHeader, HEADER_LEN, ProducerStamp, Record};
 use kafka_terrarium::wire::{Compression, ErrorCode, ErrorHandling};
 use serde_json::Value;
@@ -96,7 +97,7 @@ struct Exception {
     applies: fn(&Value) -> bool,
 }
 
-const EXCEPTIONS: [Exception; 44] = [
+const EXCEPTIONS: [Exception; 50] = [
     Exception {
         file: "partition_isr_hw_fetch",
         reason: "which replica serves a request of which leader epoch is the broker's affair, not the log's",
@@ -133,6 +134,16 @@ const EXCEPTIONS: [Exception; 44] = [
             entry["served_by_4_1"] == true && entry["input"]["api_key"] == 0 && int(&entry["input"]["version"]) < 3
         },
     },
+    Exception {
+        file: "wire_messages",
+        reason: "Kafka added LeaderEpoch to version 0 of ReadShareGroupStateSummaryResponse before it released the API",
+        applies: |entry| {
+            let json = entry["input"]["json"].to_string();
+            entry["input"]["name"] == "ReadShareGroupStateSummaryResponse"
+                && json.contains("stateEpoch")
+                && !json.contains("leaderEpoch")
+        },
+    },
     controller(0),
     controller(1),
     controller(2),
@@ -151,6 +162,7 @@ const EXCEPTIONS: [Exception; 44] = [
     excepted("consumer_coordinator_traces", &consumer_traces::UNCHECKED, 4),
     excepted("consumer_coordinator_traces", &consumer_traces::UNCHECKED, 5),
     excepted("consumer_coordinator_traces", &consumer_traces::UNCHECKED, 6),
+    excepted("consumer_coordinator_traces", &consumer_traces::UNCHECKED, 7),
     classic_group(0),
     classic_group(1),
     classic_group(2),
@@ -162,6 +174,8 @@ const EXCEPTIONS: [Exception; 44] = [
     excepted("group_coordinator_kip848", &group::consumer::UNCHECKED, 3),
     excepted("group_coordinator_kip848", &group::consumer::UNCHECKED, 4),
     excepted("group_coordinator_kip848", &group::consumer::UNCHECKED, 5),
+    excepted("group_coordinator_kip848", &group::consumer::UNCHECKED, 6),
+    excepted("group_coordinator_kip848", &group::consumer::UNCHECKED, 7),
     excepted("log_retention_hw_lso", &storage::retention::UNCHECKED, 0),
     excepted("producer_txn_client_transitions", &producer::UNCHECKED, 0),
     excepted("producer_txn_client_transitions", &producer::UNCHECKED, 1),
@@ -171,6 +185,8 @@ const EXCEPTIONS: [Exception; 44] = [
     excepted("server_assignors", &group::server_assignors::UNCHECKED, 1),
     excepted("transaction_coordinator", &transactions::UNCHECKED, 0),
     excepted("transaction_coordinator", &transactions::UNCHECKED, 1),
+    excepted("transaction_coordinator", &transactions::UNCHECKED, 2),
+    excepted("leader_election_partition_change", &control::partition_change::UNCHECKED, 0),
 ];
 
 /// A reason to skip entries, and a predicate for the entries it applies to.
@@ -231,7 +247,8 @@ fn main() -> ExitCode {
                 excepted += 1;
                 continue;
             }
-            match check(entry) {
+            // A panic fails one entry, so that it doesn't hide the others.
+            match std::panic::catch_unwind(|| check(entry)).unwrap_or_else(|_| Err("the check panicked".into())) {
                 Ok(()) => passed += 1,
                 Err(why) => failures.push(format!("{file} {}: {why}", entry.get("id").unwrap_or(&entry["name"]))),
             }
@@ -280,6 +297,9 @@ fn murmur2_vector(entry: &Value) -> Result<(), String> {
 
 fn record_batch(entry: &Value) -> Result<(), String> {
     let bytes = hex(&entry["input"]["hex"]);
+    if entry["expected"]["control_type"].is_string() {
+        return transaction_marker(&bytes.into(), &entry["expected"]);
+    }
     let found = records::split(bytes.into()).map_err(|e| e.to_string())?;
     same("batches", found.len(), batches(entry).len())?;
     for ((header, bytes), expected) in found.iter().zip(batches(entry)) {
@@ -312,6 +332,18 @@ fn record_batch(entry: &Value) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+/// Reads a commit or abort marker, and checks that ours is the same byte for byte.
+fn transaction_marker(bytes: &Bytes, expected: &Value) -> Result<(), String> {
+    let header = records::check_crc(bytes).map_err(|error| error.to_string())?;
+    let is_commit = expected["control_type"] == "COMMIT";
+    same("whether it commits", end_of_transaction(bytes), Some(is_commit))?;
+    let producer = (int(&expected["producer_id"]), int(&expected["producer_epoch"]) as i16);
+    let marker =
+        end_transaction(header.base_timestamp_ms, producer, is_commit, int(&expected["coordinator_epoch"]) as i32);
+    let ours = records::stamp(&marker, int(&expected["base_offset"]), int(&expected["partition_leader_epoch"]) as i32);
+    same("bytes", &ours, bytes)
 }
 
 /// Checks that a batch built by our producer matches Kafka's byte for byte, except for the compressor's output.

@@ -29,7 +29,7 @@ const PATIENCE_MS: u64 = 9_000;
 const CLOSING_MS: u64 = 31_000;
 
 /// The traces that can't be replayed through the consumer's public interface.
-pub(crate) const UNCHECKED: [Rule; 7] = [
+pub(crate) const UNCHECKED: [Rule; 8] = [
     ("the test sets the coordinator's inner state by hand: no member joins first", |entry| {
         let first = steps(entry).iter().find(|step| api(step) != "FIND_COORDINATOR");
         first.is_none_or(|step| step["send"] != "JOIN_GROUP" || step["body"]["memberId"] != "")
@@ -67,6 +67,16 @@ pub(crate) const UNCHECKED: [Rule; 7] = [
         let leaves = steps(entry).iter().filter(|step| step["send"] == "LEAVE_GROUP");
         leaves.filter_map(reason).any(|reason| reason.starts_with("test "))
     }),
+    (
+        "the test clears the generation by hand during a SyncGroup, so the rebalance fails without an error response",
+        |entry| {
+            steps(entry).windows(2).any(|pair| {
+                pair[0]["recv"] == "SYNC_GROUP"
+                    && pair[0]["body"]["error"] == "NONE"
+                    && pair[1]["body"]["reason"] == "rebalance failed due to IllegalGenerationException"
+            })
+        },
+    ),
 ];
 
 fn steps(entry: &Value) -> &[Value] {

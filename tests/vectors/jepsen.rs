@@ -14,7 +14,7 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let mut history: Vec<Op> = lines.iter().map(op).collect();
     pair(&mut history);
     let expected = &entry["expected"];
-    if let Some(series) = expected["unseen"].as_array() {
+    if let Some(series) = expected["unseen"].as_array().or(expected["errors"]["unseen_series"].as_array()) {
         unseen(&history, lines, series)?;
     }
     if let Some(lags) = expected["realtime-lag"].as_array() {
@@ -34,7 +34,8 @@ fn unseen(history: &[Op], lines: &[Value], kafkas: &[Value]) -> Result<(), Strin
     for (ours, theirs) in series.iter().zip(kafkas) {
         let line = lines.iter().find(|line| line["index"] == ours.index).ok_or("no such line")?;
         let counts: Map<String, Value> = ours.counts.iter().map(|(key, count)| (key.clone(), json!(count))).collect();
-        same("time", &line["time"], &theirs["time"])?;
+        // Without times, Jepsen uses the indexes.
+        same("time", line.get("time").unwrap_or(&line["index"]), &theirs["time"])?;
         same("unread", &Value::Object(counts), &theirs["unseen"])?;
     }
     Ok(())
@@ -56,7 +57,7 @@ fn check_errors(history: &[Op], expected: &Map<String, Value>) -> Result<(), Str
     if expected.is_empty() && !found.is_empty() {
         return Err(format!("nothing is wrong, and this was found: {found:?}"));
     }
-    for (name, list) in expected {
+    for (name, list) in expected.iter().filter(|(name, _)| *name != "unseen_series") {
         let list: Vec<Value> = list.as_array().cloned().unwrap_or_default();
         let ours = found.get(name).cloned().unwrap_or_default();
         let same = list.len() == ours.len() && list.iter().all(|one| ours.iter().any(|own| agrees(one, own)));

@@ -53,6 +53,10 @@ pub(crate) fn transition(entry: &Value) -> Result<(), String> {
             play.manager.answered(request, &answer);
         }
     }
+    if before == "ABORTING_TRANSACTION" && after == "READY" {
+        // Kafka's sender has taken another turn, in which the abort completes without a request.
+        same("next request", play.manager.next_request(false).map(|request| request.api()), None)?;
+    }
     same("state", play.manager.state().name(), text(after))?;
     let Some(exception) = expected["exception"].as_str() else { return Ok(()) };
     let error = play.manager.last_error().ok_or("it has no error")?.error;
@@ -89,6 +93,8 @@ impl Play {
         }
         let done = |result: Result<u32, TransactionError>| result.map(drop).map_err(|error| error.to_string());
         play.manager.begin().map_err(|error| error.to_string())?;
+        // An abort only skips EndTxn if nothing was added to the transaction.
+        let parts = if api == "ADD_OFFSETS_TO_TXN" && before == "ABORTING_TRANSACTION" { 0 } else { parts };
         (0..parts).for_each(|index| play.manager.add_partition(&TopicPartition::new("t", index)));
         if ["ADD_OFFSETS_TO_TXN", "TXN_OFFSET_COMMIT", "FIND_COORDINATOR"].contains(&api) {
             let offset = TransactionOffset::new(TopicPartition::new("t", 0), 5);

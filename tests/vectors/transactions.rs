@@ -1,17 +1,18 @@
 //! `transaction_coordinator`: requests and clock advances for a transactional ID in a given state.
 
 use crate::{Rule, int, same, text};
-use kafka_terrarium::base::{SimTime, TopicPartition};
+use kafka_terrarium::base::{SimDuration, SimTime, TopicPartition};
 use kafka_terrarium::broker::ConfigLayers;
 use kafka_terrarium::broker::group::{MemberIdRandom, RequestToken, WriteId};
 use kafka_terrarium::broker::transaction::{
     Effect, TransactionConfig, TransactionShard, TransactionState, Turn, TxnShardResponse, Writer,
 };
 use kafka_terrarium::cluster::ConfigMap;
+use kafka_terrarium::sim::{ClusterSpec, World};
 use kafka_terrarium::wire::messages::{EndTxnRequest, InitProducerIdRequest, TransactionalId};
 use kafka_terrarium::wire::transaction_records::{PartitionsSchema, TransactionLogValue};
-use kafka_terrarium::wire::{ErrorCode, StrBytes, TransactionRecord};
-use serde_json::Value;
+use kafka_terrarium::wire::{ApiKey, ErrorCode, Request, Response, ResponseKind, StrBytes, TransactionRecord};
+use serde_json::{Value, json};
 
 const ID: StrBytes = StrBytes::from_static_str("tx");
 /// The current time. Transactions that began at 0 with `TIMEOUT_MS` have timed out.
@@ -22,7 +23,7 @@ const NEW_ID: i64 = 11;
 const NO_PRODUCER: (i64, i16) = (-1, -1);
 
 /// The skipped entries and the reasons for skipping them.
-pub(crate) const UNCHECKED: [Rule; 2] = [
+pub(crate) const UNCHECKED: [Rule; 3] = [
     ("which broker coordinates, and whether it has read its log, is the broker's affair", |entry| {
         !entry["input"]["coordinator"].is_null()
     }),
@@ -34,6 +35,13 @@ pub(crate) const UNCHECKED: [Rule; 2] = [
             input["transaction_version"] == 2
                 && input["stored_epoch"] == input["request_epoch"]
                 && !input["states"].is_null()
+        },
+    ),
+    (
+        "only InitProducerId can have a null transactional ID on the wire: the test calls the coordinator directly",
+        |entry| {
+            entry["input"].get("transactional_id").is_some_and(Value::is_null)
+                && entry["input"]["op"] != "InitProducerId"
         },
     ),
 ];
@@ -49,6 +57,8 @@ impl MemberIdRandom for NoIds {
 /// A coordinator and its log.
 struct Lab {
     shard: TransactionShard,
+    /// The transactional ID in AddPartitionsToTxn and EndTxn requests.
+    id: StrBytes,
     written: Vec<(WriteId, TransactionRecord)>,
     answers: Vec<TxnShardResponse>,
 }
@@ -61,7 +71,7 @@ impl Lab {
         if let Some(value) = value {
             shard.replay(&TransactionRecord { transactional_id: ID, value: Some(value), version: 1 });
         }
-        Self { shard, written: Vec::new(), answers: Vec::new() }
+        Self { shard, id: ID, written: Vec::new(), answers: Vec::new() }
     }
 
     fn act(&mut self, act: impl FnOnce(&mut TransactionShard, &mut Turn<'_>)) {
@@ -96,14 +106,14 @@ impl Lab {
     }
 
     fn add(&mut self, (producer_id, epoch): (i64, i16), partition: i32) {
-        let writer = Writer { id: ID, producer_id, epoch, version: 0 };
+        let writer = Writer { id: self.id.clone(), producer_id, epoch, version: 0 };
         let partitions = [TopicPartition::new("t", partition)];
         self.act(|shard, turn| shard.add_partitions(turn, RequestToken(0), &writer, &partitions));
     }
 
     fn end(&mut self, version: i64, (id, epoch): (i64, i16), is_commit: bool) {
         let request = EndTxnRequest::default()
-            .with_transactional_id(TransactionalId(ID))
+            .with_transactional_id(TransactionalId(self.id.clone()))
             .with_producer_id(id.into())
             .with_producer_epoch(epoch)
             .with_committed(is_commit);
@@ -153,6 +163,7 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     match input["op"].as_str() {
         None => previous_states(text(&input["target_state"]), &expected["valid_previous_states"]),
+        Some("InitProducerId") if input.get("transactional_id").is_some() => init_on_broker(input, expected),
         Some("InitProducerId") => initialise(input, expected),
         Some("AddPartitionsToTxn") => add(input, expected),
         Some("EndTxn") => end(input, expected),
@@ -164,6 +175,36 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
 /// Reads a producer ID and epoch from the named fields, falling back to `usual`.
 fn producer(input: &Value, id: &str, epoch: &str, usual: (i64, i16)) -> (i64, i16) {
     (input[id].as_i64().unwrap_or(usual.0), input[epoch].as_i64().map_or(usual.1, |epoch| epoch as i16))
+}
+
+fn transactional_id(input: &Value) -> StrBytes {
+    input["transactional_id"].as_str().map_or(ID, |id| StrBytes::from_string(id.to_owned()))
+}
+
+/// Sends InitProducerId with a null or empty transactional ID, which a broker handles without a coordinator.
+fn init_on_broker(input: &Value, expected: &Value) -> Result<(), String> {
+    let mut world = World::new(ClusterSpec::single(), 1);
+    world.boot(SimTime(10_000_000));
+    let conn = world.external_connect(1).map_err(|error| error.to_string())?;
+    world.run_until(world.now() + SimDuration::from_secs(1));
+    let id = input["transactional_id"].is_string().then(|| TransactionalId(transactional_id(input)));
+    let body = InitProducerIdRequest::default().with_transactional_id(id).with_transaction_timeout_ms(TIMEOUT_MS);
+    let request =
+        Request { api: ApiKey::InitProducerId, version: 5, correlation_id: 1, client_id: ID, body: body.into() };
+    let mut send = || {
+        world.external_send(conn, request.frame().slice(4..));
+        world.run_until(world.now() + SimDuration::from_secs(1));
+        let response = Response::decode(&world.external_take(conn)[0].slice(4..), request.api, request.version);
+        let Ok(Response { body: ResponseKind::InitProducerId(body), .. }) = response else {
+            panic!("invalid response")
+        };
+        (ErrorCode(body.error_code).name(), json!([body.producer_id.0, body.producer_epoch]))
+    };
+    // The first request only makes the broker ask the controller for a block of IDs.
+    send();
+    let single = vec![json!([expected["producer_id"], expected["producer_epoch"]])];
+    let results = expected["results"].as_array().unwrap_or(&single);
+    results.iter().try_for_each(|result| same("response", send(), (text(&expected["error"]), result.clone())))
 }
 
 fn known(input: &Value) -> (i64, i16) {
@@ -182,7 +223,21 @@ fn named(result: Result<(i64, i16), ErrorCode>) -> &'static str {
 fn initialise(input: &Value, expected: &Value) -> Result<(), String> {
     let has_state = input["pending_state_transition"] == true || !input["state"].is_null();
     let state = has_state.then(|| stored(input["state"].as_str().unwrap_or("Empty"), known(input)));
-    let mut lab = Lab::new(1, state);
+    let rotated = input.get("after_rotation_from").map(expected_producer);
+    let mut lab = Lab::new(1, rotated.map(|producer| stored("Empty", producer)).or(state));
+    if let Some(producer) = rotated {
+        lab.initialise(TIMEOUT_MS, producer);
+        lab.commit();
+    }
+    if let Some(times) = input["repeat"].as_u64() {
+        let results = (0..times).map(|_| {
+            lab.initialise(TIMEOUT_MS, expected_producer(&input["expected_producer"]));
+            lab.commit();
+            let (id, epoch) = lab.answer().unwrap_or(NO_PRODUCER);
+            json!([named(lab.answer()), id, epoch])
+        });
+        return same("results", &results.collect::<Value>(), &expected["results"]);
+    }
     if input["pending_state_transition"] == true {
         lab.initialise(TIMEOUT_MS, NO_PRODUCER);
     }
@@ -206,11 +261,25 @@ fn initialise(input: &Value, expected: &Value) -> Result<(), String> {
     same("error", named(lab.answer()), text(&expected["error"]))?;
     if !expected["side_effect"].is_null() {
         let is = lab.shard.transaction(&ID).expect("it is known");
-        return same("the fence", (is.state.name(), is.epoch), ("PrepareAbort", i16::MAX));
+        same("the fence", (is.state.name(), is.epoch), ("PrepareAbort", known(input).1.saturating_add(1)))?;
+        let Some((_, retried)) = text(&expected["side_effect"]).split_once("then gets epoch ") else { return Ok(()) };
+        lab.act(|shard, turn| shard.markers_written(turn, &ID, &[TopicPartition::new("t", 0)]));
+        lab.commit();
+        lab.initialise(TIMEOUT_MS, NO_PRODUCER);
+        lab.commit();
+        return same("epoch of the retry", lab.answer().ok().map(|(_, epoch)| epoch), retried.parse().ok());
     }
     let Ok((id, epoch)) = lab.answer() else { return Ok(()) };
     same("epoch", i64::from(epoch), int(&expected["producer_epoch"]))?;
-    same("id", id, expected["producer_id"].as_i64().unwrap_or(if has_state { 10 } else { NEW_ID }))?;
+    same(
+        "id",
+        id,
+        expected["producer_id"].as_i64().unwrap_or(if has_state && expected["producer_id"] != "new" {
+            10
+        } else {
+            NEW_ID
+        }),
+    )?;
     same("state", lab.state(), expected["state"].as_str().unwrap_or("Empty"))
 }
 
@@ -218,10 +287,15 @@ fn add(input: &Value, expected: &Value) -> Result<(), String> {
     let known = known(input);
     let mut lab = Lab::new(1, input["state"].as_str().map(|state| stored(state, known)));
     let asking = producer(input, "request_producer_id", "request_epoch", known);
+    lab.id = transactional_id(input);
     if input["verify_only"] == true {
         let writer = Writer { id: ID, producer_id: asking.0, epoch: asking.1, version: 0 };
-        let errors = lab.shard.verify_partitions(&writer, &[TopicPartition::new("t", 0)]);
-        return same("error", errors.map_or_else(|error| error, |errors| errors[0]).name(), text(&expected["error"]));
+        let errors = lab
+            .shard
+            .verify_partitions(&writer, &[TopicPartition::new("t", i32::from(input["partition_in_txn"] == false))]);
+        // The entry has what an old client sees. Kafka's coordinator returns this, and the leader converts it.
+        let kafkas = text(&expected["error"]).replace("INVALID_TXN_STATE", "TRANSACTION_ABORTABLE");
+        return same("error", errors.map_or_else(|error| error, |errors| errors[0]).name(), kafkas.as_str());
     }
     lab.add(asking, if input["new_partitions"] == true { 1 } else { 0 });
     same(
@@ -251,6 +325,7 @@ fn end(input: &Value, expected: &Value) -> Result<(), String> {
     let states = input["states"].as_array().map_or(&one[..], Vec::as_slice);
     states.iter().enumerate().try_for_each(|(at, state)| {
         let mut lab = Lab::new(version as i16, state.as_str().map(|state| stored(state, known)));
+        lab.id = transactional_id(input);
         lab.end(version, asking, is_commit);
         lab.commit();
         ended(&lab, expected, at)

@@ -60,7 +60,11 @@ fn consumer_protocol(input: &Value, body: &[u8]) -> Result<(), String> {
     same("owned", &read.owned_partitions, &partitions("ownedPartitions"))?;
     same("generation", read.generation_id.map(i64::from), json["generationId"].as_i64())?;
     same("rack", read.rack_id.as_deref(), json["rackId"].as_str())?;
-    same("read again", Subscription::decode(&read.encode(version)), Ok(read))
+    // Like Kafka's `ConsumerProtocol`, the encoder sorts both lists.
+    let mut sorted = read.clone();
+    sorted.topics.sort();
+    sorted.owned_partitions.sort();
+    same("read again", Subscription::decode(&read.encode(version)), Ok(sorted))
 }
 
 fn written_again(bytes: &[u8], key: i16, version: i16, request: bool) -> Result<Vec<u8>, String> {

@@ -15,6 +15,7 @@ use kafka_terrarium::wire::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult,
 };
 use kafka_terrarium::wire::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
+use kafka_terrarium::wire::messages::describe_quorum_response::{PartitionData, ReplicaState, TopicData};
 use kafka_terrarium::wire::messages::describe_topic_partitions_response::{
     DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
 };
@@ -28,8 +29,8 @@ use kafka_terrarium::wire::messages::offset_fetch_response::{
 };
 use kafka_terrarium::wire::messages::{
     ConsumerGroupDescribeResponse, ConsumerProtocolAssignment, DescribeConfigsResponse, DescribeGroupsResponse,
-    DescribeTopicPartitionsResponse, ListGroupsResponse, ListOffsetsRequest, ListOffsetsResponse, MetadataResponse,
-    OffsetFetchResponse,
+    DescribeQuorumResponse, DescribeTopicPartitionsResponse, ListGroupsResponse, ListOffsetsRequest,
+    ListOffsetsResponse, MetadataResponse, OffsetFetchResponse,
 };
 use kafka_terrarium::wire::{ApiKey, BrokerId, ErrorCode, RequestKind, ResponseKind, StrBytes, TopicName};
 use serde_json::Value;
@@ -78,6 +79,7 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
             let output = reassignment(input);
             same("the second line", output.stdout.split_inclusive('\n').nth(1).unwrap_or_default(), expected)
         }
+        "describe --replication table" => same("stdout", quorum_replication(input).stdout.as_str(), expected),
         "reset-offsets result" => same("stdout", reset(input).stdout.as_str(), expected),
         other => Err(format!("an entry of an unknown kind: {other}")),
     }
@@ -424,4 +426,30 @@ fn reset(input: &Value) -> ToolOutput {
     });
     let words = format!("kafka-consumer-groups --reset-offsets --group {group} --from-file /dev/stdin --dry-run");
     tool(&words, Some(plan), &cluster)
+}
+
+/// Runs `kafka-metadata-quorum describe --replication` on a quorum with the entry's replicas.
+fn quorum_replication(input: &Value) -> ToolOutput {
+    let mut partition = PartitionData::default();
+    for row in input["rows"].as_array().expect("rows") {
+        let number = |column: usize| text(&row[column]).parse::<i64>().expect("a number");
+        let replica = ReplicaState::default()
+            .with_replica_id(BrokerId(number(0) as i32))
+            .with_replica_directory_id(uuid_from_text(text(&row[1])).expect("a directory ID"))
+            .with_log_end_offset(number(2))
+            .with_last_fetch_timestamp(number(4))
+            .with_last_caught_up_timestamp(number(5));
+        if row[6] == "Leader" {
+            partition.leader_id = replica.replica_id;
+        }
+        match text(&row[6]) {
+            "Observer" => partition.observers.push(replica),
+            _ => partition.current_voters.push(replica),
+        }
+    }
+    let topic = TopicData::default().with_topic_name(name("__cluster_metadata")).with_partitions(vec![partition]);
+    let response = DescribeQuorumResponse::default().with_topics(vec![topic]);
+    let cluster =
+        Cluster::new(|request| matches!(request, RequestKind::DescribeQuorum(_)).then(|| response.clone().into()));
+    tool("kafka-metadata-quorum --bootstrap-server localhost:9092 describe --replication", None, &cluster)
 }

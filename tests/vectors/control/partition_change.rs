@@ -11,6 +11,15 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
+/// The skipped entries and the reasons for skipping them.
+pub(crate) const UNCHECKED: [crate::Rule; 1] = [(
+    "the test only moves replicas between directories, and the entry records neither the old ones nor the moves",
+    |entry| {
+        let record = &entry["expected"]["partition_change_record"];
+        entry["input"]["set_directories"].is_null() && record["directories"].is_array() && record["replicas"].is_null()
+    },
+)];
+
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let (input, expected) = (&entry["input"], &entry["expected"]);
     let record = &expected["partition_change_record"];
@@ -36,6 +45,14 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let assigned = input["set_directories"].as_object().and_then(|set| set.iter().next());
     builder.assigned_directory =
         assigned.map(|(replica, id)| (replica.parse().expect("a replica"), bindings.ours(text(id))));
+    if input["partition"]["directories"].is_null() {
+        // The entry doesn't record the directory that the test gives a new replica, so only its position is checked.
+        let directories = record["directories"].as_array().into_iter().flatten();
+        let mut placed = ints(&record["replicas"]).into_iter().zip(directories);
+        let added = placed.find(|(replica, _)| !partition.replicas.contains(replica));
+        builder.assigned_directory =
+            builder.assigned_directory.or(added.map(|(replica, id)| (replica, bindings.ours(text(id)))));
+    }
     if !expected["node"].is_null() {
         let result = builder.elect_leader();
         same("leader", i64::from(result.node), int(&expected["node"]))?;

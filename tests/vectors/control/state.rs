@@ -88,12 +88,18 @@ impl Start {
         let topic_id = self.bindings.ours(text(&topic["id"]));
         self.replay(TopicRecord { name: str_bytes(name), topic_id });
         if text(&entry["source"]).contains("testEligibleLeaderReplicas") {
+            // The entries don't record the topic's configs, so these are the values that the tests set.
+            let min_isr = match text(&entry["source"]).rsplit('_').next() {
+                Some("ShrinkAndExpandIsr" | "DeleteTopic") => "2",
+                Some("EffectiveMinIsr") => "5",
+                _ => "3",
+            };
             self.replay(FeatureLevelRecord { name: str_bytes("eligible.leader.replicas.version"), feature_level: 1 });
             self.replay(ConfigRecord {
                 resource_type: ResourceType::Topic as i8,
                 resource_name: str_bytes(name),
                 name: str_bytes("min.insync.replicas"),
-                value: Some(str_bytes("3")),
+                value: Some(str_bytes(min_isr)),
             });
         }
         for (index, partition) in topic["partitions"].as_object().expect("partitions") {

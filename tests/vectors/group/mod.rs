@@ -22,7 +22,10 @@ pub(crate) const UNCHECKED_CLASSIC: [Rule; 3] = [
         steps(entry).iter().any(|step| step["state_before"] == "share")
     }),
     ("the test puts the group by hand into a state that no request leads to: Dead, or Empty with members", |entry| {
-        steps(entry).iter().any(|step| is_made_by_hand(&step["state_before"]))
+        steps(entry).iter().any(|step| {
+            let mut after = step["expected"]["groups_after"].as_object().into_iter().flatten();
+            is_made_by_hand(&step["state_before"]) || after.any(|(_, group)| is_made_by_hand(group))
+        })
     }),
     ("the test begins a rebalance by hand that no request asks for", |entry| {
         steps(entry).windows(2).any(|pair| begins_rebalance_by_hand(&pair[0], &pair[1]))

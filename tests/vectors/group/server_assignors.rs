@@ -18,10 +18,23 @@ pub(crate) const UNCHECKED: [crate::Rule; 2] = [
             let partitions: i64 =
                 input["topic_partition_counts"].as_object().into_iter().flatten().map(|it| int(it.1)).sum();
             let members = input["members"].as_object().into_iter().flatten();
-            let is_first =
-                members.clone().all(|(_, it)| it["current_assignment"].as_object().is_none_or(|it| it.is_empty()));
-            let is_uneven = partitions > 0 && partitions % members.count().max(1) as i64 != 0;
-            input["assignor"] == "uniform" && input["subscription_type"] == "Homogeneous" && is_first && is_uneven
+            let count = members.clone().count().max(1) as i64;
+            let size = |assignment: &Value| -> i64 {
+                assignment
+                    .as_object()
+                    .into_iter()
+                    .flatten()
+                    .map(|(_, of)| of.as_array().map_or(0, Vec::len) as i64)
+                    .sum()
+            };
+            // The first member gets an extra partition that it didn't have, while another member goes without.
+            let first = input["members_in_iteration_order"][0].as_str().unwrap_or_default();
+            let nobody_has_extra = members.clone().all(|(_, it)| size(&it["current_assignment"]) <= partitions / count);
+            let first_gets_extra = size(&entry["expected"]["assignment"][first]) > partitions / count;
+            input["assignor"] == "uniform"
+                && input["subscription_type"] == "Homogeneous"
+                && nobody_has_extra
+                && first_gets_extra
         },
     ),
 ];

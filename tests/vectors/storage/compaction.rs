@@ -3,10 +3,11 @@
 use super::{empty_log, fill};
 use crate::{int, same, text};
 use bytes::Bytes;
-use kafka_terrarium::storage::{CleanerParams, CompactionConfig, Log, LogConfig};
+use kafka_terrarium::storage::{CleanerParams, CompactionConfig, Log, LogConfig, Origin, SurvivingBytes};
 use kafka_terrarium::wire::control;
 use kafka_terrarium::wire::records::{self, BatchHeader, ProducerStamp, Record};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The `delete.retention.ms` in every entry.
@@ -21,6 +22,12 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
     }
     if !input["segments"].is_null() {
         return ratio(input, expected);
+    }
+    if !input["appends"].is_null() {
+        return several_passes(input, expected);
+    }
+    if !input["min.compaction.lag.ms"].is_null() {
+        return undecided_transaction(input, expected);
     }
     let compaction = Some(CompactionConfig { delete_retention_ms: RETENTION_MS, ..CompactionConfig::default() });
     let mut log = empty_log();
@@ -51,11 +58,22 @@ fn take(log: &mut Log, step: &Value) -> Result<(), String> {
             let epoch = step["producer_epoch"].as_i64().unwrap_or(-1) as i16;
             let base_sequence = step["base_sequence"].as_i64().unwrap_or(-1) as i32;
             let batch = records::restamp(&records::build(&all), ProducerStamp { producer_id, epoch, base_sequence });
+            if let Some(expected) = step.get("expect_duplicate") {
+                let header = records::check_crc(&batch).expect("it was just built");
+                let original = log.producers().check(&header, &batch, Origin::Client).map_err(|error| error.name())?;
+                let offsets =
+                    original.map(|it| json!({ "first_offset": it.first_offset(), "last_offset": it.last_offset }));
+                return same("duplicate", offsets.as_ref(), Some(expected));
+            }
             write(log, &if step["transactional"] == true { records::in_transaction(&batch) } else { batch });
         }
         "marker" => {
             let is_commit = text(&step["type"]) == "COMMIT";
             write(log, &control::end_transaction(NOW_MS, (producer_id, 0), is_commit, 0));
+        }
+        "reload_log" => {
+            log.lose_power(&mut |_, bytes| SurvivingBytes { bytes, zeros: false });
+            log.recover(false);
         }
         "roll" => drop(log.roll(log.log_end_offset())),
         "clean" => {
@@ -149,4 +167,82 @@ fn ratio(input: &Value, expected: &Value) -> Result<(), String> {
     log.set_high_watermark(int(&input["first_uncleanable_offset"]));
     let cleanable = log.cleanable(&CompactionConfig::default(), NOW_MS);
     same("ratio", json!(cleanable.dirty_ratio()), expected["cleanable_ratio"].clone())
+}
+
+fn append_in_transaction(log: &mut Log, producer_id: i64, base_sequence: usize, keys: &Value) -> Result<(), String> {
+    let step = json!({
+        "op": "append", "keys": keys, "transactional": true,
+        "producer_id": producer_id, "producer_epoch": 0, "base_sequence": base_sequence,
+    });
+    take(log, &step)
+}
+
+/// Checks the records and the transaction index when the offset map is too small to clean a segment in one pass.
+fn several_passes(input: &Value, expected: &Value) -> Result<(), String> {
+    let delete_retention_ms = int(&input["delete.retention.ms"]);
+    let compaction = Some(CompactionConfig { delete_retention_ms, ..CompactionConfig::default() });
+    let mut log = empty_log();
+    log.set_config(Arc::new(LogConfig { compaction, ..LogConfig::default() }));
+    let mut sequences = BTreeMap::new();
+    for append in input["appends"].as_array().ok_or("no appends")? {
+        let sequence = sequences.entry(int(&append[0])).or_insert(0);
+        match append[1].as_array() {
+            Some(keys) => {
+                append_in_transaction(&mut log, int(&append[0]), *sequence, &append[1])?;
+                *sequence += keys.len();
+            }
+            None => take(&mut log, &json!({ "op": "marker", "producer_id": append[0], "type": append[1] }))?,
+        }
+    }
+    let end = log.log_end_offset();
+    log.roll(end);
+    let before = &expected["aborted_txns_before"];
+    same("aborted transactions", &aborted(&log), before)?;
+    // The cleaner in Kafka's test fills three quarters of the slots.
+    let (mut first_dirty, room) = (0, int(&input["offset_map_slots"]) as usize * 3 / 4);
+    for (name, pass) in expected.as_object().ok_or("no passes")?.iter().filter(|(name, _)| name.starts_with("pass")) {
+        let now_ms = NOW_MS + name.split_once("_after_sleep_").map_or(0, |(_, ms)| ms.parse().expect("a number"));
+        first_dirty = log
+            .clean(&CleanerParams { first_dirty, end, room, now_ms })
+            .map_err(|error| error.to_string())?
+            .first_dirty;
+        same(name, first_dirty, int(&pass["dirty_offset"]))?;
+        let bases: Value = log.batches_from(0).map(|batch| batch.base_offset).collect();
+        same(name, &bases, &pass["batch_base_offsets"])?;
+        compare(&log, &json!({ "offsets": pass["offsets"] }))?;
+        same(name, &aborted(&log), if pass["aborted_txns"] == "unchanged" { before } else { &pass["aborted_txns"] })?;
+    }
+    Ok(())
+}
+
+/// Lists the entries of a log's transaction indexes.
+fn aborted(log: &Log) -> Value {
+    let entries = log.aborted_transactions(0, log.size()).into_iter().map(|it| {
+        json!({
+            "producer_id": it.producer_id, "first_offset": it.first_offset,
+            "last_offset": it.last_offset, "last_stable_offset": it.last_stable_offset,
+        })
+    });
+    entries.collect()
+}
+
+/// Runs the steps that the entry describes in prose.
+fn undecided_transaction(input: &Value, expected: &Value) -> Result<(), String> {
+    let config = CompactionConfig { min_lag_ms: int(&input["min.compaction.lag.ms"]), ..CompactionConfig::default() };
+    let after_sleeps = |sleeps: i64| NOW_MS + sleeps * (config.min_lag_ms + 1);
+    let check = |log: &Log, name: &str, now_ms: i64| {
+        let range = log.cleanable(&config, now_ms);
+        same(name, &json!({ "first_dirty": range.first_dirty, "first_uncleanable": range.end }), &expected[name])
+    };
+    let mut log = empty_log();
+    append_in_transaction(&mut log, 15, 0, &json!([1, 2]))?;
+    append_in_transaction(&mut log, 15, 2, &json!([3]))?;
+    log.roll(3);
+    log.set_high_watermark(3);
+    check(&log, "A", after_sleeps(1))?;
+    write(&mut log, &control::end_transaction(after_sleeps(1), (15, 0), false, 0));
+    log.roll(4);
+    log.set_high_watermark(4);
+    check(&log, "B", after_sleeps(1))?;
+    check(&log, "C", after_sleeps(2))
 }

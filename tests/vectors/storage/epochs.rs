@@ -35,6 +35,7 @@ fn operate(epochs: &mut LeaderEpochs, operation: &Value) -> Result<Value, String
         "latest_epoch" => return Ok(json!({ "value": epochs.latest() })),
         "previous_epoch" if operation["epoch"].is_null() => return Ok(json!({ "value": epochs.previous() })),
         "previous_epoch" => return Ok(json!({ "value": epochs.previous_of(epoch()) })),
+        "epoch_for_offset" => return Ok(json!({ "value": epochs.epoch_at(int(&operation["offset"])) })),
         "next_epoch" => return Ok(json!({ "value": epochs.next_of(epoch()) })),
         "end_offset_for" => {
             let EpochEnd { epoch, end_offset } = epochs.end_offset_for(epoch(), int(&operation["log_end_offset"]));
@@ -96,7 +97,7 @@ fn by_fetching(leader: &Log, follower: &mut Log) -> Vec<Value> {
         let outcome = match (epoch, position) {
             (None, _) => "no epoch: fetch without divergence check",
             (_, FetchPosition::Sound) => "records",
-            (_, FetchPosition::OutOfRange) => "out of range",
+            (_, FetchPosition::OutOfRange) => "OFFSET_OUT_OF_RANGE",
             (_, FetchPosition::Diverging(_)) => "diverging",
         };
         round["outcome"] = json!(outcome);

@@ -1,11 +1,15 @@
 //! Checks a partition's log: divergence, the high watermark after a restart, and appends before the log start offset.
 
 use super::{append, batch, empty_log, fill};
+use crate::control::{Bindings, partition_change};
 use crate::{int, same, text};
 use kafka_terrarium::base::{SimTime, TopicPartition};
-use kafka_terrarium::storage::{AppendError, Checkpoint, Disk, FetchPosition, SurvivingBytes};
+use kafka_terrarium::broker::{Partition, TopicConfig};
+use kafka_terrarium::sim::{ClusterSpec, World};
+use kafka_terrarium::storage::{AppendError, Checkpoint, Disk, FetchPosition, LogId, SurvivingBytes};
 use kafka_terrarium::wire::records;
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 pub(crate) fn check(entry: &Value) -> Result<(), String> {
     let input = &entry["input"];
@@ -13,6 +17,8 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
         divergence(input, &entry["expected"])
     } else if !input["checkpointed_hw"].is_null() {
         high_watermark(input, &entry["expected"])
+    } else if !entry["expected"]["last_caught_up_time"].is_null() {
+        follower_state(input, &entry["expected"])
     } else {
         below_log_start(input, &entry["expected"])
     }
@@ -72,6 +78,31 @@ fn below_log_start(input: &Value, expected: &Value) -> Result<(), String> {
             other => format!("{other:?}"),
         };
         same("result", ours.as_str(), text(expected))?;
+    }
+    Ok(())
+}
+
+/// Checks what a leader knows about its follower after steps such as `t=500: F fetches 3`.
+fn follower_state(input: &Value, expected: &Value) -> Result<(), String> {
+    let numbers =
+        |words: &Value| -> Vec<u64> { text(words).split(['=', ':', ' ']).filter_map(|it| it.parse().ok()).collect() };
+    let mut world = World::new(ClusterSpec::single(), 1);
+    world.boot(SimTime(10_000_000));
+    let broker = world.brokers().find_map(|(_, server)| server.broker()).ok_or("no broker")?;
+    let config = Arc::new(TopicConfig::new(broker.metadata_image(), "t"));
+    let state = json!({ "replicas": [1, 2], "isr": [1, 2], "leader": 1, "leader_epoch": 0, "partition_epoch": 0 });
+    let metadata = Arc::new(partition_change::partition(&state, &Value::Null, &mut Bindings::default()));
+    let mut log = empty_log();
+    fill(&mut log, int(&input["leo"]));
+    let mut partition = Partition::new(uuid::Uuid::nil(), metadata.clone(), config, LogId::default());
+    partition.make_leader(1, metadata, &mut log, SimTime::ZERO);
+    for (nth, step) in input["steps"].as_array().ok_or("no steps")?.iter().enumerate() {
+        let [ms, offset] = numbers(step)[..] else { return Err(format!("unknown step {step}")) };
+        partition.follower_fetched(2, (0, offset as i64), 0, log.log_end_offset(), SimTime(ms * 1_000));
+        let follower = partition.leader().and_then(|leader| leader.followers.get(&2)).ok_or("no follower")?;
+        same("log end offset", follower.log_end_offset, int(&expected["follower_leo"][nth]))?;
+        let caught_up = SimTime(numbers(&expected["last_caught_up_time"][nth])[0] * 1_000);
+        same("last caught up", follower.last_caught_up, Some(caught_up))?;
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use super::{append, batch, empty_log, entries, fill, pairs};
 use crate::{Rule, int, same, text};
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::storage::{Log, LogConfig};
-use kafka_terrarium::wire::records;
+use kafka_terrarium::wire::records::{self, Record};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -25,6 +25,7 @@ pub(crate) fn check(entry: &Value) -> Result<(), String> {
         "retention-hw-bound" => by_high_watermark(input, expected),
         "retention-never-above-hw" => never_above_high_watermark(input, expected),
         "delete-records" => delete_records(input, expected),
+        "roll-time" => roll_by_time(input, expected),
         "roll-size" => {
             let log = log_of(int(&input["appends"]), input, LogConfig::default());
             same("segments", log.segments().len() as i64, int(&expected["segments"]))
@@ -56,7 +57,10 @@ fn by_policy(input: &Value, expected: &Value) -> Result<(), String> {
     };
     let mut log = log_of(int(&input["records"]), input, config);
     log.set_high_watermark(log.log_end_offset());
-    log.delete_old_segments(LATER_MS);
+    if let Some(offset) = input["delete_records_to"].as_i64() {
+        log.advance_log_start(offset);
+    }
+    log.delete_old_segments(if input["record_timestamp"] == "now" { 0 } else { LATER_MS });
     same("segments", log.segments().len() as i64, int(&expected["segments_after"]))
 }
 
@@ -173,4 +177,27 @@ fn followers_high_watermark(input: &Value, expected: &Value) -> Result<(), Strin
     let leaders = input["leader_hw_sequence"].as_array().ok_or("no high watermarks")?;
     let moved: Vec<Option<i64>> = leaders.iter().map(|leader| log.update_high_watermark(int(leader))).collect();
     same("moves", &json!(moved), &expected["updated_to"])
+}
+
+/// Runs the steps that the entry describes in prose. Times are in sleeps, each of which is just over `segment.ms`.
+fn roll_by_time(input: &Value, expected: &Value) -> Result<(), String> {
+    let segment_ms = int(&input["segment.ms"]);
+    let clock = |sleeps: i64| SimTime((sleeps * (segment_ms + 1) * 1_000) as u64);
+    let mut log = Log::with_config(Arc::new(LogConfig { segment_ms, ..LogConfig::default() }), SimTime::ZERO);
+    let mut append_at = |now: i64, timestamp: Option<i64>| {
+        let timestamp_ms = timestamp.map_or(-1, |sleeps| sleeps * (segment_ms + 1));
+        let batch = records::build(&[Record { timestamp_ms, ..Record::default() }]);
+        log.set_clock(clock(now));
+        log.append_as_leader(&records::check_crc(&batch).expect("it was just built"), &batch, 0);
+        log.segments().len()
+    };
+    let mut counts = vec![append_at(1, None), append_at(1, None)];
+    append_at(2, None);
+    counts.push(append_at(3, None));
+    counts.extend([(3, 4), (4, 4), (5, 4), (5, 5)].map(|(now, timestamp)| append_at(now, Some(timestamp))));
+    // Only a follower can be handed an empty set.
+    log.set_clock(clock(6));
+    log.append_as_follower(&bytes::Bytes::new(), 0).map_err(|error| format!("{error:?}"))?;
+    counts.push(log.segments().len());
+    same("segments", &json!(counts), &expected["segments"])
 }
