@@ -295,3 +295,12 @@ fn arbitrary_field_paths_never_panic() {
     let said = run(&(0..200).map(&mut put).collect::<String>());
     assert_eq!(said.iter().filter(|said| said.contains("Must configure one of topics")).count(), 200);
 }
+
+#[test]
+fn a_repeated_setting_keeps_its_place_and_its_last_value_in_a_large_config() {
+    let many: String = (0..20_000).map(|n| format!(r#""k{n}":"1","#)).collect();
+    let config = format!(r#"{{{many}"connector.class":"FileStreamSink","topics":"t","file":"f","k0":2}}"#);
+    let script = format!("{ONE}{WORKER}run 9s\ncurl -X PUT --json '{config}' localhost:8083/connectors/a/config");
+    let response = said(&passes(&script, 1).0).pop().unwrap();
+    assert!(response.contains(r#"{"k0":"2","k1":"1","#), "{response:.200}");
+}

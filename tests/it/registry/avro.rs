@@ -159,3 +159,26 @@ fn a_comment_between_any_two_tokens_changes_nothing() {
         drop(Schema::parse(&mutated_text(&text, &mut rng)));
     }
 }
+
+#[test]
+fn large_schemas_are_checked_to_their_end() {
+    let list = |item: &str, last: u32| {
+        (0..30_000).chain([last]).map(|n| item.replace('#', &n.to_string())).collect::<Vec<_>>().join(",")
+    };
+    for (outline, item, duplicate) in [
+        (r#"{"type":"enum","name":"E","symbols":[*]}"#, r##""s#""##, "Duplicate enum symbol: s7"),
+        (
+            r#"{"type":"record","name":"R","fields":[*]}"#,
+            r##"{"name":"f#","type":"int"}"##,
+            "Duplicate field f7 in record R",
+        ),
+        ("[*]", r##"{"type":"fixed","name":"F#","size":1}"##, "Can't redefine: F7"),
+    ] {
+        let parse = |last: u32| Schema::parse(&outline.replace('*', &list(item, last)));
+        assert_eq!(parse(7).err().as_deref(), Some(duplicate));
+        if outline != "[*]" {
+            let problems = parse(30_000).unwrap().cannot_read(&parse(30_001).unwrap());
+            assert!(problems.len() == 1 && problems[0].message.contains("3000"), "{problems:?}");
+        }
+    }
+}

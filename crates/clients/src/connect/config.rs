@@ -1,7 +1,7 @@
 //! Worker configs (`DistributedConfig`), and the property lists of connectors and tasks.
 
 use super::settings::invalid;
-use crate::base::{Json, SimDuration, nearest};
+use crate::base::{Json, OrdMap, SimDuration, nearest};
 use crate::client::{ConsumerConfig, ProducerConfig};
 use serde::{Deserialize, Serialize};
 
@@ -30,12 +30,18 @@ impl Properties {
     pub(super) fn from_json(json: &Json) -> Option<Self> {
         let Json::Object(fields) = json else { return None };
         let mut all = Self::default();
+        let mut positions = OrdMap::new();
         for (name, value) in fields {
-            match value {
-                Json::Text(text) => all.set(name, text),
-                Json::Null => {}
+            let value = match value {
+                Json::Text(text) => text.clone(),
+                Json::Null => continue,
                 Json::Array(_) | Json::Object(_) => return None,
-                plain => all.set(name, &plain.to_string()),
+                plain => plain.to_string(),
+            };
+            let position = *positions.entry(name.as_str()).or_insert(all.0.len());
+            match all.0.get_mut(position) {
+                Some((_, old)) => *old = value,
+                None => all.0.push((name.clone(), value)),
             }
         }
         Some(all)

@@ -4,6 +4,7 @@
 //! reported, without a list to keep up to date.
 
 use super::config::Properties;
+use crate::base::OrdMap;
 use crate::client::compile_pattern;
 use regex_lite::Regex;
 
@@ -50,6 +51,8 @@ enum Use {
 
 pub(super) struct Settings<'a> {
     given: &'a Properties,
+    /// Each setting's index in `given` and `uses`.
+    positions: OrdMap<&'a str, usize>,
     uses: Vec<Use>,
     /// The prefix of the names being read, such as `transforms.route.`.
     pub(super) scope: String,
@@ -61,13 +64,15 @@ pub(super) struct Settings<'a> {
 impl<'a> Settings<'a> {
     pub(super) fn new(given: &'a Properties) -> Self {
         let uses = vec![Use::Unread; given.0.len()];
-        Self { given, uses, scope: String::new(), problems: Vec::new(), failure: None }
+        let positions = given.0.iter().enumerate().map(|(position, (name, _))| (name.as_str(), position)).collect();
+        Self { given, positions, uses, scope: String::new(), problems: Vec::new(), failure: None }
     }
 
     fn mark(&mut self, name: &str, used: Use) -> Option<&'a str> {
         let name = format!("{}{name}", self.scope);
-        self.uses[self.given.0.iter().position(|(key, _)| *key == name)?] = used;
-        self.given.get(&name)
+        let position = *self.positions.get(name.as_str())?;
+        self.uses[position] = used;
+        Some(self.given.0[position].1.trim()).filter(|value| !value.is_empty())
     }
 
     /// Returns a trimmed value, or `None` if it's missing or blank.
@@ -150,8 +155,13 @@ impl<'a> Settings<'a> {
     /// Marks the unread settings in the current scope as ones that Kafka ignores too, except those that contain one of
     /// the `real` words.
     pub(super) fn void_rest(&mut self, real: &[&str]) {
+        self.void_unless(|name| real.iter().any(|word| name.contains(word)));
+    }
+
+    /// Like `void_rest`, but with a test for the names that Kafka reads.
+    pub(super) fn void_unless(&mut self, is_real: impl Fn(&str) -> bool) {
         for ((name, _), used) in self.given.0.iter().zip(&mut self.uses) {
-            let is_real = name.ends_with("plugin.version") || real.iter().any(|word| name.contains(word));
+            let is_real = name.ends_with("plugin.version") || is_real(name);
             if *used == Use::Unread && name.starts_with(&self.scope) && !is_real {
                 *used = Use::Void;
             }

@@ -2,7 +2,7 @@
 
 use super::converters::{ConnectRecord, Data, DataError};
 use super::settings::{Settings, invalid, missing_class};
-use crate::base::Json;
+use crate::base::{Json, OrdMap, OrdSet};
 use crate::wire::avro::java_double;
 use regex_lite::Regex;
 
@@ -74,7 +74,7 @@ enum Predicate {
 /// Reads a list of aliases, `transforms` or `predicates`.
 fn aliases(name: &str, settings: &mut Settings<'_>) -> Vec<String> {
     let all = settings.list(name);
-    if all.iter().enumerate().any(|(n, alias)| all[..n].contains(alias)) {
+    if all.iter().cloned().collect::<OrdSet<String>>().len() < all.len() {
         settings.invalid(name, &format!("[{}]", all.join(", ")), "Duplicate alias provided.");
     }
     all
@@ -84,7 +84,7 @@ impl Transforms {
     /// Builds the chain from a connector's config.
     pub(super) fn of(settings: &mut Settings<'_>) -> Self {
         let names = aliases("transforms", settings);
-        let (mut predicates, mut all) = (Vec::<(String, Predicate)>::new(), Vec::<Transform>::new());
+        let (mut predicates, mut all) = (OrdMap::new(), Vec::<Transform>::new());
         for alias in aliases("predicates", settings) {
             settings.scope = format!("predicates.{alias}.");
             predicates.extend(Predicate::of(settings).map(|predicate| (alias, predicate)));
@@ -95,11 +95,13 @@ impl Transforms {
         }
         // Kafka's own transforms have no other settings, and it ignores any transform that isn't in the list.
         let foreign = names.iter().zip(&all).filter(|(_, it)| it.class == UNWRAP);
-        let foreign: Vec<String> = foreign.map(|(alias, _)| format!("transforms.{alias}.")).collect();
-        let real: Vec<&str> = foreign.iter().map(String::as_str).chain([DEFAULTS]).collect();
+        let foreign: OrdSet<String> = foreign.map(|(alias, _)| format!("transforms.{alias}.")).collect();
+        let is_real = |name: &str| {
+            name.contains(DEFAULTS) || name.match_indices('.').any(|(dot, _)| foreign.contains(&name[..=dot]))
+        };
         for scope in ["transforms.", "predicates."] {
             settings.scope = scope.into();
-            settings.void_rest(&real);
+            settings.void_unless(is_real);
         }
         settings.scope.clear();
         Self(all)
@@ -256,12 +258,12 @@ fn path(settings: &mut Settings<'_>) -> Vec<String> {
 }
 
 impl Transform {
-    fn of(settings: &mut Settings<'_>, predicates: &[(String, Predicate)]) -> Option<Self> {
+    fn of(settings: &mut Settings<'_>, predicates: &OrdMap<String, Predicate>) -> Option<Self> {
         let class = settings.required("type");
         let kind = Kind::of(class, settings);
         let (alias, wanted, scope) =
             (settings.text("predicate"), !settings.flag("negate", false), settings.scope.clone());
-        let predicate = predicates.iter().find(|(name, _)| Some(name.as_str()) == alias);
+        let predicate = alias.and_then(|alias| predicates.get(alias));
         match alias {
             Some(alias) if predicate.is_none() => {
                 settings.failure = Some(format!("{scope}predicate is {alias}, which isn't listed in predicates"));
@@ -272,7 +274,7 @@ impl Transform {
             )),
             _ => {}
         }
-        let predicate = predicate.map(|(_, predicate)| (predicate.clone(), wanted));
+        let predicate = predicate.map(|predicate| (predicate.clone(), wanted));
         Some(Self { of_key: class.ends_with("$Key"), class: class.into(), kind: kind?, predicate })
     }
 

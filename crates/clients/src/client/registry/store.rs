@@ -58,7 +58,9 @@ impl Store {
 
     /// Returns a subject's versions, oldest first.
     pub fn versions(&self, subject: &str, with_deleted: bool) -> Vec<&Version> {
-        self.all().filter(|it| *it.subject == *subject && (with_deleted || !it.deleted)).collect()
+        let subject: Arc<str> = subject.into();
+        let versions = self.versions.range((subject.clone(), i32::MIN)..=(subject, i32::MAX));
+        versions.map(|(_, version)| version).filter(|it| with_deleted || !it.deleted).collect()
     }
 
     pub fn schema(&self, id: i32) -> Option<&Arc<Schema>> {

@@ -2,7 +2,7 @@
 //! (`SchemaCompatibility`).
 
 use super::{Field, Name, Schema, Type, split_name};
-use crate::base::{OrdMap, Sort};
+use crate::base::{OrdMap, OrdSet, Sort};
 use std::fmt;
 
 /// The recursion limit. Named references can nest types more deeply than the JSON does.
@@ -151,11 +151,12 @@ impl Check<'_> {
 
     fn fields(&mut self, own: &[Field], other: &[Field], writes: usize, path: &str) -> Vec<Incompatibility> {
         let mut all = Vec::new();
+        let types: OrdMap<&str, usize> = other.iter().map(|written| (&*written.name, written.of)).collect();
         for (n, field) in own.iter().enumerate() {
             let path = format!("{path}/fields/{n}");
             let mut names = std::iter::once(&field.name).chain(&field.aliases);
-            all.extend(match names.find_map(|name| other.iter().find(|written| written.name == *name)) {
-                Some(written) => self.pair(field.of, written.of, &format!("{path}/type")),
+            all.extend(match names.find_map(|name| types.get(name.as_str())) {
+                Some(written) => self.pair(field.of, *written, &format!("{path}/type")),
                 None if field.default.is_some() => continue,
                 // Java compares an enum that has a default against the writer's record, so it reports a type mismatch.
                 None if matches!(self.reader.types[field.of], Type::Enum(_, _, Some(_))) => {
@@ -189,7 +190,8 @@ fn lacking(writer: &Type, path: &str) -> Vec<Incompatibility> {
 }
 
 fn missing_symbols(own: &[String], other: &[String], path: &str) -> Vec<Incompatibility> {
-    let mut missing: Vec<&str> = other.iter().filter(|symbol| !own.contains(symbol)).map(String::as_str).collect();
+    let own: OrdSet<String> = own.iter().cloned().collect();
+    let mut missing: Vec<&str> = other.iter().filter(|symbol| !own.contains(*symbol)).map(String::as_str).collect();
     missing.order();
     match missing.is_empty() {
         true => Vec::new(),

@@ -4,7 +4,7 @@
 //! present, even if it has a default.
 
 use super::{Field, Schema, Type};
-use crate::base::Json;
+use crate::base::{Json, OrdMap};
 
 impl Schema {
     /// Encodes a value.
@@ -78,8 +78,14 @@ impl Schema {
 
     /// Encodes a record's fields, ignoring any that aren't in the schema.
     fn put_fields(&self, fields: &[Field], record: &Json, out: &mut Vec<u8>) -> Result<(), String> {
+        let given: &[(String, Json)] = if let Json::Object(given) = record { given } else { &[] };
+        let mut positions = OrdMap::new();
+        for (position, (name, _)) in given.iter().enumerate() {
+            positions.entry(name.as_str()).or_insert(position);
+        }
         for field in fields {
-            let value = std::iter::once(&field.name).chain(&field.aliases).find_map(|name| record.field(name));
+            let mut names = std::iter::once(&field.name).chain(&field.aliases);
+            let value = names.find_map(|name| positions.get(name.as_str())).map(|position| &given[*position].1);
             self.put(field.of, value.ok_or_else(|| format!("Expected field name not found: {}", field.name))?, out)?;
         }
         Ok(())

@@ -3,7 +3,7 @@
 //! Defaults aren't validated against their types, because Confluent's registry doesn't validate them either.
 
 use super::{Field, Name, Schema, Type, java_double, split_name};
-use crate::base::Json;
+use crate::base::{Json, OrdMap, OrdSet};
 
 const PRIMITIVES: [Type; 8] =
     [Type::Null, Type::Boolean, Type::Int, Type::Long, Type::Float, Type::Double, Type::Bytes, Type::String];
@@ -27,7 +27,7 @@ impl Schema {
     /// # Errors
     /// Fails if the text isn't a valid schema.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let mut parser = Parser { types: Vec::new() };
+        let mut parser = Parser { types: Vec::new(), names: OrdMap::new() };
         let mut json = Json::parse(&without_comments(text)?)?;
         respell_numbers(&mut json);
         let (root, written) = parser.any(&json, "")?;
@@ -77,16 +77,21 @@ fn respell_numbers(json: &mut Json) {
 
 struct Parser {
     types: Vec<Type>,
+    /// The index of each named type, by full name.
+    names: OrdMap<String, usize>,
 }
 
 impl Parser {
     fn add(&mut self, new: Type) -> usize {
+        if let Some(name) = new.name() {
+            self.names.insert(name.full.clone(), self.types.len());
+        }
         self.types.push(new);
         self.types.len() - 1
     }
 
     fn named(&self, full: &str) -> Option<usize> {
-        self.types.iter().position(|known| known.name().is_some_and(|name| name.full == full))
+        self.names.get(full).copied()
     }
 
     /// Parses a type in the namespace `space`.
@@ -109,13 +114,14 @@ impl Parser {
 
     fn union(&mut self, branches: &[Json], space: &str) -> Parsed {
         let (mut all, mut written) = (Vec::<usize>::new(), Vec::new());
+        let mut labels = OrdSet::default();
         for branch in branches {
             let (of, text) = self.any(branch, space)?;
             let label = self.types[of].label();
             if matches!(self.types[of], Type::Union(_)) {
                 return Err(format!("Nested union: {}", Json::Array(branches.to_vec())));
             }
-            if all.iter().any(|other| self.types[*other].label() == label) {
+            if !labels.insert(label.to_owned()) {
                 return Err(format!("Duplicate in union:{label}"));
             }
             all.push(of);
@@ -192,9 +198,10 @@ impl Parser {
         // Register the record first, because its fields can refer to it.
         let of = self.add(Type::Record(name.clone(), Vec::new()));
         let (mut fields, mut written) = (Vec::<Field>::new(), Vec::new());
+        let mut names = OrdSet::default();
         for field in given {
             let (field, text) = self.field(field, split_name(&name.full).0)?;
-            if fields.iter().any(|other| other.name == field.name) {
+            if !names.insert(field.name.clone()) {
                 return Err(format!("Duplicate field {} in record {}", field.name, name.full));
             }
             fields.push(field);
@@ -241,10 +248,11 @@ impl Parser {
 fn enumeration(name: Name, json: &Json, out: &mut Attributes) -> Result<Type, String> {
     let given = json.field("symbols").and_then(Json::elements).ok_or_else(|| format!("Enum has no symbols: {json}"))?;
     let mut symbols: Vec<String> = Vec::new();
+    let mut seen = OrdSet::default();
     for symbol in given {
         let symbol = symbol.text().ok_or("Null name")?;
         check_name(symbol)?;
-        if symbols.iter().any(|other| other == symbol) {
+        if !seen.insert(symbol.to_owned()) {
             return Err(format!("Duplicate enum symbol: {symbol}"));
         }
         symbols.push(symbol.into());
@@ -266,9 +274,10 @@ fn aliases(json: &Json) -> Result<Vec<String>, String> {
     let Some(given) = json.field("aliases") else { return Ok(Vec::new()) };
     let given = given.elements().ok_or_else(|| format!("aliases not an array: {json}"))?;
     let mut all: Vec<String> = Vec::new();
+    let mut seen = OrdSet::default();
     for alias in given {
         let alias = alias.text().ok_or_else(|| format!("alias must be a string: {alias}"))?;
-        if all.iter().all(|other| other != alias) {
+        if seen.insert(alias.to_owned()) {
             all.push(alias.into());
         }
     }
