@@ -308,3 +308,21 @@ fn a_query_parameter_is_used_or_reported() {
         assert_eq!(shell.code(request, body), 501, "{request}");
     }
 }
+
+#[test]
+fn the_registry_exits_if_its_topic_is_unsuitable() {
+    for (flags, expected) in [
+        ("", "Expected cleanup.policy to be 'compact' but it is delete"),
+        ("--config cleanup.policy=compact,delete", "but it is compact,delete"),
+        ("--config cleanup.policy=compact --partitions 3", "_schemas should have only 1 partition but has 3"),
+        ("--config cleanup.policy=compact", "[] 200"),
+    ] {
+        let script =
+            format!("cluster --brokers 1\nkafka-topics.sh --create --topic _schemas {flags}\nregistry\nrun 5s\nstatus");
+        let mut shell = Shell(Runner::new(Script::parse(&script).expect("a script"), 1));
+        shell.0.finish();
+        let status: String = shell.0.outputs().iter().filter_map(|output| output.printed()).collect();
+        let response = shell.ask("GET /subjects", "");
+        assert!(response == expected || status.contains(expected) && !response.ends_with("200"), "{status}{response}");
+    }
+}

@@ -17,7 +17,7 @@ pub use level::Level;
 pub use store::{Store, Version};
 
 use crate::base::{ConnId, Endpoint, SimDuration, SimTime, TopicPartition, earlier};
-use crate::client::admin::{Admin, AdminClient, AdminConfig, NewTopic, Step, Stop, caught};
+use crate::client::admin::{Admin, AdminClient, AdminConfig, ConfigResource, NewTopic, Step, Stop, caught};
 use crate::client::{Consumer, ConsumerConfig, Producer, ProducerConfig, ProducerRecord, Reads, SeekTo, process};
 use crate::machine::{Ctx, Fact, Input, RegistryFact};
 use crate::wire::http::{HttpRequest, HttpResponse};
@@ -54,7 +54,7 @@ pub struct Registry {
 
 #[derive(Clone, Debug)]
 enum Stage {
-    /// Creating the topic if it's missing.
+    /// Creating the topic, or checking the existing one.
     Preparing(Box<AdminClient>),
     /// Reading the topic, with a deadline.
     Loading(SimTime),
@@ -197,8 +197,9 @@ impl Registry {
         while let Stage::Preparing(admin) = &mut self.stage
             && admin.has_news()
         {
-            match admin.pass(ctx, |admin| create_topic(admin, replication_factor)) {
-                Ok(()) => {
+            match admin.pass(ctx, |admin| prepare_topic(admin, replication_factor)) {
+                Ok(Some(problem)) => return Err(problem),
+                Ok(None) => {
                     admin.close(ctx);
                     self.stage = Stage::Loading(ctx.after(INIT_TIMEOUT));
                     process::give(&mut [&mut self.consumer, &mut self.producer], &Input::Started, ctx);
@@ -284,9 +285,10 @@ impl Registry {
 /// The minimum delay between attempts to find the end of the topic.
 const RETRY: SimDuration = SimDuration::from_millis(100);
 
-fn create_topic(admin: &mut Admin<'_, '_>, replication_factor: i16) -> Step<()> {
+/// Creates the topic if it's missing. Otherwise, returns what's wrong with it, if anything.
+fn prepare_topic(admin: &mut Admin<'_, '_>, replication_factor: i16) -> Step<Option<String>> {
     if admin.list_topics(true)?.iter().any(|topic| topic.name == SCHEMAS_TOPIC) {
-        return Ok(());
+        return check_topic(admin);
     }
     let brokers = i16::try_from(admin.describe_cluster(false)?.nodes.len()).unwrap_or(i16::MAX);
     let topic = NewTopic {
@@ -298,8 +300,29 @@ fn create_topic(admin: &mut Admin<'_, '_>, replication_factor: i16) -> Step<()> 
     };
     match caught(admin.create_topic(&topic))? {
         Err(thrown) if !thrown.is(ErrorCode::TOPIC_ALREADY_EXISTS) => Err(thrown.into()),
-        _ => Ok(()),
+        Err(_) => check_topic(admin),
+        Ok(()) => Ok(None),
     }
+}
+
+/// Returns Confluent's message unless the topic has one partition and is only compacted.
+fn check_topic(admin: &mut Admin<'_, '_>) -> Step<Option<String>> {
+    let described = admin.describe_all_topics(&[SCHEMAS_TOPIC.to_owned()].into_iter().collect(), 2_000)?;
+    let partitions: usize = described.iter().map(|topic| topic.partitions.len()).sum();
+    if partitions != 1 {
+        return Ok(Some(format!("The schema topic {SCHEMAS_TOPIC} should have only 1 partition but has {partitions}")));
+    }
+    let mut policy = None;
+    for entries in admin.describe_configs(&[ConfigResource::new(ConfigResource::TOPIC, SCHEMAS_TOPIC)], false, None)? {
+        policy = entries?.into_iter().find(|entry| entry.name == "cleanup.policy").and_then(|entry| entry.value);
+    }
+    let policy = policy.as_deref().unwrap_or("null");
+    Ok((policy != "compact").then(|| {
+        format!(
+            "The retention policy of the schema topic {SCHEMAS_TOPIC} is incorrect. Expected cleanup.policy to be \
+             'compact' but it is {policy}"
+        )
+    }))
 }
 
 /// Builds the response for a request whose write failed.
