@@ -2,14 +2,16 @@
 
 use super::arguments::ExperimentArguments;
 use super::run::{name_of, read_bytes, text_of};
+use super::run_queue::RunQueue;
 use super::{Console, Status};
 use crate::base::link::{part_of, unpacked};
 use crate::base::reports::{Experiment, Measure, QUESTIONS, Unit};
-use crate::explore::experiment::{measure, plan, question, read};
+use crate::explore::experiment::{plan, question, read};
 use serde_json::{Map, Value, json};
 use std::io::IsTerminal as _;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use terrarium_model::experiment::{Results, assumptions};
+use terrarium_sim::explore::experiment::measure_while;
+use terrarium_sim::sim::DEFAULT_MEMORY_LIMIT;
 
 /// The time estimate is printed only if it's longer than this many seconds.
 const LONG: u64 = 10;
@@ -88,7 +90,8 @@ fn configured(arguments: &ExperimentArguments) -> Result<Experiment, String> {
 
 #[expect(clippy::disallowed_methods, reason = "runs are independent, so they can use every core")]
 fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results, String> {
-    let (runs, next) = (experiment.runs(), AtomicUsize::new(0));
+    let runs = experiment.runs();
+    let queue = RunQueue::new(runs, DEFAULT_MEMORY_LIMIT);
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(runs);
     let seconds = experiment.cost_ms / 1_000 / threads as u64;
     if seconds > LONG {
@@ -98,29 +101,39 @@ fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results,
     std::thread::scope(|scope| {
         let (sender, receiver) = std::sync::mpsc::channel();
         for sender in vec![sender; threads] {
-            let (experiment, next) = (&experiment, &next);
+            let (experiment, queue) = (&experiment, &queue);
             scope.spawn(move || {
-                for nth in std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|nth| *nth < runs)
-                {
+                while let Some(nth) = queue.start() {
                     let (variant, seed) = experiment.run(nth);
-                    if sender.send((nth, measure(&experiment.variant_script(variant), seed))).is_err() {
+                    let mut may_continue = true;
+                    let result = measure_while(&experiment.variant_script(variant), seed, &mut |memory| {
+                        may_continue = queue.may_continue(nth, memory);
+                        may_continue
+                    });
+                    if !may_continue {
                         return;
                     }
+                    queue.finish(nth, result.is_err());
+                    sender.send((nth, result)).expect("the receiver waits for every thread");
                 }
             });
         }
+        let mut errors = Vec::new();
         for (nth, result) in receiver {
             let (variant, seed) = experiment.run(nth);
             let failed = |error: crate::script::Error| {
                 format!("terrarium: {}, seed {seed}: line {}: {}", results.name(variant), error.line, error.message)
             };
-            results.runs[nth] = Some(result.map_err(failed)?);
+            match result.map_err(failed) {
+                Ok(result) => results.runs[nth] = Some(result),
+                Err(message) => errors.push((nth, message)),
+            }
             if std::io::stderr().is_terminal() {
                 let progress = format!("Finished {} of {runs} simulations", results.finished());
                 console.err(&format!("\r{:<40}\r", if results.finished() < runs { &progress } else { "" }));
             }
         }
-        Ok(results)
+        errors.into_iter().min().map_or(Ok(results), |(_, message)| Err(message))
     })
 }
 

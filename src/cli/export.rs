@@ -5,9 +5,7 @@ use super::run::{name_of, session_of};
 use super::{Console, Status};
 use crate::export::{File, export};
 use std::path::Path;
-
-/// The number of turns to run before discarding the trace.
-const SLICE: u64 = 4_096;
+use terrarium_sim::session::limits;
 
 pub(super) fn run(arguments: &ExportArguments, console: &mut Console<'_>) -> Status {
     match attempt(arguments, console) {
@@ -23,7 +21,7 @@ fn attempt(arguments: &ExportArguments, console: &mut Console<'_>) -> Result<(),
     let ExportArguments { file, format, folder, seed } = arguments;
     let (mut session, is_script) = session_of(file, *seed, console)?;
     if is_script {
-        while !session.run_lines(SLICE) {
+        while !limits::run_some_lines(&mut session) {
             session.take_trace();
         }
         if let Some(error) = session.stopped() {

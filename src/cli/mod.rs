@@ -16,6 +16,7 @@ mod lesson;
 mod lines;
 mod live;
 mod run;
+mod run_queue;
 mod search;
 mod serve;
 mod sh;

@@ -16,6 +16,7 @@ use crate::sim::History;
 use std::io::Read as _;
 use std::path::Path;
 use terrarium_sim::script::{coverage_notes, loss_note};
+use terrarium_sim::session::limits;
 use terrarium_watch::tour::{Plan, Recorder};
 
 /// The number of turns between checks for new output.
@@ -100,7 +101,7 @@ fn open(bytes: &[u8], arguments: &RunArguments) -> Result<(Session, Option<Sessi
     if arguments.seed.is_some() {
         return Err("cannot use `--seed` with a saved session, which has its own seed".into());
     }
-    let saved = Session::from_save(bytes).map_err(|error| error.to_string())?;
+    let saved = load(bytes)?;
     let is_watched = arguments.trace.is_some() || arguments.wire.is_some() || arguments.judged;
     let ends_before = arguments.until.is_some_and(|until| until < saved.world().now());
     if !is_watched && !ends_before {
@@ -109,6 +110,11 @@ fn open(bytes: &[u8], arguments: &RunArguments) -> Result<(Session, Option<Sessi
     let mut session = Session::start(saved.source(), saved.seed()).map_err(|error| error.to_string())?;
     session.follow(&saved);
     Ok((session, Some(saved)))
+}
+
+/// Replays a save to its saved position.
+fn load(bytes: &[u8]) -> Result<Session, String> {
+    limits::load(bytes).map_err(|error| error.to_string())
 }
 
 /// Returns the `show` command for an expression.
@@ -137,6 +143,9 @@ impl Run<'_, '_> {
                     goes_on = false;
                     break;
                 }
+                if limits::has_large_trace(&self.session) {
+                    break;
+                }
             }
             self.show_news()?;
         }
@@ -159,9 +168,8 @@ impl Run<'_, '_> {
         if let Some(history) = &mut self.history {
             events.iter().for_each(|event| history.read(event));
         }
-        let news: Vec<Output> = self.session.outputs().iter().skip(self.printed).cloned().collect();
-        self.printed += news.len();
-        for output in news {
+        while let Some(output) = self.session.outputs().get(self.printed).cloned() {
+            self.printed += 1;
             self.print(&output);
         }
         Ok(())
@@ -185,7 +193,9 @@ impl Run<'_, '_> {
         }
         match self.session.stopped().map(|error| error.in_file(&self.name)) {
             // In a saved session the error is in the past, and the user continued from there.
-            Some(error) if self.saved.is_some() => self.console.err(&format!("{error}\n")),
+            Some(error) if self.saved.is_some() && limits::exhausted(&self.session).is_none() => {
+                self.console.err(&format!("{error}\n"))
+            }
             Some(error) => return Err(error),
             None if self.saved.is_none() && !self.session.is_done() => self.tell_the_rest(),
             None => {}
@@ -307,7 +317,7 @@ pub(super) fn session_of(file: &Path, seed: Option<u64>, console: &mut Console<'
         true if seed.is_some() => {
             Err("terrarium: cannot use `--seed` with a saved session, which has its own seed".into())
         }
-        true => Ok((Session::from_save(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
+        true => Ok((load(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
         false => {
             let script = super::import::script_of(file, nonempty_text_of(file, bytes)?, console)?;
             Ok((Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|error| error.in_file(&name))?, true))

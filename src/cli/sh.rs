@@ -17,7 +17,7 @@ use crate::session::Session;
 use crate::view::{done, help};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
-use terrarium_sim::session::is_rolling;
+use terrarium_sim::session::{is_rolling, limits};
 use terrarium_watch::queries::vocabulary;
 
 /// Simulated seconds per real second while an interactive tool is running.
@@ -64,7 +64,8 @@ fn open<'a, 'b>(arguments: &ShArguments, console: &'a mut Console<'b>) -> Result
     let script = script.transpose()?.unwrap_or_default();
     let session = Session::start(&script, arguments.seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?;
     let mut shell = Shell::new(session, console)?;
-    while !shell.session.run_lines(TURNS) {
+    while !limits::run_some_lines(&mut shell.session) {
+        shell.session.take_trace();
         shell.show_others(None);
     }
     shell.show_others(None);
@@ -207,7 +208,8 @@ impl<'a, 'b> Shell<'a, 'b> {
     }
 
     fn give(&mut self, text: &str) {
-        let reply = self.session.command(text);
+        // With breakpoints, `run_to_hit` handles `run`, so nothing needs these events.
+        let reply = limits::command(&mut self.session, text, &mut |_, _| {});
         match reply {
             Ok(Reply::Done) => {
                 // Confirmations go to stderr, so stdout only has the requested output.

@@ -6,6 +6,7 @@ use crate::programs::run_turn;
 use crate::script;
 use crate::script::{BreakCommand, Breakpoints, CommandResult, Origin, Output, Reply};
 use crate::session::Session;
+use crate::session::limits::MAX_OPENING_EVENTS;
 use terrarium_model::inspector::{Dissection, Query, Records};
 use terrarium_model::link;
 use terrarium_model::link::{CommandRejection, Opened, Question};
@@ -13,7 +14,7 @@ use terrarium_model::playback::{Frame, Goal, Position, SeekResult, ToolOutputUpd
 use terrarium_model::scenarios::BuiltIn;
 use terrarium_model::timeline::Chapter;
 use terrarium_watch::branches::{Branches, BranchesLoader};
-use terrarium_watch::history::{Judging, Watch};
+use terrarium_watch::history::{Judging, Watch, watch_within};
 use terrarium_watch::narrate::done;
 
 /// A session and its observers.
@@ -40,7 +41,7 @@ pub(super) enum Answer {
 impl Run {
     /// Starts a session and runs its script to the end, so that the user arrives after it has finished.
     pub(super) fn start(script: &str, seed: u64) -> Result<Self, script::Error> {
-        Ok(Self::of(Watch::start(Session::start(script, seed)?)))
+        Ok(Self::of(watch_within(Session::start(script, seed)?, MAX_OPENING_EVENTS)?))
     }
 
     /// Wraps an existing session and its history.

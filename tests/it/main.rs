@@ -11,6 +11,7 @@ mod gateway;
 mod golden;
 mod lab;
 mod laws;
+mod limits;
 mod manual;
 mod mirror;
 mod pictures;

@@ -10,7 +10,7 @@ use std::fs;
 use std::path::Path;
 
 /// Script fragments, both valid and invalid.
-const PIECES: [&str; 112] = [
+const PIECES: [&str; 114] = [
     "cluster",
     "--brokers",
     "1",
@@ -111,6 +111,8 @@ const PIECES: [&str; 112] = [
     "9223372036854775808",
     "1.5s",
     "allow",
+    "limit memory",
+    "4GB",
     "lost()",
     "lost(p1)",
     "requests(Produce",

@@ -12,7 +12,7 @@ use crate::control::Control;
 use crate::live::Live;
 use crate::peer::{Incoming, Limits, Peer};
 use crate::script::Script;
-use crate::session::Session;
+use crate::session::{Session, limits};
 use crate::setup::{CompletedScript, authority, compose};
 use crate::sim::{TraceEvent, TraceKind};
 use crate::wire::http::HttpResponse;
@@ -147,14 +147,14 @@ impl<S: System> Driver<S> {
         };
         let mut is_over = false;
         while !is_over {
-            is_over = driver.session.run_lines(TURNS);
+            is_over = limits::run_some_lines(&mut driver.session);
             driver.tell();
+            if let Some(error) = driver.session.stopped() {
+                return Err(driver.script.error(error));
+            }
             driver.failed.take().map_or(Ok(()), Err)?;
         }
-        match driver.session.stopped() {
-            Some(error) => Err(driver.script.error(error)),
-            None => Ok(driver),
-        }
+        Ok(driver)
     }
 
     pub fn system(&mut self) -> &mut S {
@@ -261,7 +261,7 @@ impl<S: System> Driver<S> {
     /// Serves each connection that has work to do.
     ///
     /// # Errors
-    /// Fails if the watcher has failed, which ends the run.
+    /// Fails if the watcher has failed or the simulation has reached its memory limit, which ends the run.
     pub fn serve(&mut self) -> Result<(), GatewayError> {
         // As in Kafka, close idle connections only after polling, so that data that arrived in the meantime counts as
         // activity.
@@ -313,11 +313,38 @@ impl<S: System> Driver<S> {
                 live.hear(&events);
             }
         }
+        if let Some(error) = limits::exhausted(&self.session) {
+            self.failed.get_or_insert(GatewayError::Failed(error.message.clone()));
+        }
         self.hear();
         if !events.is_empty() {
             self.stream();
         }
-        for index in (0..self.ports.len()).filter(|_| moved) {
+        if moved {
+            self.follow_servers();
+        }
+    }
+
+    /// Runs a command. A long `run` reports its events as it goes, because all of them may not fit in memory.
+    fn run_command(&mut self, text: &str) -> Result<crate::script::Reply, crate::script::Error> {
+        let mut has_reported = false;
+        let reply = limits::command(&mut self.session, text, &mut |session, events| {
+            has_reported = true;
+            if let Some(Err(message)) = self.watcher.as_mut().map(|watcher| watcher.events(session, &events)) {
+                self.failed.get_or_insert(GatewayError::Failed(message));
+            }
+            if let Some(live) = &mut self.live {
+                live.hear(&events);
+            }
+        });
+        if has_reported {
+            self.follow_servers();
+        }
+        reply
+    }
+
+    fn follow_servers(&mut self) {
+        for index in 0..self.ports.len() {
             if let Err(message) = self.follow_server(index) {
                 self.notice(&format!("Lost a port: {message}."));
             }

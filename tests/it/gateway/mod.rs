@@ -184,3 +184,17 @@ fn the_script_sets_ports_host_names_and_ids() {
     let gateway = Gateway::start(spec).expect("free ports");
     assert_eq!(connect(&gateway).metadata().brokers[0].host.as_str(), "localhost");
 }
+
+#[test]
+fn the_memory_limit_ends_the_gateway_but_leaves_out_what_real_clients_write() {
+    let gateway = Gateway::start(GatewaySpec::new(format!("{ORDERS}limit memory 2MB"))).expect("free ports");
+    let mut client = connect(&gateway);
+    for _ in 0..10 {
+        client.produce(&"x".repeat(500_000));
+    }
+    gateway.command("expect leo(orders-0) = 10").expect("5 MB were written");
+    gateway.command("producer p --topic orders --rate 1/s --value-size 500000").expect("it starts");
+    let message = gateway.command("run 1h").expect_err("it doesn't fit").message;
+    assert!(message.contains("more than 2 MB of memory"), "{message}");
+    assert!(matches!(gateway.wait(), Err(GatewayError::Failed(failure)) if failure == message));
+}

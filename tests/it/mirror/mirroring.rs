@@ -211,3 +211,27 @@ expect record(B/A.t-0, 0) = \"1\" and last-error(mm2) = none",
     assert!(said.contains("No broker is listening at two:29092, so MirrorMaker uses the cluster named B."), "{said}");
     assert!(said.contains("A.consumer.group.id isn") && !said.contains("max.poll.records"), "{said}");
 }
+
+#[test]
+fn an_existing_offsets_topic_must_be_compacted_but_can_have_any_number_of_partitions() {
+    let topic = "kafka-configs.sh --bootstrap-server B:9092 --topic mm2-offsets.A.internal";
+    let runner = holds(&format!(
+        "{SMALL}kafka-topics.sh --create --topic t
+kafka-topics.sh --bootstrap-server B:9092 --create --topic mm2-offsets.A.internal --partitions 2
+producer p --topic t
+send p value=1
+mirror m --from A --to B
+run 5s
+expect state(mirror m) != running
+status
+{topic} --alter --add-config cleanup.policy=compact
+start mirror m
+run 5s
+expect leo(B/A.t-0) = 1"
+    ));
+    let printed: String = runner.outputs().iter().filter_map(|output| output.printed()).collect();
+    assert!(
+        printed.contains("'offset.storage.topic' property is required to have 'cleanup.policy=compact'"),
+        "{printed}"
+    );
+}

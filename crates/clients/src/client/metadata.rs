@@ -128,6 +128,11 @@ impl<'a> TopicFinder<'a> {
 }
 
 impl Metadata {
+    /// Returns the estimated bytes of memory for the cached partitions.
+    pub(super) fn memory(&self) -> u64 {
+        self.topics.values().map(|topic| 40 * topic.partitions.len() as u64).sum()
+    }
+
     /// Creates an empty cache for the `wanted` topics. Passing `max_idle` makes it a producer's cache, which tracks
     /// topic use.
     pub(super) fn new(wanted: RequestedTopics, max_idle: Option<SimDuration>) -> Self {

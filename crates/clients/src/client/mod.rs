@@ -25,6 +25,7 @@ pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, GroupProtocol,
     OffsetReset, OnClose, OnFailure, PlannedCrash, Reads, RebalanceStep, SeekTo, ShareConfig, compile_pattern,
+    consumer_memory,
 };
 #[deprecated(note = "renamed to `PlannedCrash`")]
 pub type Death = PlannedCrash;
@@ -32,9 +33,9 @@ pub use copier::{Copier, CopierChanges, CopierConfig};
 pub use http::{HttpCall, HttpError};
 pub use metadata::CachedLeaders;
 pub use producer::{
-    Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Producer, ProducerChanges, ProducerConfig,
-    ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,
-    TransactionStatus, TransactionalRequest, Workload,
+    Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Produced, Producer, ProducerChanges,
+    ProducerConfig, ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,
+    TransactionStatus, TransactionalRequest, Workload, producer_memory,
 };
 
 use crate::base::{earlier, exponential_backoff};

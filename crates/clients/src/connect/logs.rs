@@ -206,19 +206,12 @@ impl Logs {
     }
 
     fn check_policy(&self, topic: &str, policy: &str) -> Result<(), String> {
-        if policy.split(',').all(|part| part.trim() == "compact") {
-            return Ok(());
-        }
-        let (kind, purpose) = match self.topics.iter().position(|known| **known == *topic) {
-            Some(0) => ("config", "connector configurations"),
-            Some(1) => ("offset", "source connector offsets"),
-            _ => ("status", "connector and task statuses"),
+        let kind = match self.topics.iter().position(|known| **known == *topic) {
+            Some(0) => "config",
+            Some(1) => "offset",
+            _ => "status",
         };
-        Err(format!(
-            "{EXITS}Topic '{topic}' supplied via the '{kind}.storage.topic' property is required to have \
-             'cleanup.policy=compact' to guarantee consistency and durability of {purpose}, but found the topic \
-             currently has 'cleanup.policy={policy}'."
-        ))
+        super::check_compacted(kind, topic, policy).map_err(|why| format!("{EXITS}{why}"))
     }
 
     /// Continues creating the topics or reading to their end, and returns whether it made progress. Fails if the topics

@@ -11,6 +11,9 @@ use std::sync::Arc;
 /// The maximum number of changes that the database accepts.
 const MAX_CHANGES: usize = 200_000;
 
+/// The most memory for the rows in those changes.
+const MAX_MEGABYTES: u64 = 300;
+
 /// A simulation's files and tables.
 #[derive(Clone, Debug, Default)]
 pub struct Systems {
@@ -19,6 +22,8 @@ pub struct Systems {
     pub(super) tables: OrdMap<Arc<str>, Table>,
     /// The database's write-ahead log: every change to every table, in order.
     pub(super) changes: Vector<RowChange>,
+    /// The estimated memory for the rows in `changes`.
+    bytes: u64,
     /// Each feed, with its next write time and its write count.
     feeds: Vec<(Arc<Feed>, SimTime, u64)>,
 }
@@ -156,6 +161,13 @@ impl Systems {
     pub(super) fn put_row(&mut self, name: &str, key: RowKey, after: Option<Row>) -> Result<(), String> {
         if self.changes.len() >= MAX_CHANGES {
             return Err(format!("the database is full: it takes {MAX_CHANGES} changes"));
+        }
+        if let Some(Json::Object(fields)) = after.as_deref() {
+            let sizes = fields.iter().map(|(column, value)| 80 + column.len() + value.text().map_or(0, str::len));
+            self.bytes += sizes.sum::<usize>() as u64;
+            if self.bytes > MAX_MEGABYTES * 1_000_000 {
+                return Err(format!("the database is full: it takes {MAX_MEGABYTES} MB"));
+            }
         }
         let Some(table) = self.tables.get_mut(name) else { return self.table(name).map(drop) };
         let before = match after.clone() {

@@ -7,6 +7,7 @@ use crate::client::process::{self, Client};
 use crate::client::{
     Call, Consumer, ConsumerConfig, ConsumerRecord, Producer, ProducerConfig, ProducerRecord, Reads, SeekTo,
 };
+use crate::connect::{check_compacted, cleanup_policy};
 use crate::machine::{Ctx, Input, qualified, qualified_partition};
 use crate::wire::records::Record;
 use std::sync::Arc;
@@ -226,12 +227,39 @@ impl Jobs {
 
 /// Creates a topic if it's missing. Returns the end offsets of its non-empty partitions.
 pub(super) fn open_log(admin: &mut Admin<'_, '_>, topic: &NewTopic) -> Step<Offsets> {
-    if !admin.list_topics(false)?.iter().any(|listed| listed.name == topic.name) {
-        return admin.create_topic(topic).map(|()| Offsets::new());
+    if create_if_missing(admin, topic)? {
+        return Ok(Offsets::new());
     }
-    let partition = |index| (TopicPartition::new(topic.name.as_str(), index), LATEST);
+    end_offsets(admin, &topic.name, topic.partitions.unwrap_or(1))
+}
+
+/// Like [`open_log`], but for the Connect worker's offsets topic. An existing one can have any number of partitions, and
+/// the inner result is Kafka's error if it isn't compacted.
+pub(super) fn open_offsets_log(admin: &mut Admin<'_, '_>, topic: &NewTopic) -> Step<Result<Offsets, String>> {
+    if create_if_missing(admin, topic)? {
+        return Ok(Ok(Offsets::new()));
+    }
+    if let Some(Err(why)) =
+        cleanup_policy(&topic.name, admin)?.map(|policy| check_compacted("offset", &topic.name, &policy))
+    {
+        return Ok(Err(why));
+    }
+    let described = admin.describe_all_topics(&[topic.name.clone()].into_iter().collect(), 2_000)?;
+    end_offsets(admin, &topic.name, described.iter().map(|topic| topic.partitions.len() as i32).sum()).map(Ok)
+}
+
+/// Returns whether the topic had to be created.
+fn create_if_missing(admin: &mut Admin<'_, '_>, topic: &NewTopic) -> Step<bool> {
+    if admin.list_topics(false)?.iter().any(|listed| listed.name == topic.name) {
+        return Ok(false);
+    }
+    admin.create_topic(topic).map(|()| true)
+}
+
+fn end_offsets(admin: &mut Admin<'_, '_>, topic: &str, partitions: i32) -> Step<Offsets> {
+    let partition = |index| (TopicPartition::new(topic, index), LATEST);
     let mut ends = Offsets::new();
-    for (tp, end) in admin.list_offsets(&(0..topic.partitions.unwrap_or(1)).map(partition).collect(), None)? {
+    for (tp, end) in admin.list_offsets(&(0..partitions).map(partition).collect(), None)? {
         ends.insert(tp, end?.offset);
     }
     ends.retain(|_, end| *end > 0);

@@ -26,7 +26,7 @@ pub use offset_syncs::{OffsetSyncStore, OffsetSyncWriter};
 
 use crate::base::{SimDuration, SimTime, earlier};
 use crate::client::{ApplicationProcess, ProcessReport, TaskHealth, TaskReport};
-use crate::machine::{Ctx, Input};
+use crate::machine::{Ctx, Fact, Input};
 use checkpoint::CheckpointTask;
 use heartbeat::HeartbeatTask;
 use source::SourceTask;
@@ -145,6 +145,10 @@ impl ApplicationProcess for MirrorMaker {
         self.sources.iter_mut().for_each(|task| task.handle(&input, ctx));
         self.checkpoints.iter_mut().for_each(|task| task.handle(&input, ctx));
         self.heartbeats.iter_mut().for_each(|task| task.handle(&input, ctx));
+        if let Some(why) = self.sources.iter().find_map(SourceTask::fatal_error) {
+            ctx.fact(Fact::ClientError { message: format!("exits: {why}") });
+            return ctx.exit();
+        }
         self.exit_if_stopped(ctx);
     }
 
@@ -194,6 +198,11 @@ impl ApplicationProcess for MirrorMaker {
     fn copy(&self) -> Box<dyn ApplicationProcess> {
         Box::new(self.clone())
     }
+}
+
+/// Returns the estimated bytes of memory for the records that MirrorMaker has read but not written yet.
+pub fn mirror_memory(mirror: &MirrorMaker) -> u64 {
+    mirror.sources.iter().map(SourceTask::memory).sum()
 }
 
 /// Builds a task's report. `trouble` is the error from its last admin call, if that failed.

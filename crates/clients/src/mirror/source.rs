@@ -3,12 +3,12 @@
 //! The consumer has no group. The task stores its position in a topic on the target, but only every
 //! `offset.flush.interval.ms`. After a crash, it copies everything since the last flush again.
 
-use super::clients::{Jobs, Offsets, Reader, Timer, Writer, open_log};
+use super::clients::{Jobs, Offsets, Reader, Timer, Writer, open_log, open_offsets_log};
 use super::offset_syncs::OffsetSyncWriter;
 use super::topics::{self, SourceTopic};
 use super::{Flow, task_report};
 use crate::base::{Json, SimTime, SortedMap, TopicPartition, earlier};
-use crate::client::{ConsumerRecord, Outcome, ProducerConfig, ProducerRecord, TaskHealth, TaskReport};
+use crate::client::{ConsumerRecord, Outcome, ProducerConfig, ProducerRecord, TaskHealth, TaskReport, producer_memory};
 use crate::machine::{Ctx, Fact, Input, MirrorFact};
 use crate::wire::mirror_records::OffsetSync;
 use crate::wire::records::Record;
@@ -61,6 +61,8 @@ enum Stage {
     Stopped,
     /// A record couldn't be read or written. As in Connect, only a restart recovers from this.
     Failed(String),
+    /// The offsets topic isn't suitable, which makes the whole process exit.
+    CannotStart(String),
 }
 
 impl SourceTask {
@@ -121,7 +123,10 @@ impl SourceTask {
         match &self.stage {
             Stage::OpensPositions => {
                 let topic = flow.target.log(flow.offsets_topic(), OFFSETS_PARTITIONS, flow.config.offsets_replicas);
-                let ends = self.target_admin.run(ctx, |admin| open_log(admin, &topic))?;
+                let ends = match self.target_admin.run(ctx, |admin| open_offsets_log(admin, &topic))? {
+                    Ok(ends) => ends,
+                    Err(why) => return Some(Stage::CannotStart(why)),
+                };
                 self.positions_reader.replay(
                     &flow.target,
                     &positions_client(&flow),
@@ -156,7 +161,7 @@ impl SourceTask {
                 self.flush_offsets(ctx);
                 Stage::Stopped
             }),
-            Stage::Stopped | Stage::Failed(_) => None,
+            Stage::Stopped | Stage::Failed(_) | Stage::CannotStart(_) => None,
         }
     }
 
@@ -272,6 +277,15 @@ impl SourceTask {
         self.go_on(ctx);
     }
 
+    pub(super) fn memory(&self) -> u64 {
+        producer_memory(&self.writer.client)
+    }
+
+    /// Returns the error that the process has to exit with, if any.
+    pub(super) fn fatal_error(&self) -> Option<&str> {
+        if let Stage::CannotStart(why) = &self.stage { Some(why) } else { None }
+    }
+
     pub(super) fn has_stopped(&self) -> bool {
         matches!(self.stage, Stage::Stopped) && self.positions_writer.is_idle() && self.syncs_writer.is_idle()
     }
@@ -296,7 +310,7 @@ impl SourceTask {
     /// Returns why the task failed, or else why its last admin call did.
     pub(super) fn error(&self) -> Option<&str> {
         match &self.stage {
-            Stage::Failed(why) => Some(why),
+            Stage::Failed(why) | Stage::CannotStart(why) => Some(why),
             _ => self.source_admin.trouble.as_deref().or(self.target_admin.trouble.as_deref()),
         }
     }

@@ -183,7 +183,7 @@ impl<S: System> Driver<S> {
         let statement = line.map(|line| line.kind);
         let reply = match &statement {
             Some(Statement::RunUntil { predicate, .. }) => self.run_until(text, predicate),
-            _ => self.session.command(text),
+            _ => self.run_command(text),
         };
         let now = self.session.world().now();
         if let Some(service) = self.services().get(services) {
@@ -215,7 +215,7 @@ impl<S: System> Driver<S> {
         if predicate.evaluate(self.session.world()).value == Value::None {
             return self.session.command(&expectation);
         }
-        let reply = self.session.command(text)?;
+        let reply = self.run_command(text)?;
         if matches!(reply, Reply::Said(CommandResult::Failed(_))) {
             self.session.command(&expectation)?;
         }

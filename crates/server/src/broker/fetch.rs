@@ -26,6 +26,9 @@ use bytes::Bytes;
 use std::sync::Arc;
 use uuid::Uuid;
 
+/// A response is a copy in real memory, so this caps `fetch.max.bytes`.
+const MAX_RESPONSE_BYTES: i32 = 128 << 20;
+
 /// The first version that identifies topics by ID.
 const FIRST_WITH_TOPIC_ID: i16 = 13;
 /// The first version with a rack ID, which lets consumers fetch from followers (KIP-392).
@@ -206,7 +209,7 @@ impl Broker {
             conn: pending.conn,
             fetcher: fetcher(request.version, body, serving.ctx.is_mutant(Mutant::LeaderIgnoresOpenTransactions)),
             min_bytes: body.min_bytes.max(0) as usize,
-            max_bytes: body.max_bytes.clamp(0, self.config.fetch_max_bytes) as usize,
+            max_bytes: body.max_bytes.clamp(0, self.config.fetch_max_bytes.min(MAX_RESPONSE_BYTES)) as usize,
         };
         self.fit_to_quota(&mut fetch);
         if fetch.wanted.is_none() {

@@ -149,7 +149,13 @@ impl Log {
         work += self.make_room(bytes, first_offset, last_offset, youngest);
         let count = batches.len();
         for (header, batch) in batches {
+            // A slice would keep the response's partial last batch in memory for as long as this one.
+            let batch = if bytes < records.len() { Bytes::copy_from_slice(&batch) } else { batch };
             self.push(&header, batch, &mut work);
+        }
+        if count == 1 && bytes == records.len() {
+            // `Log::read` only copies when it has to join batches.
+            self.active_mut().shared += bytes;
         }
         work += self.flush_by_count();
         Ok(Some(FollowerAppend { first_offset, last_offset, batches: count, left_out: records.len() - bytes, work }))

@@ -52,6 +52,7 @@ mod epochs;
 mod files;
 mod index;
 mod log;
+mod memory;
 mod offset_map;
 mod producer_log;
 mod producers;
@@ -79,6 +80,7 @@ pub use epochs::{EpochEnd, EpochEntry, LeaderEpochs};
 pub use files::FileInfo;
 pub use index::{Entry, Index, OffsetEntry, OffsetIndex, TimeEntry, TimeIndex};
 pub use log::{Checkpointed, FetchPosition, Log, OffsetPosition, ReadLimit};
+pub use memory::disk_memory;
 pub use producer_log::{Producers, Snapshot};
 pub use producers::{
     CompletedTransaction, EndMarker, Origin, ProducerAppend, ProducerEntry, RememberedBatch, SequencedBatch,

@@ -44,6 +44,8 @@ pub struct Segment {
     /// The first batch's largest timestamp, which every append checks.
     first_timestamp_ms: i64,
     size: usize,
+    /// How many of those bytes share their memory with another replica.
+    pub(super) shared: usize,
     /// The bytes after the last complete batch. Empty except between a power loss and recovery.
     torn: Bytes,
     flushed: usize,
@@ -66,6 +68,7 @@ impl Segment {
             batches: Batches::default(),
             first_timestamp_ms: -1,
             size: 0,
+            shared: 0,
             torn: Bytes::new(),
             flushed: 0,
             dirty_since: None,
@@ -251,6 +254,7 @@ impl Segment {
         let (before, position) = (self.size, self.position_of(offset));
         self.batches.truncate(keep);
         self.size = position;
+        self.shared = self.shared.saturating_sub(before - position);
         // The file system journals the new length immediately, so truncated data can't reappear.
         self.flushed = self.flushed.min(position);
         let relative = self.relative(offset.clamp(self.base_offset, self.base_offset + i64::from(i32::MAX)));

@@ -2,6 +2,7 @@
 
 use super::cursor::Word;
 use super::error::Error;
+use super::programs::MAX_TEXT;
 use crate::base::{Json, Sort};
 
 /// The supported syntax, for error messages.
@@ -15,6 +16,12 @@ const MAX_DEPTH: usize = 16;
 
 /// The limit on a filter's results. Commas after pipes multiply the number of values.
 const MAX_VALUES: usize = 100_000;
+
+/// The limit on the bytes of all the values that a filter creates for one input. Each `| [., .]` doubles them.
+const MAX_CREATED: usize = 200 << 20;
+
+/// The nesting limit for values, which are copied and printed recursively.
+const MAX_VALUE_DEPTH: usize = 256;
 
 /// A parsed `jq` command.
 #[derive(Clone, Debug, PartialEq)]
@@ -74,13 +81,16 @@ impl Jq {
     pub(super) fn run(&self, text: &str) -> Result<String, String> {
         let mut out = String::new();
         for value in Json::parse_all(text).map_err(|why| format!("parse error: {why}"))? {
-            for value in self.filter.apply(&value).map_err(|why| format!("error: {why}"))? {
+            for value in self.filter.apply(&value, &mut { MAX_CREATED }).map_err(|why| format!("error: {why}"))? {
                 out += &match value {
                     Json::Text(text) if self.raw => text,
                     value if self.compact => value.to_string(),
                     value => value.pretty(),
                 };
                 out.push('\n');
+                if out.len() > MAX_TEXT {
+                    return Err(format!("error: cannot print more than {} MiB", MAX_TEXT >> 20));
+                }
             }
         }
         Ok(out)
@@ -88,14 +98,16 @@ impl Jq {
 }
 
 impl Filter {
-    fn apply(&self, value: &Json) -> Result<Vec<Json>, String> {
+    /// Returns the results, and subtracts their size from `room`.
+    fn apply(&self, value: &Json, room: &mut usize) -> Result<Vec<Json>, String> {
         let values = match (self, value) {
             (Self::Pipe(filters), _) => {
+                charge(value, 0, room)?;
                 return filters.iter().try_fold(vec![value.clone()], |values, filter| {
-                    joined(&mut values.iter().map(|value| filter.apply(value)))
+                    joined(&mut values.iter().map(|value| filter.apply(value, room)))
                 });
             }
-            (Self::Comma(filters), _) => return joined(&mut filters.iter().map(|filter| filter.apply(value))),
+            (Self::Comma(filters), _) => return joined(&mut filters.iter().map(|filter| filter.apply(value, room))),
             (Self::Field(_) | Self::Index(_), Json::Null) => vec![Json::Null],
             (Self::Field(name), Json::Object(_)) => vec![value.field(name).cloned().unwrap_or(Json::Null)],
             (Self::Field(name), _) => return Err(format!("Cannot index {} with \"{name}\"", value.kind())),
@@ -107,11 +119,11 @@ impl Filter {
             (Self::Each, Json::Array(all)) => all.clone(),
             (Self::Each, Json::Object(fields)) => fields.iter().map(|(_, value)| value.clone()).collect(),
             (Self::Each, _) => return Err(format!("Cannot iterate over {}", value.kind())),
-            (Self::Array(filter), _) => vec![Json::Array(filter.apply(value)?)],
+            (Self::Array(filter), _) => vec![Json::Array(filter.apply(value, room)?)],
             (Self::Object(fields), _) => {
                 let mut object = Vec::new();
                 for (name, filter) in fields {
-                    let one = <[Json; 1]>::try_from(filter.apply(value)?);
+                    let one = <[Json; 1]>::try_from(filter.apply(value, room)?);
                     let [one] = one.map_err(|_| format!("expected exactly one value for field {name}"))?;
                     object.push((name.clone(), one));
                 }
@@ -120,7 +132,24 @@ impl Filter {
             (Self::Text(text), _) => vec![text.as_str().into()],
             (Self::Function(name), _) => vec![call(name, value)?],
         };
+        values.iter().try_for_each(|value| charge(value, 0, room))?;
         Ok(values)
+    }
+}
+
+/// Subtracts a value's approximate size from `room`. That includes its indentation when it's printed.
+fn charge(value: &Json, depth: usize, room: &mut usize) -> Result<(), String> {
+    let text = match value {
+        Json::Text(text) | Json::Decimal(text) => text.len(),
+        Json::Object(fields) => fields.iter().map(|(name, _)| name.len() + 24).sum(),
+        _ => 0,
+    };
+    let left = room.checked_sub(32 + 2 * depth + text).filter(|_| depth <= MAX_VALUE_DEPTH);
+    *room = left.ok_or("cannot produce values this large or this deeply nested")?;
+    match value {
+        Json::Array(all) => all.iter().try_for_each(|value| charge(value, depth + 1, room)),
+        Json::Object(fields) => fields.iter().try_for_each(|(_, value)| charge(value, depth + 1, room)),
+        _ => Ok(()),
     }
 }
 

@@ -1,12 +1,12 @@
 //! The shell utilities that tutorials use with Kafka's tools, as in `… | grep orders` or `echo … > FILE`.
 
-use super::ast::Pattern;
 use super::cursor::Word;
 use super::error::Error;
 use super::jq::Jq;
 use crate::base::syntax::commands::SHELL_PROGRAMS;
 use crate::base::{Files, Sort};
 use crate::tools::ToolOutput;
+use std::ops::RangeInclusive;
 
 /// A shell utility and its parsed arguments.
 #[derive(Clone, Debug, PartialEq)]
@@ -22,7 +22,8 @@ pub struct Program {
 enum Work {
     /// `grep`: prints or counts the lines that match, or those that don't.
     Grep {
-        pattern: Pattern,
+        /// The regular expression, which can be megabytes once it's compiled.
+        pattern: String,
         inverted: bool,
         counted: bool,
     },
@@ -42,6 +43,10 @@ enum Work {
     Copy,
     /// `echo`: prints fixed text.
     Print(String),
+    /// `printf`, with its format and arguments. Like `seq`, it prints far more than its line, so the text isn't stored.
+    Format(String, Vec<String>),
+    /// `seq`: prints a range of numbers.
+    Sequence(RangeInclusive<i64>),
     /// `ls`: lists the file names.
     List,
     Jq(Jq),
@@ -52,6 +57,9 @@ const LINES: usize = 10;
 
 /// The maximum number of lines that `seq` prints.
 const LONGEST_SEQUENCE: u64 = 100_000;
+
+/// The most bytes that a utility can read from files or generate. It's twice the size of the file system.
+pub(super) const MAX_TEXT: usize = 32 << 20;
 
 impl Program {
     /// Parses a program's arguments. Returns `None` if `verb` isn't a known program.
@@ -75,8 +83,8 @@ impl Program {
                 _ => return Err(verb.error("expected `wc -l`: the simulation only supports counting lines")),
             },
             "echo" => (Work::Print(echo(words)), &[][..]),
-            "printf" => (Work::Print(printf(verb, words)?), &[][..]),
-            "seq" => (Work::Print(sequence(verb, words)?), &[][..]),
+            "printf" => (printf(verb, words)?, &[][..]),
+            "seq" => (Work::Sequence(sequence(verb, words)?), &[][..]),
             "ls" => (Work::List, &words[words.iter().take_while(|word| word.text.starts_with('-')).count()..]),
             _ => (Work::Copy, words),
         };
@@ -88,7 +96,8 @@ impl Program {
 
     /// Returns `true` if the program consumes its standard input.
     pub(super) fn reads_input(&self) -> bool {
-        self.files.is_empty() && !matches!(self.work, Work::Print(_) | Work::List)
+        self.files.is_empty()
+            && !matches!(self.work, Work::Print(_) | Work::Format(..) | Work::Sequence(_) | Work::List)
     }
 
     /// Runs the program and returns its output.
@@ -103,11 +112,18 @@ impl Program {
                 Some(content) => text += content,
                 None => stderr += &format!("{}: {path}: No such file or directory\n", self.name),
             }
+            if self.files.len() > 1 && text.len() > MAX_TEXT {
+                return too_much_text(self.name);
+            }
         }
         let exit = i32::from(!stderr.is_empty());
         let read = if self.files.is_empty() { input } else { &text };
         let stdout = match (&self.work, &self.files[..]) {
             (Work::Count, [path]) if exit == 0 => format!("{} {path}\n", read.lines().count()),
+            (Work::Format(format, arguments), _) => match formatted(format, arguments) {
+                Ok(stdout) if stdout.len() <= MAX_TEXT => stdout,
+                _ => return too_much_text(self.name),
+            },
             (Work::Copy, _) => read.to_owned(),
             _ if exit != 0 => String::new(),
             (Work::Jq(jq), _) => match jq.run(read) {
@@ -118,6 +134,11 @@ impl Program {
         };
         ToolOutput { stdout, stderr, exit }
     }
+}
+
+fn too_much_text(program: &str) -> ToolOutput {
+    let stderr = format!("{program}: cannot handle more than {} MiB of text in the simulator\n", MAX_TEXT >> 20);
+    ToolOutput { stdout: String::new(), stderr, exit: 1 }
 }
 
 /// Implements `ls`, which lists the files at or below each path.
@@ -133,6 +154,9 @@ fn list(paths: &[String], files: &Files) -> ToolOutput {
             output.exit = 2;
         }
         output.stdout += &found;
+        if output.stdout.len() > MAX_TEXT {
+            return too_much_text("ls");
+        }
     }
     output
 }
@@ -142,7 +166,8 @@ impl Work {
         let all: Vec<&str> = text.lines().collect();
         let lines = match self {
             Self::Grep { pattern, inverted, counted } => {
-                let found: Vec<&str> = all.into_iter().filter(|line| pattern.0.is_match(line) != *inverted).collect();
+                let pattern = regex_lite::Regex::new(pattern).expect("it compiled when the line was parsed");
+                let found: Vec<&str> = all.into_iter().filter(|line| pattern.is_match(line) != *inverted).collect();
                 if *counted {
                     return format!("{}\n", found.len());
                 }
@@ -153,7 +178,8 @@ impl Work {
             Self::Sort { numeric, reverse, unique } => sorted(all, *numeric, *reverse, *unique),
             Self::Count => return format!("{}\n", all.len()),
             Self::Print(text) => return text.clone(),
-            Self::Copy | Self::List | Self::Jq(_) => all,
+            Self::Sequence(numbers) => return numbers.clone().map(|n| format!("{n}\n")).collect(),
+            Self::Copy | Self::Format(..) | Self::List | Self::Jq(_) => all,
         };
         lines.into_iter().map(|line| format!("{line}\n")).collect()
     }
@@ -205,9 +231,10 @@ fn grep<'a>(verb: &Word, words: &'a [Word]) -> Result<ParsedProgram<'a>, Error> 
         name if name == "egrep" || has('E') => pattern.text.clone(),
         _ => extended(&pattern.text),
     };
-    let built = regex_lite::RegexBuilder::new(&text).case_insensitive(has('i')).build();
-    let built = built.map_err(|error| pattern.error(format!("invalid pattern `{}`: {error}", pattern.text)))?;
-    Ok((Work::Grep { pattern: Pattern(built), inverted: has('v'), counted: has('c') }, files))
+    let text = if has('i') { format!("(?i){text}") } else { text };
+    regex_lite::Regex::new(&text)
+        .map_err(|error| pattern.error(format!("invalid pattern `{}`: {error}", pattern.text)))?;
+    Ok((Work::Grep { pattern: text, inverted: has('v'), counted: has('c') }, files))
 }
 
 /// Converts a basic regular expression to an extended one. A backslash before any of `?+{}|()` has the opposite meaning
@@ -283,10 +310,16 @@ fn unescaped(text: &str) -> String {
     out
 }
 
-/// Implements `printf FORMAT WORD…`, which repeats the format until it has used every word.
-fn printf(verb: &Word, words: &[Word]) -> Result<String, Error> {
+/// Parses `printf FORMAT WORD…`.
+fn printf(verb: &Word, words: &[Word]) -> Result<Work, Error> {
     let [format, words @ ..] = words else { return Err(verb.error("missing format after `printf`")) };
-    let pieces: Vec<String> = unescaped(&format.text).split('%').map(str::to_owned).collect();
+    formatted(&format.text, &[]).map_err(|message| format.error(message))?;
+    Ok(Work::Format(format.text.clone(), words.iter().map(|word| word.text.clone()).collect()))
+}
+
+/// Repeats a `printf` format until it has used every word, or the text is longer than `MAX_TEXT`.
+fn formatted(format: &str, words: &[String]) -> Result<String, String> {
+    let pieces: Vec<String> = unescaped(format).split('%').map(str::to_owned).collect();
     let (mut out, mut words) = (String::new(), words.iter());
     loop {
         out += &pieces[0];
@@ -296,7 +329,7 @@ fn printf(verb: &Word, words: &[Word]) -> Result<String, Error> {
             match piece.chars().next() {
                 _ if std::mem::take(&mut is_sign) => out += piece,
                 Some('s' | 'd') => {
-                    out += words.next().map_or("", |word| &word.text);
+                    out += words.next().map_or("", String::as_str);
                     out += &piece[1..];
                 }
                 // `%%` is a literal percent sign.
@@ -305,18 +338,18 @@ fn printf(verb: &Word, words: &[Word]) -> Result<String, Error> {
                     is_sign = true;
                 }
                 Some(other) => {
-                    return Err(format.error(format!("unsupported `printf` format `%{other}`: expected %s, %d, or %%")));
+                    return Err(format!("unsupported `printf` format `%{other}`: expected %s, %d, or %%"));
                 }
             }
         }
-        if words.len() == 0 || words.len() == before {
+        if words.len() == 0 || words.len() == before || out.len() > MAX_TEXT {
             return Ok(out);
         }
     }
 }
 
-/// Implements `seq LAST` and `seq FIRST LAST`.
-fn sequence(verb: &Word, words: &[Word]) -> Result<String, Error> {
+/// Parses `seq LAST` and `seq FIRST LAST`.
+fn sequence(verb: &Word, words: &[Word]) -> Result<RangeInclusive<i64>, Error> {
     let number = |word: &Word| {
         let parsed = word.text.parse::<i64>();
         parsed.map_err(|_| word.error(format!("expected a whole number, found `{}`", word.text)))
@@ -329,7 +362,7 @@ fn sequence(verb: &Word, words: &[Word]) -> Result<String, Error> {
     if first <= last && first.abs_diff(last) >= LONGEST_SEQUENCE {
         return Err(verb.error(format!("cannot print more than {LONGEST_SEQUENCE} numbers with `seq`")));
     }
-    Ok((first..=last).map(|n| format!("{n}\n")).collect())
+    Ok(first..=last)
 }
 
 #[cfg(test)]

@@ -60,6 +60,8 @@ pub(super) enum ScriptCommand {
     SetPartition(TopicPartition, Box<PartitionState>),
     /// `heal partition orders-0`.
     HealPartition(TopicPartition),
+    /// `limit memory 4GB`, in bytes.
+    LimitMemory(u64),
 }
 
 impl ScriptCommand {

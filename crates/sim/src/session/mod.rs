@@ -10,6 +10,7 @@ mod checkpoints;
 mod difference;
 mod engine;
 mod given;
+pub mod limits;
 mod link;
 mod load;
 mod older;
@@ -97,6 +98,8 @@ pub fn is_rolling(session: &Session) -> bool {
     session.runner.is_rolling()
 }
 
+type AfterTurn<'a> = &'a mut dyn FnMut(&mut Session) -> Result<(), String>;
+
 impl Session {
     /// Creates a session in which no script lines have run yet.
     ///
@@ -142,7 +145,8 @@ impl Session {
         self.runner.next_line()
     }
 
-    /// Returns the error that stopped the script, if any. The simulation can still continue.
+    /// Returns the error that stopped the script, if any. The simulation can still continue, unless it reached its
+    /// memory limit.
     pub fn stopped(&self) -> Option<&script::Error> {
         self.runner.stopped()
     }
@@ -282,20 +286,34 @@ impl Session {
     /// If the session is following another one ([`Session::follow`]), it diverges here.
     ///
     /// # Errors
-    /// Fails if the command is invalid or rejected. The simulation is left unchanged.
+    /// Fails if the command is invalid or rejected. The simulation is left unchanged. Also fails once the simulation
+    /// has reached its memory limit.
     pub fn command(&mut self, text: &str) -> Result<Reply, script::Error> {
+        self.command_with(text, &mut |_| Ok(()))
+    }
+
+    /// Runs a typed command, and calls `after_turn` after each turn of a `run`. An error from it ends the `run`.
+    fn command_with(&mut self, text: &str, after_turn: AfterTurn<'_>) -> Result<Reply, script::Error> {
         let line = Line::parse(text)?;
-        match &line.kind {
+        let failed = |message: String| script::Error::new(line.at, message);
+        let reply = match &line.kind {
             Statement::Run(span) => {
-                self.advance_to(self.world().now() + *span);
-                return Ok(Reply::Done);
+                let end = self.world().now() + *span;
+                while self.turn(end) != Turn::Rests {
+                    after_turn(self).map_err(failed)?;
+                }
+                Reply::Done
             }
-            Statement::RunUntil { predicate, within } => return Ok(self.run_until(predicate, *within)),
-            _ => {}
-        }
-        self.leave();
-        self.runner.settle();
-        self.type_line(text, &line)
+            Statement::RunUntil { predicate, within } => {
+                self.run_until(predicate, *within, after_turn).map_err(failed)?
+            }
+            _ => {
+                self.leave();
+                self.runner.settle();
+                return self.type_line(text, &line);
+            }
+        };
+        self.runner.exhausted().map_or(Ok(reply), |error| Err(failed(error.message.clone())))
     }
 
     /// Runs a command and records it in the log.
@@ -307,7 +325,12 @@ impl Session {
         reply
     }
 
-    fn run_until(&mut self, predicate: &Expression, within: SimDuration) -> Reply {
+    fn run_until(
+        &mut self,
+        predicate: &Expression,
+        within: SimDuration,
+        after_turn: AfterTurn<'_>,
+    ) -> Result<Reply, String> {
         let start = self.world().now();
         let limit = start + within;
         while !predicate.holds(self.world()) {
@@ -317,12 +340,13 @@ impl Session {
             if self.turn(stop.min(limit)) == Turn::Rests && stop >= limit {
                 break;
             }
+            after_turn(self)?;
         }
         self.runner.settle();
-        match predicate.holds(self.world()) {
+        Ok(match predicate.holds(self.world()) {
             true => Reply::Said(CommandResult::Met),
             false => Reply::Said(CommandResult::Failed(predicate.why_not(self.world()))),
-        }
+        })
     }
 
     /// Returns the text of the command whose expression selected a node.

@@ -34,13 +34,18 @@ impl<T: Clone> SnapshotLadder<T> {
         }
         self.rungs.push(Rung { steps, held: copy() });
         if self.rungs.len() > self.most {
-            self.every *= 2;
-            let mut nth = 0;
-            self.rungs.retain(|_| {
-                nth += 1;
-                nth % 2 == 1
-            });
+            self.halve();
         }
+    }
+
+    /// Drops every other snapshot, and doubles the distance between new ones.
+    pub(super) fn halve(&mut self) {
+        self.every *= 2;
+        let mut nth = 0;
+        self.rungs.retain(|_| {
+            nth += 1;
+            nth % 2 == 1
+        });
     }
 
     /// Returns the latest snapshot that satisfies `fits`.

@@ -39,6 +39,7 @@ mod stalled_replicas;
 mod streams;
 mod told;
 mod trace;
+pub(crate) mod usage;
 mod world;
 
 #[deprecated(note = "renamed to `NetworkLocation`")]
@@ -62,4 +63,5 @@ pub use shares::ShareProgress;
 pub use spec::{BrokerSpec, ClusterSpec, Controllers, FIRST_CONTROLLER_ID, NetworkProfile};
 pub use streams::{Counts, StreamsCommand};
 pub use trace::{Packet, TraceEvent, TraceKind};
+pub use usage::DEFAULT_MEMORY_LIMIT;
 pub use world::World;

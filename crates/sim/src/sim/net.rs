@@ -130,6 +130,14 @@ impl Connection {
         }
     }
 
+    /// Returns the messages in flight in both directions.
+    pub(super) fn messages(&self) -> impl Iterator<Item = &Message> {
+        self.to_client.in_flight.iter().chain(&self.to_server.in_flight).filter_map(|item| match &item.cargo {
+            LaneItem::Message(message) => Some(message),
+            LaneItem::Open | LaneItem::Close => None,
+        })
+    }
+
     pub(super) fn host(&self, side: Side) -> Option<HostId> {
         match side {
             Side::Client => Some(self.client),

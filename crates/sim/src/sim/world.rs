@@ -15,6 +15,7 @@ use super::shares::Shares;
 use super::spec::{ClusterSpec, NetworkProfile};
 use super::told::ReportedMetadata;
 use super::trace::{Packet, TraceEvent, TraceKind};
+use super::usage::{Counters, Usage};
 use crate::base::{
     ConnId, Endpoint, EventId, HostId, OrdSet, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, TraceHasher,
     Vector,
@@ -82,6 +83,7 @@ pub struct World {
     pub(super) meter: Meter,
     pub(super) shares: Shares,
     pub(crate) real_clients: RealClients,
+    pub(crate) usage: Usage,
 }
 
 /// An item in the scheduler.
@@ -131,6 +133,7 @@ impl World {
             meter: Meter::default(),
             shares: Shares::new(),
             real_clients: RealClients::default(),
+            usage: Usage::default(),
         };
         world.start_ensemble();
         let first_host = world.hosts.len() as u32;
@@ -218,6 +221,7 @@ impl World {
 
     /// Takes the events since the last call.
     pub fn take_trace(&mut self) -> Vec<TraceEvent> {
+        self.usage.trace_taken_at = self.work();
         // Expect about as many events next time, or slightly more.
         let next = Vec::with_capacity(self.trace.len() * 5 / 4);
         std::mem::replace(&mut self.trace, next)
@@ -225,11 +229,14 @@ impl World {
 
     /// Returns the time of the next scheduled item.
     pub fn next_at(&self) -> Option<SimTime> {
-        self.scheduler.peek().map(|(at, _)| at)
+        self.scheduler.peek().filter(|_| !self.usage.is_exhausted).map(|(at, _)| at)
     }
 
     /// Handles the next arrival or alarm. Returns `false` if there is none.
     pub fn step(&mut self) -> bool {
+        if self.usage.is_exhausted {
+            return false;
+        }
         let Some((at, happening)) = self.scheduler.pop() else { return false };
         assert!(at >= self.now, "time must not go backward");
         self.sample_until(at);
@@ -288,6 +295,7 @@ impl World {
         if matches!(host.node, Node::Server(_)) {
             self.servers.push_back(id);
         }
+        self.usage.add_host(&host);
         self.hosts.push_back(Arc::new(host));
         self.emit(Some(id), cause, TraceKind::Started { name });
         id
@@ -332,7 +340,9 @@ impl World {
         let ctx = Ctx::new(self.now, start_ms, &mut rng, &mut self.next_conn, &mut effects);
         let mut ctx = ctx.with_mutant(self.mutant).with_measurements(&mut self.measurements);
         host.node.swap_systems(&mut self.systems);
+        let before = Counters::of(&host.node);
         act(host, &mut ctx);
+        self.usage.add_input(&before, &host.node);
         host.node.swap_systems(&mut self.systems);
         host.rng = rng;
         let cost = host.cost();
@@ -540,6 +550,7 @@ impl World {
             arrives = connection.retransmit(towards, message.timed_size(), loss);
         }
         let packet = describe(&message, conn, from, to, arrives);
+        self.usage.add_message(&message, self.nodes.len());
         if !packet.response {
             self.requests.sent(from, packet.api);
         }
@@ -596,7 +607,7 @@ impl World {
                 if reaches_real_client {
                     self.observe_real_response(conn, &message, event);
                 }
-                self.give(host, Input::Received(name, message), event);
+                self.deliver(host, name, message, event);
             }
             LaneItem::Message(_) => {
                 let event = self.emit(host, Some(sent), TraceKind::Lost { sent });

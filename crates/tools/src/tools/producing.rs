@@ -3,9 +3,12 @@
 use super::out::Out;
 use crate::base::{Endpoint, SimTime, earlier};
 use crate::client::admin::Throwable;
-use crate::client::{Outcome, Producer, ProducerConfig, ProducerRecord};
+use crate::client::{Outcome, Produced, Producer, ProducerConfig, ProducerRecord};
 use crate::machine::{Ctx, Input};
 use std::fmt;
+
+/// After printing this many bytes, a tool continues on its next wakeup, so that the simulator can check its limits.
+const MAX_OUTPUT_PER_INPUT: usize = 16 << 20;
 
 /// The tool-specific behavior of a tool that produces records.
 pub(super) trait Writer: fmt::Debug + Send + Sync {
@@ -88,6 +91,7 @@ impl ProducerToolProcess {
     }
 
     fn go_on(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<i32> {
+        let before = Produced::by(&self.producer);
         loop {
             for outcome in self.producer.take_outcomes() {
                 self.writer.told(&outcome, ctx, out);
@@ -98,6 +102,12 @@ impl ProducerToolProcess {
             }
             self.next_at = None;
             if self.exit.is_some() || self.producer.blocked() > 0 {
+                return None;
+            }
+            if Produced::by(&self.producer).since(before).fills_an_input()
+                || out.stdout.len() + out.stderr.len() > MAX_OUTPUT_PER_INPUT
+            {
+                self.next_at = Some(ctx.now());
                 return None;
             }
             match self.writer.next(self.producer.pending(), ctx, out) {

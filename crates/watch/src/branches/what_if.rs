@@ -64,9 +64,7 @@ impl Rerun {
         let until = self.track.watch.position().steps.saturating_add(turns);
         while self.track.watch.position().steps < until {
             // The change may make a script line fail. The lines after it are still part of the scenario.
-            while self.track.watch.session().stopped().is_some_and(|error| Some(error.line) != self.stopped) {
-                self.track.watch.skip_refused_line();
-            }
+            self.track.watch.skip_refused_lines(self.stopped);
             if self.track.leap(self.later.front().map_or(self.end, |typed| typed.at)) {
                 let Some(typed) = self.later.pop_front() else { return self.failure().map_or(Ok(true), Err) };
                 // The log records a rejected command, and the comparison reports it.
@@ -78,6 +76,9 @@ impl Rerun {
 
     /// Returns why the change failed, if it did. A tool only knows once the cluster has responded.
     fn failure(&self) -> Option<String> {
+        if let Some(error) = crate::session::limits::exhausted(self.track.watch.session()) {
+            return Some(error.message.clone());
+        }
         let outputs = self.track.watch.session().outputs();
         outputs.iter().filter(|output| output.origin == self.change).find_map(|output| match &output.said {
             CommandResult::Tool(tool) if !matches!(tool.exit, 0 | 130) => {

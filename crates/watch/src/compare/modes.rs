@@ -78,9 +78,7 @@ impl Modes {
     pub(super) fn go_on(&mut self, tracks: &mut [Track; 2], end: SimTime) -> bool {
         for ((track, later), stopped) in tracks.iter_mut().zip(&mut self.later).zip(self.stopped) {
             // A line that one mode rejects is listed as a difference, and the rest of the script still runs.
-            while track.watch.session().stopped().is_some_and(|error| Some(error.line) != stopped) {
-                track.watch.skip_refused_line();
-            }
+            track.watch.skip_refused_lines(stopped);
             if !track.leap(later.front().map_or(end, |(at, _)| *at)) {
                 return false;
             }

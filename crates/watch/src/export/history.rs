@@ -7,7 +7,7 @@ use crate::sim::{TraceEvent, TraceKind};
 use crate::tools::{Invocation, ToolInput};
 
 /// How many turns to run between reads of the trace.
-const SLICE: u64 = 4_096;
+const SLICE: u64 = 128;
 
 /// A command that took effect.
 pub(super) struct ExecutedCommand {

@@ -6,4 +6,4 @@ mod watch;
 
 pub use judging::Judging;
 pub use playback::Playback;
-pub use watch::{HistoryCollector, Replay, ReplayProgress, Watch};
+pub use watch::{HistoryCollector, Replay, ReplayProgress, Watch, watch_within};

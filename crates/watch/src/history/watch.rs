@@ -8,8 +8,8 @@ use crate::base::{EventId, SimDuration, SimTime, Vector};
 use crate::narrate::mark_breach_in;
 use crate::narrate::{is_marked, write_of};
 use crate::observe::{Observer, TraceDigest, position};
-use crate::script::{Breakpoints, Error, Line, Reply, Statement};
-use crate::session::{LoadError, Loading, Session, SessionLoader, SnapshotLadder};
+use crate::script::{Breakpoints, CommandResult, Error, Line, Reply, Statement};
+use crate::session::{LoadError, Loading, Session, SessionLoader, SnapshotLadder, limits};
 use crate::sim::program::Runtime;
 use crate::sim::{TraceEvent, World};
 use crate::tour::{Recorder, Recording};
@@ -103,18 +103,27 @@ pub struct HistoryCollector {
     recorder: Option<Recorder>,
 }
 
+/// Like [`Watch::start`], but gives up on a script that runs for too long.
+///
+/// # Errors
+/// Fails if the script needs more than `max_events`.
+pub fn watch_within(mut session: Session, max_events: u64) -> Result<(Watch, Chapter), Error> {
+    let mut history = HistoryCollector::default();
+    history.take_in(&session, Vec::new());
+    while !session.is_done() {
+        limits::check_work(&session, max_events)?;
+        session.advance_within(SimTime(u64::MAX), 1);
+        let events = session.take_trace();
+        history.take_in(&session, events);
+    }
+    Ok(Watch::after(session, history))
+}
+
 impl Watch {
     /// Runs a session's script to the end and starts watching from there, so that a scenario is already history when
     /// the user opens it. Also returns that history as a chapter.
-    pub fn start(mut session: Session) -> (Self, Chapter) {
-        let mut history = HistoryCollector::default();
-        history.take_in(&session, Vec::new());
-        while !session.is_done() && session.stopped().is_none() {
-            session.advance_within(SimTime(u64::MAX), 1);
-            let events = session.take_trace();
-            history.take_in(&session, events);
-        }
-        Self::after(session, history)
+    pub fn start(session: Session) -> (Self, Chapter) {
+        watch_within(session, u64::MAX).expect("there is no limit")
     }
 
     /// Starts watching a session whose events so far were collected in `history`. Also returns that history as a
@@ -237,9 +246,9 @@ impl Watch {
         self.within(to, LEAP)
     }
 
-    /// Lets the script continue after a rejected line.
-    pub(crate) fn skip_refused_line(&mut self) {
-        self.session.script_goes_on();
+    /// Lets the script continue after rejected lines, except for the line `except`.
+    pub(crate) fn skip_refused_lines(&mut self, except: Option<u32>) {
+        while self.session.stopped().is_some_and(|error| Some(error.line) != except) && self.session.script_goes_on() {}
     }
 
     /// Advances one turn toward `to`. Returns the frame and whether it arrived.
@@ -324,7 +333,18 @@ impl Watch {
                 self.undone.clear();
             }
         }
-        let reply = self.session.command(line);
+        let reply = match parsed.kind {
+            // The page plays `run 10s` in slices, but this becomes a single frame.
+            Statement::RunUntil { .. } => limits::command_within(&mut self.session, line, limits::MAX_COMMAND_EVENTS),
+            _ => self.session.command(line),
+        };
+        // A `run` that reaches a limit has still moved the clock, so its frame has to be returned.
+        let reply = match (reply, &parsed.kind) {
+            (Err(error), Statement::Run(_) | Statement::RunUntil { .. }) => {
+                Ok(Reply::Said(CommandResult::Failed(error.message)))
+            }
+            (reply, _) => reply,
+        };
         self.known = if forgot.is_some() { place(&self.session) } else { self.known.max(place(&self.session)) };
         let events = self.session.take_trace();
         let frame = self.frame(&events);
@@ -350,6 +370,7 @@ impl Watch {
             annals: observer.annals().clone(),
             events: events_now.clone(),
         });
+        limits::trim_snapshots(&mut self.ladder, world);
         (!events.is_empty() || !frame.delta.is_empty()).then_some(frame)
     }
 
@@ -525,6 +546,7 @@ impl HistoryCollector {
             session.leave();
             Moment { session, annals: annals.clone(), events: events.clone() }
         });
+        limits::trim_snapshots(&mut self.ladder, world);
     }
 
     fn note_breaches(&mut self, world: &World) {

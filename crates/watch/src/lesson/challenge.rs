@@ -3,7 +3,7 @@
 use super::parts::Task;
 use crate::base::SimDuration;
 use crate::script::{CommandResult, Error, Reply};
-use crate::session::Session;
+use crate::session::{Session, limits};
 use terrarium_model::lesson::{Attempt, ResolvedTask, commands_in, sample_times};
 use terrarium_model::terminal::Pacing;
 
@@ -95,7 +95,7 @@ impl Trial<'_> {
         }
         if Pacing::of(line).is_some() {
             for at in sample_times(self.session.world().now(), end.world().now()) {
-                self.session.advance_to(at);
+                limits::skip_to(&mut self.session, at);
                 self.observe();
             }
         }
@@ -129,7 +129,7 @@ impl Trial<'_> {
 /// # Errors
 /// Why the command was rejected.
 pub fn answer(session: &mut Session, line: &str) -> Result<Option<CommandResult>, Error> {
-    let origin = match session.command(line)? {
+    let origin = match limits::command(session, line, &mut |_, _| {})? {
         Reply::Done => return Ok(None),
         Reply::Said(said) => return Ok(Some(said)),
         Reply::Waits(origin) => origin,

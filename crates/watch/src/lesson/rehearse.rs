@@ -5,7 +5,7 @@ use super::text::Text;
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::history::{HistoryCollector, Watch};
 use crate::script::{CommandResult, Error, Output, Position, Statement};
-use crate::session::Session;
+use crate::session::{Session, limits};
 use crate::sim::{TraceEvent, World};
 use crate::tour::{Premise, Recorder, calls_in};
 use crate::why::Causes;
@@ -101,6 +101,7 @@ impl Lesson {
         let (mut causes, mut moments) = (Causes::default(), Moments::default());
         let (mut before, mut done) = (None, 0);
         while !session.is_done() && session.stopped().is_none() && session.world().now() < LONGEST {
+            limits::check_work(&session, limits::MAX_OPENING_EVENTS)?;
             session.advance_within(LONGEST, 1);
             let events = session.take_trace();
             events.iter().for_each(|event| causes.hear(event));

@@ -29,6 +29,27 @@ const LAST_WITH_TOPIC_NAME: i16 = 12;
 /// with no backoff, but simulated time still has to advance.
 pub(super) const ROUND: SimDuration = SimDuration::from_millis(1);
 
+/// The most memory for the records that a consumer unpacks ahead of its application. Compression can make them hundreds
+/// of times as large as the response. The batches that don't fit are fetched again.
+const MAX_UNPACKED: u64 = 256 << 20;
+
+/// A partition can always unpack this much.
+const MIN_UNPACKED: u64 = 1 << 20;
+
+/// The estimated bytes of memory for an assigned partition, including its part of a fetch session.
+const PARTITION_MEMORY: u64 = 1_000;
+
+/// Returns the estimated bytes of memory for a consumer's partitions, and the records that it has fetched but not polled.
+pub fn consumer_memory(consumer: &Consumer) -> u64 {
+    // The middle record stands for the others, because there can be millions.
+    let memory = |position: &Position| {
+        let count = position.buffered.len();
+        count as u64 * position.buffered.get(count / 2).map_or(0, Buffered::memory)
+    };
+    consumer.subscription.iter().map(|(_, position)| PARTITION_MEMORY + memory(position)).sum::<u64>()
+        + consumer.net.metadata().memory()
+}
+
 /// The state of fetching from one broker.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Fetching {
@@ -342,12 +363,16 @@ impl Consumer {
         let mut aborted =
             if is_left_out { AbortedTransactionFilter::of(answer) } else { AbortedTransactionFilter::default() };
         let mut passed: Vec<SkippedOffsets> = Vec::new();
+        let mut room = (MAX_UNPACKED / self.subscription.iter().len() as u64).max(MIN_UNPACKED);
         let fresh_until = ctx.now() + self.config.common.metadata_max_age;
         let position = self.subscription.get_mut(tp).expect("the caller checked that the partition is assigned");
         if answer.preferred_read_replica.0 >= 0 {
             position.prefer(answer.preferred_read_replica.0, fresh_until);
         }
         for (header, bytes) in batches {
+            if room == 0 {
+                break;
+            }
             // A gap before the batch means that compaction removed those records.
             pass(&mut passed, (position.fetched_to, header.base_offset - 1), false);
             if check_crcs && let Err(error) = records::check_crc(&bytes) {
@@ -367,6 +392,7 @@ impl Consumer {
                         offset + 1
                     });
                 }
+                room = room.saturating_sub(read.iter().map(Buffered::memory).sum());
                 position.buffered.extend(read);
             }
             position.fetched_to = header.next_offset();

@@ -42,6 +42,7 @@ pub use changes::ConsumerChanges;
 pub use config::{ConsumerConfig, GroupProtocol, OffsetReset};
 pub use driven::RebalanceStep;
 pub use failures::OnFailure;
+pub use fetcher::consumer_memory;
 pub use share::ShareConfig;
 pub use subscription::{Reads, compile_pattern};
 

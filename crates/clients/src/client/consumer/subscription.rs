@@ -50,7 +50,15 @@ pub(super) struct Buffered {
     pub(super) record: Option<Arc<Record>>,
 }
 
+/// The most bytes that repetitions such as `a{1000}` can add to a compiled pattern. Every consumer has its own copy.
+const MAX_PATTERN_GROWTH: usize = 128 << 10;
+
 impl Buffered {
+    /// Returns the estimated bytes of memory that it takes.
+    pub(super) fn memory(&self) -> u64 {
+        40 + self.record.as_deref().map_or(0, |record| 120 + crate::wire::records::size_upper_bound(record) as u64)
+    }
+
     pub(super) fn polled(self, partition: TopicPartition, topic_id: Uuid) -> PolledRecord {
         let Self { offset, epoch, timestamp_ms, poison, record } = self;
         PolledRecord { partition, topic_id, offset, epoch, timestamp_ms, poison, record, lock: None }
@@ -187,7 +195,10 @@ pub(super) struct Subscription {
 /// # Errors
 /// Fails if the pattern is invalid.
 pub fn compile_pattern(pattern: &str) -> Result<Regex, String> {
-    Regex::new(&format!("^(?:{pattern})$")).map_err(|error| error.to_string())
+    regex_lite::RegexBuilder::new(&format!("^(?:{pattern})$"))
+        .size_limit(MAX_PATTERN_GROWTH + 200 * pattern.len())
+        .build()
+        .map_err(|error| error.to_string())
 }
 
 impl Subscription {
@@ -280,7 +291,7 @@ impl Subscription {
         Some(position)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&TopicPartition, &Position)> {
+    pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = (&TopicPartition, &Position)> {
         self.partitions.iter()
     }
 

@@ -105,6 +105,11 @@ impl Batch {
         }
     }
 
+    /// Returns the size of the records plus the size of the encoded batch, because it keeps both.
+    pub(super) fn held_bytes(&self) -> usize {
+        self.records_size + self.packed.as_ref().map_or(0, Bytes::len)
+    }
+
     pub(super) fn is_full(&self) -> bool {
         self.closed || (!self.records.is_empty() && self.write_limit <= self.estimated_size())
     }

@@ -21,6 +21,7 @@ mod sends;
 mod sequences;
 mod transaction_manager;
 mod transactions;
+mod usage;
 mod workload;
 
 pub use calls::TransactionStatus;
@@ -30,6 +31,7 @@ pub use partitioner::LoadStats;
 pub use sends::ProducerRecord;
 pub use transaction_manager::{ProducerState, TransactionManager};
 pub use transactions::{GroupMetadata, TransactionError, TransactionOffset, TransactionalRequest};
+pub use usage::{Produced, producer_memory};
 pub use workload::{Burst, Keys, Workload};
 
 use super::avro::Codec;
@@ -78,6 +80,8 @@ pub struct Producer {
     /// When the sender next runs, unless something wakes it sooner.
     sender_at: Option<SimTime>,
     taken: u64,
+    /// The total size of those records' values.
+    taken_bytes: u64,
     acked: u64,
     /// The keys of the last few acknowledged records, oldest first, and when each acknowledgment arrived.
     recently_acked: Vec<(Option<Bytes>, SimTime)>,
@@ -160,6 +164,7 @@ impl Producer {
             requests: 0,
             sender_at: None,
             taken: 0,
+            taken_bytes: 0,
             acked: 0,
             recently_acked: Vec::new(),
             slowest_ack: SimDuration::ZERO,
@@ -348,10 +353,11 @@ impl Producer {
 
     /// Runs the application, and runs the sender if it has work to do.
     fn act(&mut self, mut wake: bool, ctx: &mut Ctx<'_>) {
+        let before = Produced::by(self);
         loop {
             wake |= self.unblock(ctx);
             wake |= self.make_calls(ctx);
-            wake |= self.do_work(ctx);
+            wake |= self.do_work(before, ctx);
             if !std::mem::take(&mut wake) {
                 break;
             }

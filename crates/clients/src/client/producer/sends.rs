@@ -6,7 +6,7 @@
 use super::accumulator::Appended;
 use super::sender::unauthorized;
 use super::transactions::TransactionError;
-use super::{Outcome, Producer};
+use super::{Outcome, Produced, Producer};
 use crate::base::{SimTime, TopicPartition};
 use crate::client::avro::CodecError;
 use crate::machine::{Ctx, Fact, Measurement, RegistryFact};
@@ -122,6 +122,7 @@ impl Producer {
         ctx: &mut Ctx<'_>,
     ) -> (bool, Option<String>) {
         self.taken += 1;
+        self.taken_bytes += record.value.as_ref().map_or(0, |value| value.len() as u64);
         let since = ctx.now();
         self.net.metadata_mut().use_topic(&topic, since);
         self.sends.push_back(Send {
@@ -138,9 +139,11 @@ impl Producer {
     }
 
     /// Sends the workload's records that are due. Returns whether the sender has work to do.
-    pub(super) fn do_work(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    /// `before` is what had been sent when the current input arrived.
+    pub(super) fn do_work(&mut self, before: Produced, ctx: &mut Ctx<'_>) -> bool {
         let mut wake = false;
         while !self.closing
+            && !Produced::by(self).since(before).fills_an_input()
             && !self.is_application_blocked()
             && self.can_write()
             && let Some(work) = &mut self.work

@@ -5,6 +5,7 @@ use crate::base::reports::{Experiment, Measure, QUESTIONS, RunResult, Series, Un
 use crate::base::{SimDuration, SimTime};
 use crate::script::{CommandResult, Error, Line, Position, Runner, Script, Statement};
 use crate::sim::Command;
+use crate::sim::usage::MEGABYTE;
 
 /// The scripts of the built-in questions, in the order of [`QUESTIONS`].
 const SCRIPTS: [&str; QUESTIONS.len()] = [
@@ -19,8 +20,8 @@ const SCRIPTS: [&str; QUESTIONS.len()] = [
 
 const MAX_RUNS: usize = 1_000;
 
-/// The limits for one run. Brokers keep their logs in memory.
-const MAX_SECONDS: u64 = 86_400;
+/// The limits for one run, on top of the memory limit that every script has.
+const MAX_SECONDS: u64 = 2 * 86_400;
 
 const MAX_RECORDS: u64 = 2_000_000;
 
@@ -34,7 +35,7 @@ pub fn question(name: &str) -> Option<&'static str> {
     QUESTIONS.iter().position(|(known, _)| *known == name).map(|nth| SCRIPTS[nth])
 }
 
-/// Parses an experiment, checks that all of its variants are valid and within the limits, and estimates its cost.
+/// Parses an experiment, checks that all of its variants are valid, and estimates its cost.
 ///
 /// # Errors
 /// Returns the first problem.
@@ -50,19 +51,12 @@ pub fn plan(text: &str) -> Result<Experiment, Error> {
     }
     for variant in 0..experiment.variants() {
         let size = Size::of(&Script::parse(&experiment.variant_script(variant))?);
-        let limits = [
-            (size.seconds, MAX_SECONDS, "simulated seconds"),
-            (size.records, MAX_RECORDS, "records"),
-            (size.bytes / 1_000_000, MAX_MEGABYTES, "MB of records"),
-        ];
-        if let Some((needed, most, what)) = limits.into_iter().find(|(needed, most, _)| needed > most) {
-            let (needed, most) = (Unit::Count.format(needed), Unit::Count.format(most));
-            return Err(Error::new(
-                at,
-                format!("cannot simulate about {needed} {what} in one run: the limit is {most}"),
-            ));
+        if size.least_seconds > MAX_SECONDS {
+            return Err(over_limit(at, "seconds", MAX_SECONDS));
         }
-        let micros = size.records * COST.0 + size.seconds * size.hosts * COST.1 + size.bytes / 200;
+        let micros = size.records.min(MAX_RECORDS) * COST.0
+            + size.seconds.min(MAX_SECONDS) * size.hosts * COST.1
+            + size.bytes.min(MAX_MEGABYTES * MEGABYTE) / 200;
         experiment.cost_ms += micros * u64::from(experiment.seeds) / 1_000;
     }
     Ok(experiment)
@@ -91,18 +85,26 @@ pub fn read(text: &str) -> Result<Experiment, Error> {
 /// Runs a script to its end and returns what it measured.
 ///
 /// # Errors
-/// Fails if the script is invalid, if one of its commands is rejected, or if it doesn't end.
+/// Fails if the script is invalid, if one of its commands is rejected, or if it reaches a limit.
 pub fn measure(script: &str, seed: u64) -> Result<RunResult, Error> {
+    measure_while(script, seed, &mut |_| true)
+}
+
+/// Like [`measure`], but regularly passes the run's estimated bytes of memory to `may_continue`.
+///
+/// # Errors
+/// Also fails as soon as `may_continue` returns `false`.
+pub fn measure_while(script: &str, seed: u64, may_continue: &mut dyn FnMut(u64) -> bool) -> Result<RunResult, Error> {
     let mut runner = Runner::new(Script::parse(script)?, seed);
     while !runner.is_done() {
         runner.turn(SimTime(u64::MAX));
+        check_limits(&runner)?;
         let world = runner.world_mut();
-        if world.untaken_trace().len() > 1_000 {
+        if world.untaken_trace().len() > 1_000 || world.has_large_trace() {
             world.take_trace();
-        }
-        if world.now() > SimTime::ZERO + SimDuration::from_secs(2 * MAX_SECONDS) {
-            let message = "cannot measure a script that never ends: give each console tool a limit or a timeout";
-            return Err(Error::new(Position { line: 1, column: 1 }, message));
+            if !may_continue(world.usage.memory) {
+                return Err(Error::new(runner.position(), "the run was canceled"));
+            }
         }
     }
     if let Some(error) = runner.stopped() {
@@ -123,9 +125,34 @@ pub fn measure(script: &str, seed: u64) -> Result<RunResult, Error> {
     Ok(RunResult { metrics: runner.world().metrics(), failures })
 }
 
-/// How much a script simulates, estimated from its text.
+fn check_limits(runner: &Runner) -> Result<(), Error> {
+    let (now, produced) = (runner.world().now(), runner.world().usage.produced);
+    let limits = [
+        (now.0 / 1_000_000, "seconds", MAX_SECONDS),
+        (produced.records, "records", MAX_RECORDS),
+        (produced.bytes / MEGABYTE, "MB of records", MAX_MEGABYTES),
+    ];
+    match limits.into_iter().find(|(used, _, limit)| used > limit) {
+        Some((_, unit, limit)) => Err(over_limit(runner.position(), unit, limit)),
+        None => Ok(()),
+    }
+}
+
+fn over_limit(at: Position, unit: &str, limit: u64) -> Error {
+    let limit = Unit::Count.format(limit);
+    Error::new(
+        at,
+        format!(
+            "cannot simulate this many {unit} in one run: the limit is {limit}, so use a shorter run or less traffic"
+        ),
+    )
+}
+
+/// How much a script simulates, estimated from its text. It's only good enough to predict how long a run takes.
 #[derive(Default)]
 struct Size {
+    /// The total of the `run DURATION` lines. Unlike the other fields, this is a lower bound.
+    least_seconds: u64,
     seconds: u64,
     hosts: u64,
     records: u64,
@@ -136,9 +163,13 @@ impl Size {
     fn of(script: &Script) -> Self {
         let brokers = script.spec.brokers.len() as u64;
         let (mut now, mut end, mut consumers, mut workloads) = (SimTime::ZERO, SimTime::ZERO, 0, Vec::new());
+        let mut least = SimTime::ZERO;
         for Line { kind, .. } in &script.lines {
             match kind {
-                Statement::Run(span) => now += *span,
+                Statement::Run(span) => {
+                    now += *span;
+                    least += *span;
+                }
                 Statement::At { time, .. } => end = end.max(*time),
                 Statement::Roll(roll) => {
                     now += (roll.down + roll.gap) * roll.group.as_ref().map_or(brokers, |_| consumers)
@@ -150,6 +181,7 @@ impl Size {
         }
         let end = end.max(now);
         let mut size = Self { seconds: end.0 / 1_000_000, hosts: brokers + consumers + 3, ..Self::default() };
+        size.least_seconds = least.0 / 1_000_000;
         for (start, workload) in workloads {
             let times = |interval: SimDuration| end.since(start).0 / interval.0.max(1);
             let bursts = workload.burst.map_or(0, |burst| times(burst.interval).saturating_mul(burst.records.into()));

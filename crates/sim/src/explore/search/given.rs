@@ -36,6 +36,7 @@ impl FirstRun {
                 return self.plan().map(|plan| Some((plan, end)));
             }
             self.runner.turn(SimTime(u64::MAX));
+            self.runner.world_mut().trim_trace();
             self.began.resize(self.runner.next_line(), self.runner.world().now());
         }
         self.runner.world_mut().take_trace();

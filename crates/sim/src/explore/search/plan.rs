@@ -98,11 +98,18 @@ pub(super) fn breaks(runner: &mut Runner, never: &Expression, limit: SimTime) ->
             break;
         }
         // Discard the trace, because nothing reads it and it retains every message.
-        if runner.world().steps().is_multiple_of(32) {
+        if runner.world().steps().is_multiple_of(32) || runner.world().has_large_trace() {
             runner.world_mut().take_trace();
         }
     }
     false
+}
+
+/// Runs until `time`, without letting the trace pile up.
+pub(super) fn skip_to(runner: &mut Runner, time: SimTime) {
+    while runner.turn(time) != Turn::Rests {
+        runner.world_mut().trim_trace();
+    }
 }
 
 /// Formats a time as `12s` or `12.5s`.

@@ -6,7 +6,7 @@
 
 use super::faults::FaultKind;
 use super::given::configures;
-use super::plan::{Plan, SECOND};
+use super::plan::{Plan, SECOND, skip_to};
 use super::tries::FailingRun;
 use super::{Counterexample, goal};
 use crate::base::{SimDuration, SimTime, Sort, SortedSet};
@@ -226,7 +226,7 @@ fn with_roles(plan: &Plan, about: &str) -> Option<Plan> {
         if ["start", "resume", "heal", "repair", "replace"].iter().any(|end| one.line.starts_with(end)) {
             continue;
         }
-        runner.advance_to(one.at - SimDuration(1));
+        skip_to(&mut runner, one.at - SimDuration(1));
         runner.world_mut().take_trace();
         let line = format!("{} ", one.line);
         if let Some((node, role)) =

@@ -2,7 +2,7 @@
 
 use super::faults::{self, Fault, FaultKind, MAX_VICTIMS};
 use super::given::configures;
-use super::plan::{Plan, SECOND, TimedCommand, breaks};
+use super::plan::{Plan, SECOND, TimedCommand, breaks, skip_to};
 use super::{Options, counted, goal};
 use crate::base::{Rng, SimDuration, SimTime, SortedSet};
 use crate::explore::chance;
@@ -100,6 +100,9 @@ impl Tries {
         let plan = &self.bases[base].plan;
         let added = play(&mut runner, schedule, never, plan.last());
         self.simulated = self.simulated + runner.world().now().since(began);
+        if let Some(error) = runner.exhausted() {
+            return Err(format!("The search stopped: {}.", error.message));
+        }
         self.cut_short += u32::from(runner.stopped().is_some());
         Ok(added.map(|added| (plan.with(added), runner)))
     }
@@ -158,7 +161,7 @@ impl Tries {
         if breaks_early || goal::breaks_after(&mut runner, never, last) {
             // A client or group that the goal names may be just about to start.
             let mut later = runner.clone();
-            later.advance_to(runner.world().now() + WARM_UP);
+            skip_to(&mut later, runner.world().now() + WARM_UP);
             goal::check_names(never, runner.world()).or_else(|_| goal::check_names(never, later.world()))?;
             return Ok(Some((plan, runner)));
         }
@@ -210,7 +213,7 @@ impl Tries {
 fn warm_up(mut runner: Runner, never: &Expression) -> SimDuration {
     let start = runner.world().now();
     let is_over = |span: &SimDuration| {
-        runner.advance_to(start + *span);
+        skip_to(&mut runner, start + *span);
         !never.holds(runner.world())
     };
     [SimDuration(WARM_UP.0 / 2), WARM_UP].into_iter().find(is_over).unwrap_or_default()

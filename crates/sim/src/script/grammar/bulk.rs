@@ -10,6 +10,38 @@ use crate::sim::{Command, RackFault};
 
 const MAX_CONSUMERS: i64 = 1_000;
 
+/// The most bytes for all the lines that `--count` generates in one script.
+const MAX_EXPANSION: usize = 64 << 20;
+
+/// The approximate bytes for a parsed `consumer` line, on top of its text.
+const PARSED_LINE: usize = 1_000;
+
+/// The size of the lines that `--count` has generated so far.
+#[derive(Default)]
+pub(super) struct Expansion(usize);
+
+impl Expansion {
+    /// Adds the lines that `line` stands for, if any.
+    pub(super) fn add(&mut self, line: &Line) -> Result<(), Error> {
+        match &line.kind {
+            Statement::Several(lines) => lines.iter().try_for_each(|line| self.add_generated(line)),
+            Statement::At { then, .. } => self.add(then),
+            _ => Ok(()),
+        }
+    }
+
+    fn add_generated(&mut self, line: &Line) -> Result<(), Error> {
+        self.0 += PARSED_LINE + line.text.len();
+        if self.0 > MAX_EXPANSION {
+            return Err(Error::new(
+                line.at,
+                format!("cannot expand `--count` past {} MiB: use fewer consumers", MAX_EXPANSION >> 20),
+            ));
+        }
+        Ok(())
+    }
+}
+
 /// Parses a command's arguments. Returns `None` if the command isn't one of these.
 pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, Error> {
     let mut ahead = *cursor;
@@ -46,11 +78,14 @@ fn consumers(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, 
     }
     let (Some(count), Some((name, rest))) = (count, words.split_first()) else { return Ok(None) };
     let mut lines = Vec::new();
+    let mut expansion = Expansion::default();
     // Check the flags even if there are no consumers to start.
     for n in 1..=count.max(1) {
         let mut text = format!("consumer {}", quoted(&format!("{name}-{n}")));
         rest.iter().for_each(|word| text += &format!(" {}", quoted(&word.replace("{n}", &n.to_string()))));
-        lines.push(Line { at: verb.at, ..Line::parse(&text).map_err(|error| verb.error(error.message))? });
+        let line = Line { at: verb.at, ..Line::parse(&text).map_err(|error| verb.error(error.message))? };
+        expansion.add_generated(&line)?;
+        lines.push(line);
     }
     lines.truncate(count as usize);
     Ok(Some(Statement::Several(lines)))

@@ -30,11 +30,15 @@ use super::{Breakpoint, Expression, pasted, shell};
 use crate::base::reports::Experiment;
 use crate::base::{SimDuration, SimTime};
 use crate::sim::Command;
+use crate::sim::usage::MEGABYTE;
 use crate::tools::ToolInput;
 use tutorial::Step;
 
 /// The timeout for `run until` without `within`. It's longer than any of Kafka's default timeouts.
 const DEFAULT_WITHIN: SimDuration = SimDuration::from_secs(300);
+
+/// A compiled pattern can take a megabyte, and a script keeps all of them.
+const MAX_LARGE_PATTERNS: usize = 200;
 
 /// Parses a whole script.
 pub(super) fn script(text: &str) -> Result<(Script, Experiment), Error> {
@@ -46,6 +50,8 @@ fn lines(text: &str) -> Result<(Script, Experiment), Error> {
     let mut declared = parameters::Declarations::default();
     let (mut title, mut notes) = (None, Vec::new());
     let mut lines = Vec::new();
+    let mut large_patterns = 0;
+    let mut expansion = bulk::Expansion::default();
     for step in tutorial::read(text)? {
         let line = match step {
             Step::Skipped(line) => *line,
@@ -54,13 +60,21 @@ fn lines(text: &str) -> Result<(Script, Experiment), Error> {
                 false => command(&source, Some(&mut setup))?,
             },
             Step::Item(Item::Note { at, text }) => {
-                notes.push(text.clone());
-                let text = declared.note(text);
+                notes.push(Word { text: text.clone(), at });
+                let text = declared.note(&Word { text, at })?;
                 let heading = text.strip_prefix("# ").map(|heading| heading.trim().to_owned());
                 title = title.or(heading);
                 Line { at, text: format!("> {text}").trim_end().into(), kind: Statement::Note(text) }
             }
         };
+        expansion.add(&line)?;
+        large_patterns += usize::from(has_large_pattern(&line.kind));
+        if large_patterns > MAX_LARGE_PATTERNS {
+            return Err(Error::new(
+                line.at,
+                format!("cannot use more than {MAX_LARGE_PATTERNS} patterns this large in one script"),
+            ));
+        }
         match line.kind {
             Statement::Several(several) => lines.extend(several),
             _ => lines.push(line),
@@ -68,6 +82,17 @@ fn lines(text: &str) -> Result<(Script, Experiment), Error> {
     }
     let (spec, stated) = setup.finish();
     Ok((Script { title, spec, stated, lines }, declared.finish(notes)?))
+}
+
+fn has_large_pattern(statement: &Statement) -> bool {
+    match statement {
+        Statement::At { then, .. } => has_large_pattern(&then.kind),
+        Statement::ExpectOutputMatches(pattern) => {
+            let text = pattern.0.as_str();
+            regex_lite::RegexBuilder::new(text).size_limit(4_000 + 100 * text.len()).build().is_err()
+        }
+        _ => false,
+    }
 }
 
 /// Parses one command typed into a running simulation.
@@ -226,6 +251,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "status" => cursor.end("the `status` command").map(|()| Statement::Status),
         "expect" => looking::expect(cursor),
         "break" => breaks::command(cursor).map(Statement::Break),
+        "limit" => limit(cursor),
         "allow" => looking::allow(cursor),
         "cluster" => Err(verb
             .error("cannot use `cluster` while the simulation is running: it must be the first command in a script")),
@@ -243,6 +269,23 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
             }
         }
     }
+}
+
+/// `limit memory 4000MB` or `limit memory 4GB`.
+fn limit(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    let what = cursor.expect_word("`memory` and a size, such as `limit memory 4000MB`")?;
+    if what.text != "memory" {
+        return Err(what.error(format!("unknown limit `{}`: expected `memory`", what.text)));
+    }
+    let size = cursor.expect_word("a size such as `4000MB` or `4GB`")?;
+    let bytes = [("MB", MEGABYTE), ("GB", 1_000 * MEGABYTE)].into_iter().find_map(|(suffix, unit)| {
+        let number: u32 = size.text.strip_suffix(suffix)?.parse().ok()?;
+        (number > 0).then_some(u64::from(number) * unit)
+    });
+    let invalid =
+        || size.error(format!("invalid size `{}`: expected a whole number of MB or GB, such as `4GB`", size.text));
+    let bytes = bytes.ok_or_else(invalid)?;
+    cursor.end("the `limit` command").map(|()| shell::ScriptCommand::LimitMemory(bytes).into_statement())
 }
 
 fn unknown(verb: &Word) -> Error {

@@ -77,10 +77,7 @@ impl Declarations {
                 continue;
             };
             let text = self.text(nth, &self.details[nth].value)?.to_owned();
-            self.inserted += text.len();
-            if self.inserted > MAX_SCRIPT_BYTES {
-                return Err(Error::new(first.at, format!("cannot expand parameters past {MAX_SCRIPT_BYTES} bytes")));
-            }
+            self.count_inserted(&text, first.at)?;
             filled.extend(text.chars().map(|c| Char { c, at: first.at }));
             rest = &after[self.experiment.parameters[nth].name.len() + 2..];
         }
@@ -180,16 +177,36 @@ impl Declarations {
         Ok(())
     }
 
-    /// Fills in a note's parameters with their values, as people would read them.
-    pub(super) fn note(&self, mut text: String) -> String {
-        for parameter in &self.experiment.parameters {
-            text = text.replace(&format!("${{{}}}", parameter.name), &parameter.shown(&parameter.value));
+    /// Fills in a note's parameters with their values, as people would read them. The inserted text isn't expanded again.
+    pub(super) fn note(&mut self, note: &Word) -> Result<String, Error> {
+        let mut pieces = note.text.split("${");
+        let mut filled = pieces.next().unwrap_or_default().to_owned();
+        for piece in pieces {
+            let found = piece.split_once('}').and_then(|(name, rest)| Some((self.experiment.parameter(name)?, rest)));
+            let Some((parameter, rest)) = found else {
+                filled.extend(["${", piece]);
+                continue;
+            };
+            let text = match self.experiment.vary.iter().find(|(name, _)| *name == parameter.name) {
+                Some((_, values)) => values.iter().map(|value| parameter.shown(value)).collect::<Vec<_>>().join(" or "),
+                None => parameter.shown(&parameter.value),
+            };
+            self.count_inserted(&text, note.at)?;
+            filled.extend([&text, rest]);
         }
-        text
+        Ok(filled)
+    }
+
+    fn count_inserted(&mut self, text: &str, at: Position) -> Result<(), Error> {
+        self.inserted += text.len();
+        if self.inserted > MAX_SCRIPT_BYTES {
+            return Err(Error::new(at, format!("cannot expand parameters past {MAX_SCRIPT_BYTES} bytes")));
+        }
+        Ok(())
     }
 
     /// Validates the declarations. `notes` are the script's notes, with nothing filled in.
-    pub(super) fn finish(mut self, notes: Vec<String>) -> Result<Experiment, Error> {
+    pub(super) fn finish(mut self, notes: Vec<Word>) -> Result<Experiment, Error> {
         for (nth, details) in self.details.iter().enumerate() {
             self.text(nth, &details.value)?;
         }
@@ -212,13 +229,8 @@ impl Declarations {
             }
             self.experiment.vary.push((name, values));
         }
-        for mut note in notes {
-            for (name, values) in &self.experiment.vary {
-                let parameter = self.experiment.parameter(name).expect("a varied parameter exists");
-                let values: Vec<String> = values.iter().map(|value| parameter.shown(value)).collect();
-                note = note.replace(&format!("${{{name}}}"), &values.join(" or "));
-            }
-            let note = self.note(note);
+        for note in notes {
+            let note = self.note(&note)?;
             match note.strip_prefix("- ") {
                 Some(assumption) => self.experiment.assumptions.push(assumption.into()),
                 None if self.experiment.question.is_empty() && !note.starts_with('#') => {

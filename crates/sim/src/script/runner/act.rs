@@ -55,8 +55,14 @@ impl Runner {
             !matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. }),
             "the caller must handle `run` by taking turns"
         );
+        if let Some(error) = self.exhausted() {
+            return Err(Error::new(line.at, error.message.clone()));
+        }
         let acted = self.act(&line.kind, by);
         self.look_around();
+        if acted.is_ok() {
+            self.enforce_memory_limit();
+        }
         self.settle();
         acted?;
         let said = self.outputs.iter().skip(before).find(|output| output.origin == origin);
@@ -192,6 +198,10 @@ impl Runner {
         match command {
             ScriptCommand::SetPartition(tp, state) => self.set_partition(tp, state, &by),
             ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &by),
+            ScriptCommand::LimitMemory(bytes) => {
+                self.world.usage.memory_limit = *bytes;
+                Ok(())
+            }
         }
     }
 
@@ -349,6 +359,11 @@ impl Runner {
     }
 
     pub(super) fn say(&mut self, by: &CommandSource, said: CommandResult) {
+        self.world.usage.add_output(match &said {
+            CommandResult::Tool(tool) => tool.stdout.len() + tool.stderr.len(),
+            CommandResult::Status(text) | CommandResult::Failed(text) | CommandResult::Refused(text) => text.len(),
+            CommandResult::Value(_) | CommandResult::Met => 0,
+        });
         let time = self.world.now();
         self.outputs.push_back(Output { time, origin: by.origin, at: by.at, text: by.text.clone(), said });
     }

@@ -115,6 +115,9 @@ impl Runner {
     /// Forces the script to continue past an error or an unfinished `run`. Returns `false` if it's waiting for
     /// something else, or not waiting at all.
     pub fn go_on(&mut self) -> bool {
+        if self.exhausted().is_some() {
+            return false;
+        }
         if let Some(stopped) = self.stopped.take() {
             let Stopped { error, by, wait, put_off } = *stopped;
             self.scheduled.extend(put_off);

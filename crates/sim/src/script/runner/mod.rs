@@ -13,6 +13,7 @@ mod act;
 mod again;
 mod breaks;
 mod containers;
+mod limits;
 mod partitions;
 mod roll;
 mod shell;
@@ -254,7 +255,7 @@ impl Runner {
 
     /// Takes one turn, if one is due at or before `limit`.
     pub fn turn(&mut self, limit: SimTime) -> Turn {
-        match self.next() {
+        let turn = match self.next() {
             Next::Line => {
                 self.run_line();
                 Turn::Acted
@@ -272,9 +273,12 @@ impl Runner {
             }
             _ => {
                 self.move_clock(limit);
-                Turn::Rests
+                // How often a run rests depends on its caller, so this must not check the limit.
+                return Turn::Rests;
             }
-        }
+        };
+        self.enforce_memory_limit();
+        turn
     }
 
     /// Runs everything that is due now, without processing any simulation events.

@@ -6,6 +6,7 @@ use crate::base::{Files, HostId};
 use crate::script::built::{kept_only, missing_features, not_yet};
 use crate::script::error::Error;
 use crate::script::output::{CommandResult, Origin};
+use crate::script::programs::MAX_TEXT;
 use crate::script::shell::{Part, Pipeline, Source, Target};
 use crate::sim::{Applied, Command};
 use crate::tools::{Invocation, Reading, ToolOutput};
@@ -87,6 +88,12 @@ impl Job {
     /// Returns `true` if the current program's errors are displayed rather than redirected.
     fn shows_errors(&self) -> bool {
         self.line[self.pipeline].errors.is_none() && self.outer.iter().all(|outer| outer.shows_errors())
+    }
+
+    fn printed_bytes(&self) -> usize {
+        self.printed.stdout.len()
+            + self.printed.stderr.len()
+            + self.outer.as_ref().map_or(0, |outer| outer.printed_bytes())
     }
 
     /// Returns what the programs before the current one have displayed.
@@ -203,6 +210,10 @@ impl Runner {
                 job = *outer;
                 continue;
             };
+            if job.printed_bytes() > MAX_TEXT {
+                return self
+                    .refused(format!("cannot continue a line that has printed more than {} MiB", MAX_TEXT >> 20), &by);
+            }
             let output = match (job.input(&part, self.world.files()), part) {
                 (Err(stderr), _) => ToolOutput { stderr, exit: 1, ..ToolOutput::default() },
                 (Ok(input), Part::Small(program)) => program.run(&input.unwrap_or_default(), self.world.files()),
@@ -233,7 +244,10 @@ impl Runner {
                     }
                 },
                 (Ok(input), Part::Tool(invocation, text)) => {
-                    let files = self.world.files().named_by(&invocation.args);
+                    let Some(files) = named_files(self.world.files(), &invocation.args) else {
+                        return self
+                            .refused(format!("cannot pass more than {} MiB of files to a tool", MAX_TEXT >> 20), &by);
+                    };
                     let typed = matches!(by.origin, Origin::Typed(_)) && input.is_none();
                     let invocation = Invocation { stdin: input, files, typed, ..invocation };
                     match self.start_tool(invocation, CommandSource { text, ..by.clone() })? {
@@ -280,4 +294,16 @@ impl Runner {
         }
         Ok(ToolStart::Runs { host, ignored })
     }
+}
+
+/// Copies the files that a tool's arguments name, or returns `None` if that's too much text.
+fn named_files(files: &Files, arguments: &[String]) -> Option<Vec<(String, String)>> {
+    let mut room = MAX_TEXT;
+    let named = arguments.chunks(1).flat_map(|argument| files.named_by(argument));
+    named
+        .map(|file| {
+            room = room.checked_sub(file.1.len())?;
+            Some(file)
+        })
+        .collect()
 }

@@ -62,6 +62,9 @@ const GRAMMAR: Grammar = Grammar {
 /// The default interval between progress reports.
 const WINDOW_MS: i64 = 5_000;
 
+/// The limit for `--record-size`. It's above the default `socket.request.max.bytes`.
+const MAX_RECORD_SIZE: i64 = 128 << 20;
+
 /// The maximum number of latency samples to keep.
 const SAMPLES: u64 = 500_000;
 
@@ -98,6 +101,10 @@ pub(in crate::tools) fn read(args: &[String], files: &Files, _: bool) -> Result<
     }
     if arguments.number("--reporting-interval").is_some_and(|ms| ms <= 0) {
         return Err(GRAMMAR.invalid("--reporting-interval should be greater than zero."));
+    }
+    if arguments.number("--record-size").is_some_and(|size| size > MAX_RECORD_SIZE) {
+        let stderr = format!("cannot simulate a --record-size of more than {MAX_RECORD_SIZE} bytes\n");
+        return Err(crate::tools::ToolOutput { stdout: String::new(), stderr, exit: 1 }.into());
     }
     let made = ProducerPerformance::new(&arguments, files);
     made.map(|made| Box::new(made) as Box<dyn Writer>).map_err(|thrown| died(&thrown).into())

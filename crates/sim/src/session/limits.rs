@@ -1,0 +1,121 @@
+//! Runs a session within bounds. These aren't methods because `Session` is released, and they're internal.
+//!
+//! The runner limits the world's memory. The trace and the snapshots keep more alive, and are up to their owner: a caller
+//! that runs for an unknown time has to take the trace as it goes.
+
+use super::{LoadError, Loading, Session, SessionLoader, SnapshotLadder};
+use crate::base::SimTime;
+use crate::base::reports::Unit;
+use crate::script::{Error, Reply, Turn};
+use crate::sim::usage::EVENT;
+use crate::sim::{TraceEvent, World};
+
+/// The most work, in events, for a script that has to finish before anything is shown.
+pub const MAX_OPENING_EVENTS: u64 = 50_000_000;
+
+/// The most work, in events, for one command whose trace is kept.
+pub const MAX_COMMAND_EVENTS: u64 = 2_000_000;
+
+/// Returns the error that ended the simulation, if it reached its memory limit.
+pub fn exhausted(session: &Session) -> Option<&Error> {
+    session.runner.exhausted()
+}
+
+/// Checks how much work a session has done. A kilobyte of records or output counts as one event.
+///
+/// # Errors
+/// Fails at the script's current line if it's more than `max_events`.
+pub fn check_work(session: &Session, max_events: u64) -> Result<(), Error> {
+    if session.world().work() / EVENT <= max_events {
+        return Ok(());
+    }
+    let message = format!(
+        "cannot open a script this long: it's still running at {}, after {} events. Shorten it, or use `terrarium run`",
+        session.world().now(),
+        Unit::Count.format(max_events),
+    );
+    Err(Error::new(session.runner.position(), message))
+}
+
+/// Returns whether it's time to take the trace.
+pub fn has_large_trace(session: &Session) -> bool {
+    session.world().has_large_trace()
+}
+
+/// Runs script lines until it's time to take the trace. Returns whether they're finished.
+pub fn run_some_lines(session: &mut Session) -> bool {
+    while !session.run_lines(1) {
+        if has_large_trace(session) {
+            return false;
+        }
+    }
+    true
+}
+
+/// Like [`Session::advance_to`], but may discard the trace.
+pub fn skip_to(session: &mut Session, time: SimTime) {
+    while session.turn(time) != Turn::Rests {
+        session.runner.world_mut().trim_trace();
+    }
+}
+
+/// Like [`Session::command`], but a long `run` passes its events to `on_events` as it goes. The last ones stay in the trace.
+///
+/// # Errors
+/// Fails if the command is invalid or rejected.
+pub fn command(
+    session: &mut Session,
+    text: &str,
+    on_events: &mut dyn FnMut(&Session, Vec<TraceEvent>),
+) -> Result<Reply, Error> {
+    session.command_with(text, &mut |session| {
+        if has_large_trace(session) {
+            let events = session.take_trace();
+            on_events(session, events);
+        }
+        Ok(())
+    })
+}
+
+/// Like [`Session::command`], but for a caller that keeps the whole trace and can't be interrupted.
+///
+/// # Errors
+/// Also fails once a `run` has taken `max_events`. The session can continue from there.
+pub fn command_within(session: &mut Session, text: &str, max_events: u64) -> Result<Reply, Error> {
+    let start = session.world().work();
+    session.command_with(text, &mut |session| {
+        if (session.world().work() - start) / EVENT <= max_events {
+            return Ok(());
+        }
+        session.runner.settle();
+        let (now, events) = (session.world().now(), Unit::Count.format(max_events));
+        Err(format!("cannot simulate more than {events} events in one command: stopped at {now}, so use shorter steps"))
+    })
+}
+
+/// Like [`Session::from_save`], but may discard the trace.
+///
+/// # Errors
+/// Fails if the save can't be loaded.
+pub fn load(save: &[u8]) -> Result<Session, LoadError> {
+    let mut loader = SessionLoader::new(save)?;
+    loop {
+        match loader.poll(1)? {
+            Loading::Ready(session) => return Ok(*session),
+            Loading::Fraction(_) if has_large_trace(loader.session()) => drop(loader.take_trace()),
+            Loading::Fraction(_) => {}
+        }
+    }
+}
+
+/// Drops snapshots of `world` if they could keep more than its memory limit alive, such as segments that retention has
+/// deleted since. Seeking gets slower, but still reaches every moment.
+pub fn trim_snapshots<T: Clone>(ladder: &mut SnapshotLadder<T>, world: &World) {
+    let usage = &world.usage;
+    while usage.moved > usage.memory_limit
+        && ladder.len() > 2
+        && ladder.len() as u64 * usage.memory > usage.memory_limit
+    {
+        ladder.halve();
+    }
+}

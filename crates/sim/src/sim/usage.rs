@@ -1,0 +1,231 @@
+//! Estimates how much memory a world takes, so that a run can stop before the process runs out.
+//!
+//! The estimate counts what the machines hold, with fixed sizes. It must not depend on the platform, the allocator,
+//! snapshots, or when the trace is taken, because a replay has to reach the limit at the same step.
+
+use super::World;
+use super::host::{Host, Node};
+use crate::base::{ConnId, EventId, HostId};
+use crate::client::{Produced, consumer_memory, producer_memory};
+use crate::machine::Input;
+use crate::mirror::mirror_memory;
+use crate::storage::disk_memory;
+use crate::wire::{ApiKey, Message, RequestKind, ResponseKind, request_head};
+use std::any::Any;
+
+pub(crate) const MEGABYTE: u64 = 1_000_000;
+
+/// The memory limit without a `limit memory` line. It lets a process fit in 2 GB.
+pub const DEFAULT_MEMORY_LIMIT: u64 = 1_000 * MEGABYTE;
+
+/// The work for one step or trace event. Work is in bytes, and is a generous guess at what was allocated.
+pub(crate) const EVENT: u64 = 1_000;
+
+/// The work between two estimates, and the most that a caller should let the trace cover before taking it.
+const SLICE: u64 = 16 * MEGABYTE;
+
+// The estimated bytes for each of these.
+const HOST: u64 = 8_000;
+const CONNECTION: u64 = 2_000;
+const MESSAGE: u64 = 400;
+const PARTITION_IN_MESSAGE: u64 = 200;
+
+/// A tool's output is a growing string, and is copied on its way to the terminal.
+const OUTPUT_COPIES: u64 = 4;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Usage {
+    pub(crate) memory_limit: u64,
+    /// The latest estimate, in bytes.
+    pub(crate) memory: u64,
+    /// What the script's producers and tools have sent.
+    pub(crate) produced: Produced,
+    /// The bytes of all records, messages, and output so far.
+    pub(crate) moved: u64,
+    /// The bytes of the commands' output, which is never freed.
+    output: u64,
+    /// The memory that real clients' writes may take, on top of the limit. How much they write is up to their user.
+    external: u64,
+    /// The work at the latest estimate.
+    estimated_at: u64,
+    /// The work when the trace was last taken.
+    pub(super) trace_taken_at: u64,
+    /// Once the limit is exceeded, nothing else happens in the world.
+    pub(crate) is_exhausted: bool,
+}
+
+impl Default for Usage {
+    fn default() -> Self {
+        Self {
+            memory_limit: DEFAULT_MEMORY_LIMIT,
+            memory: 0,
+            produced: Produced::default(),
+            moved: 0,
+            output: 0,
+            external: 0,
+            estimated_at: 0,
+            trace_taken_at: 0,
+            is_exhausted: false,
+        }
+    }
+}
+
+/// A host's counters before it handles an input.
+pub(super) struct Counters {
+    produced: Produced,
+    tool: u64,
+}
+
+impl Counters {
+    pub(super) fn of(node: &Node) -> Self {
+        Self { produced: node.producer().map(Produced::by).unwrap_or_default(), tool: tool_memory(node) }
+    }
+}
+
+impl Usage {
+    pub(crate) fn add_output(&mut self, bytes: usize) {
+        self.output += bytes as u64;
+        self.moved += bytes as u64;
+    }
+
+    pub(super) fn add_host(&mut self, host: &Host) {
+        self.moved += host_memory(host);
+    }
+
+    /// Counts what a node did with one input.
+    pub(super) fn add_input(&mut self, before: &Counters, node: &Node) {
+        let after = Counters::of(node);
+        let produced = after.produced.since(before.produced);
+        self.moved += produced.memory() + after.tool.saturating_sub(before.tool);
+        if !matches!(node, Node::Copier(_)) {
+            self.produced.records += produced.records;
+            self.produced.bytes += produced.bytes;
+        }
+    }
+
+    pub(super) fn add_message(&mut self, message: &Message, brokers: usize) {
+        let bytes = payload(message);
+        self.moved += bytes;
+        if let Message::Frame(frame) = message
+            && request_head(frame).is_some_and(|(api, ..)| api == ApiKey::Produce as i16)
+        {
+            // Every broker may keep a copy, and a small batch's overhead is more than its size.
+            self.external += 3 * bytes * brokers as u64;
+        }
+    }
+}
+
+impl World {
+    /// Returns a measure of everything that the world has done. Memory can't grow much faster than this.
+    pub(crate) fn work(&self) -> u64 {
+        (self.steps() + self.event_count()) * EVENT + self.usage.moved
+    }
+
+    /// Returns whether the untaken trace may be keeping a lot of memory alive.
+    pub(crate) fn has_large_trace(&self) -> bool {
+        self.work() - self.usage.trace_taken_at >= SLICE
+    }
+
+    /// Discards the trace if it's large. This is for callers that never read it.
+    pub(crate) fn trim_trace(&mut self) {
+        if self.has_large_trace() {
+            self.take_trace();
+        }
+    }
+
+    /// Gives a message to a host. If it's large, counts what a consumer unpacks from it, which can be much larger.
+    pub(super) fn deliver(&mut self, host: HostId, conn: ConnId, message: Message, event: EventId) {
+        let memory = |world: &Self| world.host(host).node.consumer().map_or(0, consumer_memory);
+        let before = (payload(&message) > 16_000).then(|| memory(self));
+        self.give(host, Input::Received(conn, message), event);
+        if let Some(before) = before {
+            self.usage.moved += memory(self).saturating_sub(before);
+        }
+    }
+
+    /// Updates the estimate if one is due. If it's over the limit, ends the simulation and returns what takes the most
+    /// memory, with advice.
+    pub(crate) fn check_memory(&mut self) -> Option<&'static str> {
+        let work = self.work();
+        if self.usage.is_exhausted || work - self.usage.estimated_at < SLICE.min(self.usage.memory_limit / 16) {
+            return None;
+        }
+        let parts = self.memory_by_cause();
+        self.usage.estimated_at = work;
+        self.usage.memory = parts.iter().map(|(bytes, _)| bytes).sum();
+        self.usage.is_exhausted = self.usage.memory > self.usage.memory_limit + self.usage.external;
+        parts.into_iter().max().filter(|_| self.usage.is_exhausted).map(|(_, cause)| cause)
+    }
+
+    fn memory_by_cause(&self) -> [(u64, &'static str); 5] {
+        let (mut logs, mut buffers, mut output, mut hosts, mut messages) = (0, 0, self.usage.output, 0, 0);
+        for (_, host) in self.hosts() {
+            logs += disk_memory(&host.disk);
+            buffers += buffer_memory(&host.node);
+            output += tool_memory(&host.node);
+            hosts += host_memory(host);
+        }
+        for (_, connection) in self.connections.iter() {
+            hosts += CONNECTION;
+            messages += connection.messages().map(|message| MESSAGE + payload(message)).sum::<u64>();
+        }
+        [
+            (logs, "the brokers' logs. Write less, use fewer replicas, shorten the retention"),
+            (
+                buffers,
+                "the clients' buffers. Use fewer clients and partitions, lower `buffer.memory` or `fetch.max.bytes`",
+            ),
+            (output, "the commands' output. Print less, give each console tool a limit"),
+            (hosts, "hosts and their connections. Use fewer brokers, clients, and partitions"),
+            (messages, "messages in flight. Use fewer clients, send less"),
+        ]
+    }
+}
+
+fn host_memory(host: &Host) -> u64 {
+    let Node::Tool(tool) = &host.node else { return HOST };
+    let invocation = tool.invocation();
+    let inputs = invocation.files.iter().map(|(_, text)| text).chain(&invocation.stdin);
+    HOST + inputs.map(|text| text.len() as u64).sum::<u64>()
+}
+
+fn buffer_memory(node: &Node) -> u64 {
+    match node {
+        Node::Application(process) => (&**process as &dyn Any).downcast_ref().map_or(0, mirror_memory),
+        _ => node.producer().map_or(0, producer_memory) + node.consumer().map_or(0, consumer_memory),
+    }
+}
+
+fn tool_memory(node: &Node) -> u64 {
+    let Node::Tool(tool) = node else { return 0 };
+    (tool.printed().stdout.len() + tool.printed().stderr.len()) as u64 * OUTPUT_COPIES
+}
+
+/// Returns the memory for the parts of a message that can be large. It's much cheaper than `Message::size`.
+fn payload(message: &Message) -> u64 {
+    let partition =
+        |records: &Option<bytes::Bytes>| PARTITION_IN_MESSAGE + records.as_ref().map_or(0, |it| it.len() as u64);
+    match message {
+        Message::Frame(frame) => frame.len() as u64,
+        Message::Request(request) => match &request.body {
+            RequestKind::Produce(body) => {
+                body.topic_data.iter().flat_map(|it| &it.partition_data).map(|it| partition(&it.records)).sum()
+            }
+            RequestKind::Fetch(body) => {
+                body.topics.iter().map(|it| it.partitions.len() as u64 * PARTITION_IN_MESSAGE).sum()
+            }
+            _ => 0,
+        },
+        Message::Response(response) => match &response.body {
+            ResponseKind::Fetch(body) => {
+                body.responses.iter().flat_map(|it| &it.partitions).map(|it| partition(&it.records)).sum()
+            }
+            ResponseKind::Metadata(body) => {
+                body.topics.iter().map(|it| it.partitions.len() as u64 * PARTITION_IN_MESSAGE).sum()
+            }
+            _ if response.api == ApiKey::ShareFetch => response.size() as u64,
+            _ => 0,
+        },
+        _ => 0,
+    }
+}

@@ -1,0 +1,204 @@
+//! Tests that an input that is too large ends with an error. Most tests lower the memory limit, to stay small.
+
+use crate::cli::terrarium;
+use kafka_terrarium::base::SimTime;
+use kafka_terrarium::explore::experiment::{measure, plan};
+use kafka_terrarium::script::{Reply, Script};
+use kafka_terrarium::session::Session;
+use terrarium_sim::session::limits;
+use terrarium_watch::history::watch_within;
+use terrarium_watch::lesson::Lesson;
+
+const TOPIC: &str =
+    "cluster --brokers 1 --controllers combined --network datacenter\nkafka-topics.sh --create --topic t\n";
+
+/// Writes 10 MB per second.
+const PRODUCER: &str = "producer p --topic t --rate 100/s --value-size 100000";
+
+const PERF_TEST: &str = "kafka-producer-perf-test.sh --topic t --num-records 1000000000000";
+
+const FULL: &str = "the run needs more than 20 MB of memory, mostly for ";
+
+fn limited(lines: &str) -> String {
+    format!("{TOPIC}limit memory 20MB\n{lines}\n")
+}
+
+fn finished(script: &str) -> Session {
+    let mut session = Session::start(script, 1).unwrap();
+    while !limits::run_some_lines(&mut session) {
+        session.take_trace();
+    }
+    session
+}
+
+#[test]
+fn a_run_stops_at_the_memory_limit_and_names_the_cause() {
+    let huge_buffer = "--command-property buffer.memory=1000000000000";
+    for (lines, cause) in [
+        (format!("{PRODUCER}\nrun until time() > 1h within 2h"), "the brokers' logs"),
+        (format!("at 9s {PRODUCER}\nrun 1h"), "the brokers' logs"),
+        (format!("{PERF_TEST} --throughput 100 --record-size 100000"), "the brokers' logs"),
+        (
+            format!("producer p --topic t --burst 1000/1s --value-size 1000000 {huge_buffer}\nrun 1h"),
+            "the clients' buffers",
+        ),
+        // Every record is rejected immediately, so the tool never blocks.
+        (
+            format!("{PERF_TEST} --throughput -1 --record-size 9 --command-property max.request.size=1"),
+            "the commands' output",
+        ),
+        (format!("seq 100000 > f\n{}", "cat f\n".repeat(100)), "the commands' output"),
+        (["a", "b", "c"].map(|name| format!("consumer {name} --topic t --count 1000\n")).concat(), "hosts"),
+    ] {
+        let session = finished(&limited(&lines));
+        let error = session.stopped().expect(&lines);
+        assert!(session.world().producers().all(|(_, producer)| producer.pending() < 200), "{lines}");
+        assert!(error.message.contains(&format!("{FULL}{cause}")), "{lines}: {error}");
+    }
+}
+
+#[test]
+fn the_limit_is_reached_at_the_same_step_however_a_run_is_driven() {
+    let script = limited(&format!("{PRODUCER}\nrun 1h"));
+    let end = |session: &Session| (session.stopped().cloned(), session.world().steps(), session.world().trace_hash());
+    let mut session = finished(&script);
+    let expected = end(&session);
+    assert_eq!(session.stopped().map(|error| error.line), Some(5));
+    let written = session.world().producers().map(|(_, producer)| producer.acked()).sum::<u64>();
+    assert!((190..=210).contains(&written), "{written} records of 100 kB");
+
+    let mut sliced = Session::start(&script, 1).unwrap();
+    for ms in 0..20_000 {
+        sliced.advance_to(SimTime(ms * 1_000));
+    }
+    assert_eq!(end(&sliced), expected);
+    let (watch, _) = watch_within(Session::start(&script, 1).unwrap(), limits::MAX_OPENING_EVENTS).unwrap();
+    assert_eq!(end(watch.session()), expected);
+
+    for line in ["run 1s", "show lost()", "limit memory 1GB"] {
+        assert!(session.command(line).unwrap_err().message.contains(FULL), "{line}");
+    }
+    let loaded = limits::load(&session.to_save()).unwrap();
+    assert_eq!((end(&loaded), loaded.difference()), (expected, None));
+}
+
+#[test]
+fn deleted_segments_and_shared_batches_are_not_counted() {
+    let script = format!(
+        "cluster --brokers 3 --network datacenter --set log.retention.check.interval.ms=500 --set log.initial.task.delay.ms=0
+         kafka-topics.sh --create --topic t --replication-factor 3 --config segment.bytes=1048576 \
+           --config retention.bytes=8000000 --config file.delete.delay.ms=0
+         limit memory 20MB
+         run 30s
+         {}
+         run 60s
+         expect acked(p) > 590",
+        PRODUCER.replace("100/s", "10/s")
+    );
+    let session = finished(&script);
+    assert_eq!((session.stopped(), session.summary().met), (None, 1));
+}
+
+#[test]
+fn every_command_reports_the_limit() {
+    let script = limited(&format!("{PRODUCER}\nrun 1h"));
+    for arguments in
+        [&["run", "-"][..], &["check", "-"], &["experiment", "-"], &["explore", "--never", "lost() > 0", "-"]]
+    {
+        let output = terrarium(arguments, &script);
+        assert!(output.status == 2 && output.err.contains(FULL), "{arguments:?}: {}", output.err);
+    }
+    let typed = format!("limit memory 20MB\n{PERF_TEST} --throughput 100 --record-size 100000\nrun 1h\n");
+    assert_eq!(terrarium(&["sh"], &typed).err.matches(FULL).count(), 2);
+    let setup = format!("limit memory 20MB\n{PRODUCER}\nrun 1h\n");
+    let lesson = include_str!("../../www/lessons/1.1.lesson").replacen("run 2s\n", &setup, 1);
+    assert!(Lesson::parse(&lesson).unwrap().tell(1).unwrap_err().message.contains(FULL));
+}
+
+#[test]
+fn the_page_gives_up_on_a_script_or_command_that_takes_too_long() {
+    let endless = Session::start(&format!("{TOPIC}run 1000000h"), 1).unwrap();
+    let error = watch_within(endless, 5_000).map(drop).unwrap_err();
+    assert!(error.line == 3 && error.message.contains("after 5,000 events"), "{error}");
+
+    let mut session = finished(TOPIC);
+    let error = limits::command_within(&mut session, "run until lost() > 0 within 1000000h", 5_000).unwrap_err();
+    assert!(error.message.starts_with("cannot simulate more than 5,000 events"), "{error}");
+    assert_eq!(session.command("run 1s"), Ok(Reply::Done));
+}
+
+#[test]
+fn a_long_typed_run_hands_over_every_event_in_pieces() {
+    let mut session = finished(&format!("{TOPIC}{PRODUCER}"));
+    session.take_trace();
+    let (before, mut pieces) = (session.world().event_count(), Vec::new());
+    limits::command(&mut session, "run 5s", &mut |_, events| pieces.push(events.len() as u64)).unwrap();
+    pieces.push(session.take_trace().len() as u64);
+    assert!(pieces.len() > 3, "{pieces:?}");
+    assert_eq!(pieces.iter().sum::<u64>(), session.world().event_count() - before);
+}
+
+#[test]
+fn an_experiment_counts_what_is_really_sent() {
+    let fast = "producer p --topic t --rate 10000/s --value-size 100000";
+    for lines in [format!("{fast}\nrun until time() > 1h within 2h"), format!("at 9s {fast}\nrun 1h")] {
+        let error = measure(&format!("{TOPIC}{lines}"), 1).unwrap_err();
+        assert!(error.line == 4 && error.message.contains("MB of records in one run: the limit is 500"), "{error}");
+    }
+    let brief = format!("{TOPIC}{fast}\nrun 20ms\ncrash producer p\nrun 10m");
+    assert!(plan(&brief).is_ok() && measure(&brief, 1).is_ok());
+    let error = plan(&format!("{TOPIC}run 49h")).unwrap_err();
+    assert!(error.message.contains("seconds in one run: the limit is 172,800"), "{error}");
+}
+
+#[test]
+fn a_consumer_fetches_again_what_it_has_no_room_to_unpack() {
+    let script = format!(
+        "{TOPIC}kafka-topics.sh --create --topic wide --partitions 300
+         producer p --topic wide --burst 20/1h --keys uniform:1 --value-size 500000 --command-property compression.type=lz4
+         run 5s
+         kafka-console-consumer.sh --topic wide --from-beginning --max-messages 20 | sort -u | wc -l
+         expect output matches '^20$'"
+    );
+    let summary = finished(&script).summary();
+    assert!(summary.is_good() && summary.met == 1, "{summary}");
+}
+
+#[test]
+fn text_in_a_note_is_only_expanded_once() {
+    let script = "param a 1 --unit '${b}${b}'\nparam b 2\nexperiment --vary a=1,3\n> ${a}, ${b}, ${c}, ${${b}\nrun 1s";
+    assert_eq!(&*Script::parse(script).unwrap().lines[0].text, "> 1 ${b}${b}, 2, ${c}, ${2");
+    assert_eq!(plan(script).unwrap().question, "1 ${b}${b} or 3 ${b}${b}, 2, ${c}, ${2");
+}
+
+#[test]
+fn text_that_multiplies_is_an_error() {
+    let long = "x".repeat(100_000);
+    for (lines, message) in [
+        (format!("param a 1 --unit {long}\n> {}", "${a}".repeat(50_000)), "cannot expand parameters past"),
+        ("at 1h consumer c --topic t --count 1000\n".repeat(9_000), "cannot expand `--count` past 64 MiB"),
+        (format!("printf {long}%s{}", " a".repeat(50_000)), "printf: cannot handle more than 32 MiB"),
+        (format!("seq 100000 > f\ncat{}", " f".repeat(9_000)), "cat: cannot handle more than 32 MiB"),
+        (format!("seq 100000 > f\n{}", "cat f; ".repeat(9_000)), "has printed more than 32 MiB"),
+        (format!("seq 100000 > f\nkafka-topics.sh --list{}", " f".repeat(9_000)), "more than 32 MiB of files"),
+        (format!("echo '\"{long}\"' | jq '.{}'", " | [., .]".repeat(60)), "cannot produce values this large"),
+        (format!("echo 1 | jq '.{}'", " | [.]".repeat(50_000)), "this deeply nested"),
+        (format!("{PERF_TEST} --throughput 1 --record-size 2000000000"), "cannot simulate a --record-size"),
+        ("expect output matches '(a{100}){20}'\n".repeat(9_000), "more than 200 patterns this large"),
+        (
+            format!(
+                "sql 'create table x (id, {long})'\nfeed table x --rate 1000/s\nrun 9s\nsql 'insert into x values (0, 0)'"
+            ),
+            "it takes 300 MB",
+        ),
+        ("limit memory 0MB".into(), "invalid size `0MB`"),
+        ("limit time 1h".into(), "unknown limit `time`"),
+    ] {
+        let output = terrarium(&["run", "-"], &format!("{TOPIC}{lines}"));
+        assert!(
+            matches!(output.status, 1 | 2) && (output.out + &output.err).contains(message),
+            "{message}: {:.300}",
+            output.err
+        );
+    }
+}
