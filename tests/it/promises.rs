@@ -3,6 +3,9 @@
 
 #![expect(clippy::disallowed_types, reason = "the program is started as a process")]
 
+#[path = "../promises/library.rs"]
+mod library;
+
 use kafka_terrarium::cli;
 use kafka_terrarium::gateway::{
     Answer, Commander, Gateway, GatewayError, GatewaySpec, Refusal, Stopped, Watcher, answer_line,
@@ -22,6 +25,9 @@ const SCRIPT: &str = include_str!("../promises/script.terra");
 
 /// Command lines from the first release.
 const COMMAND_LINES: &str = include_str!("../promises/command-lines.txt");
+
+#[expect(deprecated, reason = "the first release used this name")]
+const _: fn(kafka_terrarium::check::jepsen::KindOfAnomaly) -> usize = |kind| kind.count;
 
 #[test]
 fn every_script_line_still_parses() {
@@ -141,4 +147,10 @@ fn the_embedded_gateway_api_still_works() -> Result<(), GatewayError> {
     let refused = Gateway::start(GatewaySpec { listen, ..GatewaySpec::new("") }).err();
     assert!(matches!(refused, Some(GatewayError::Address(message)) if message.contains(&listen.port().to_string())));
     Gateway::start(GatewaySpec::new(""))?.stop().map(drop)
+}
+
+#[test]
+fn a_note_after_a_console_producer_is_not_a_record() {
+    let script = Script::parse("kafka-console-producer.sh --topic t\n> Nothing was typed.\nrun 1s").unwrap();
+    assert!(matches!(script.lines[1].kind, kafka_terrarium::script::Statement::Note(_)), "{:?}", script.lines);
 }

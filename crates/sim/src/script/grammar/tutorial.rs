@@ -64,6 +64,8 @@ struct Sorter {
     has_prompt: bool,
     /// Whether that output has started.
     in_output: bool,
+    /// Whether the text has commands of the script language, and isn't Markdown.
+    is_script: bool,
 }
 
 /// Splits a script into its notes, its commands, and notices about the lines that are skipped.
@@ -73,7 +75,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Step>, Error> {
     }
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
     let lines: Vec<&str> = text.split(['\n', '\r']).collect();
-    let mut sorter = Sorter::default();
+    let mut sorter = Sorter { is_script: lines.iter().any(|line| is_script_command(line.trim())), ..Sorter::default() };
     let mut roles = sorter.roles(&lines);
     if lines.iter().zip(&roles).any(|(line, role)| *role == Role::Dropped && fence(line).is_some()) {
         sorter = Sorter { region: Region::Prose, ..Sorter::default() };
@@ -135,7 +137,9 @@ impl Sorter {
             self.producer = None;
             return Role::Skipped(EXIT);
         }
-        if let Some(producer) = self.producer.filter(|_| !is_command(text)) {
+        // In a script, `> text` is a note even after a console producer.
+        let is_note = self.is_script && !self.has_prompt && text.starts_with("> ");
+        if let Some(producer) = self.producer.filter(|_| !is_note && !is_command(text)) {
             // The console producer's own prompt is `>`.
             let record = text.strip_prefix('>').map_or(text, str::trim_start);
             if !record.is_empty() {
