@@ -9,8 +9,8 @@ use crate::base::reports::{Experiment, Measure, QUESTIONS, Unit};
 use crate::explore::experiment::{plan, question, read};
 use serde_json::{Map, Value, json};
 use std::io::IsTerminal as _;
-use terrarium_model::experiment::{Results, assumptions};
-use terrarium_sim::explore::experiment::measure_while;
+use terrarium_model::experiment::{Results, assumptions, column_heading};
+use terrarium_sim::explore::experiment::run_while;
 use terrarium_sim::sim::DEFAULT_MEMORY_LIMIT;
 
 /// The time estimate is printed only if it's longer than this many seconds.
@@ -106,7 +106,7 @@ fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results,
                 while let Some(nth) = queue.start() {
                     let (variant, seed) = experiment.run(nth);
                     let mut may_continue = true;
-                    let result = measure_while(&experiment.variant_script(variant), seed, &mut |memory| {
+                    let result = run_while(&experiment.variant_script(variant), seed, &mut |memory| {
                         may_continue = queue.may_continue(nth, memory);
                         may_continue
                     });
@@ -140,17 +140,17 @@ fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results,
 fn text(results: &Results) -> String {
     let experiment = &results.experiment;
     let heading = results.heading();
-    let labels = experiment.report.iter().map(|measure| measure.quantity().label.to_owned());
+    let labels = experiment.report.iter().copied().map(column_heading);
     let mut table: Vec<Vec<String>> = vec![[heading].into_iter().chain(labels).collect()];
     for variant in 0..experiment.variants() {
         let cell = |measure: &Measure| match results.spread(variant, *measure)?.texts(*measure) {
             (median, Some(range)) => Some(format!("{median} ({range})")),
             (median, None) => Some(median),
         };
-        table.push([results.name(variant)].into_iter().chain(experiment.report.iter().filter_map(cell)).collect());
+        table.push([results.row_name(variant)].into_iter().chain(experiment.report.iter().filter_map(cell)).collect());
     }
     let width = |column: usize| table.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-    let mut text = format!("{}\n\n", results.finding().replace('*', ""));
+    let mut text = format!("- {}\n\n", results.plain_finding().join("\n- "));
     for row in &table {
         let cells: Vec<String> = row.iter().enumerate().map(|(n, cell)| format!("{cell:<0$}", width(n))).collect();
         text += &format!("{}\n", cells.join("   ").trim_end());
@@ -167,6 +167,7 @@ fn json(results: &Results) -> Value {
     let by_measure = |value: &dyn Fn(Measure, Unit) -> Value| -> Map<String, Value> {
         Measure::ALL.into_iter().map(|it| (it.quantity().name.into(), value(it, it.quantity().unit))).collect()
     };
+    let winners = results.winners();
     let variant = |variant: usize| {
         let settings = experiment.settings(variant).into_iter().map(|(it, value)| (it.name.clone(), json!(value)));
         let spread = |measure, unit| {
@@ -181,11 +182,18 @@ fn json(results: &Results) -> Value {
                 "failures": run.failures,
             })
         });
-        json!({ "settings": settings.collect::<Map<_, _>>(), "metrics": by_measure(&spread), "runs": runs.collect::<Vec<_>>() })
+        json!({
+            "settings": settings.collect::<Map<_, _>>(),
+            "winner": winners.contains(&variant),
+            "warning": results.warning(variant),
+            "metrics": by_measure(&spread),
+            "runs": runs.collect::<Vec<_>>(),
+        })
     };
     json!({
         "title": experiment.title,
-        "finding": results.finding().replace('*', ""),
+        "finding": results.plain_finding().join(" "),
+        "bullets": results.plain_finding(),
         "parameters": experiment.parameters.iter().map(|it| (it.name.clone(), json!(it.value))).collect::<Map<_, _>>(),
         "assumptions": assumptions(experiment).collect::<Vec<_>>(),
         "variants": (0..experiment.variants()).map(variant).collect::<Vec<_>>(),

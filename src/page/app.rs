@@ -507,8 +507,8 @@ impl App {
             Msg::Asked(wish) => self.grant(ctx, wish),
             Msg::Experiment(action) => self.experiment(ctx, action),
             Msg::CompareRuns => {
-                let values = self.desk.with(|player| terrarium_model::experiment::numbers_of(player.scene()));
-                self.experiment(ctx, ExperimentAction::Prefill(values.unwrap_or_default()));
+                let values = self.desk.with(|player| terrarium_model::experiment::ClusterNumbers::of(player.scene()));
+                self.experiment(ctx, ExperimentAction::Prefill(values.flatten()));
                 self.take(ctx, Msg::Go(View::Experiments(String::new())));
             }
             Msg::Code(action) => self.student.update(ctx, action),

@@ -14,7 +14,7 @@ use crate::course::top;
 use crate::stage::export;
 use pool::Pool;
 use terrarium_model::address::{Address, View};
-use terrarium_model::experiment::Results;
+use terrarium_model::experiment::{ClusterNumbers, Results};
 use terrarium_model::link::{Parse, Parsed, ToPage};
 use yew::prelude::*;
 
@@ -47,8 +47,8 @@ pub(crate) enum ExperimentAction {
     Edit(Option<Editor>),
     Type(String),
     Apply,
-    /// Use these parameter values in every question, because they describe the user's cluster.
-    Prefill(Vec<(String, String)>),
+    /// Use these numbers in every question, because they describe the user's cluster.
+    Prefill(Option<ClusterNumbers>),
     Csv,
     Png,
     CopyLink,
@@ -77,7 +77,7 @@ pub(crate) struct Experiments {
     checked: Option<(u32, Verdict)>,
     /// Whether to run as soon as the draft has been checked.
     wants_run: bool,
-    prefill: Vec<(String, String)>,
+    prefill: Option<ClusterNumbers>,
     results: Option<Results>,
     pool: Option<Pool>,
     selected: Option<usize>,
@@ -123,7 +123,7 @@ impl Experiments {
             return (first..first + rows).collect();
         }
         let median = |variant: &usize| results.spread(*variant, measure).map_or(u64::MAX, |it| it.median);
-        let best = || results.smallest_without(measure).or((0..results.experiment.variants()).min_by_key(median));
+        let best = || results.winners().first().copied().or((0..results.experiment.variants()).min_by_key(median));
         self.selected.or_else(best).into_iter().collect()
     }
 }
@@ -214,9 +214,10 @@ impl App {
                 state.status.clear();
                 if state.editor.take().is_some() {
                     state.name.clear();
-                } else if !is_linked {
-                    prefill(&mut draft, &state.prefill);
-                    state.status = prefill_notice(&state.prefill);
+                } else if is_linked {
+                    state.prefill = None;
+                } else if let Some(numbers) = &state.prefill {
+                    numbers.fill(&mut draft);
                 }
                 state.wants_run = is_linked && pool::seconds(&draft) <= AUTOMATIC;
                 (state.draft, state.checked) = (Some(*draft), None);
@@ -280,16 +281,18 @@ impl App {
             ExperimentAction::Apply => match state.editor.clone() {
                 Some((Editor::Script, text)) => self.load_experiment(ctx, text, false),
                 Some((Editor::Cluster, text)) => self.desk.parse(Parse::Cluster(text), move |parsed| match parsed {
-                    Parsed::Cluster(Ok(values)) => send.emit(ExperimentAction::Prefill(values)),
+                    Parsed::Cluster(Ok(numbers)) => send.emit(ExperimentAction::Prefill(Some(numbers))),
                     Parsed::Cluster(Err(message)) => send.emit(ExperimentAction::Say(message)),
                     _ => {}
                 }),
                 None => {}
             },
-            ExperimentAction::Prefill(values) => {
-                self.edit_experiment(ctx, &|draft| prefill(draft, &values));
-                let state = &mut self.experiments;
-                (state.status, state.prefill, state.editor) = (prefill_notice(&values), values, None);
+            ExperimentAction::Prefill(numbers) => {
+                (state.prefill, state.editor) = (numbers.clone(), None);
+                state.status.clear();
+                if let Some(numbers) = numbers {
+                    self.edit_experiment(ctx, &|draft| numbers.fill(draft));
+                }
             }
             ExperimentAction::Csv | ExperimentAction::Png => {
                 let Some(results) = &state.results else { return };
@@ -324,22 +327,5 @@ impl App {
         state.edits += 1;
         let (Some(script), edit, send) = (state.script(), state.edits, send(ctx)) else { return };
         self.desk.parse(Parse::Experiment(script), move |parsed| send.emit(ExperimentAction::Checked(edit, parsed)));
-    }
-}
-
-fn prefill_notice(values: &[(String, String)]) -> String {
-    if values.is_empty() {
-        return String::new();
-    }
-    let numbers: Vec<String> = values.iter().map(|(name, value)| format!("{name} = {value}")).collect();
-    format!("Using your cluster’s numbers wherever they apply: {}.", numbers.join(", "))
-}
-
-fn prefill(draft: &mut Experiment, values: &[(String, String)]) {
-    for parameter in &mut draft.parameters {
-        values
-            .iter()
-            .filter(|(name, _)| *name == parameter.name)
-            .for_each(|(_, value)| parameter.value.clone_from(value));
     }
 }

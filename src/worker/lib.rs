@@ -27,7 +27,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_base as base;
-use terrarium_model::link::{Question, ToPage, ToWorker, decode, encode};
+use terrarium_model::link::{Parsed, Question, ToPage, ToWorker, decode, encode};
 use terrarium_sim::{explore, script, session, sim};
 use terrarium_watch::history::Judging;
 use terrarium_watch::queries::{parse, vocabulary};
@@ -199,7 +199,10 @@ impl Worker {
             ToWorker::Compare(trial) => self.run_trial(trial, None),
             ToWorker::CompareGroup(trial, group) => self.run_trial(trial, Some(&group)),
             ToWorker::Measure { script, seed } => {
-                let result = explore::experiment::measure(&script, seed);
+                let result = explore::experiment::run(&script, seed).map(|(result, diagnosis)| {
+                    self.tell(&ToPage::Parsed(Parsed::Diagnosis(diagnosis)));
+                    result
+                });
                 self.tell(&ToPage::Measured(result.map(Box::new).map_err(|error| error.message)));
             }
             ToWorker::Break { id, line } => self.change_breakpoints(id, &line),

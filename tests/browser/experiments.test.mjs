@@ -10,7 +10,8 @@ import { begun, state } from "./terrarium.mjs";
 const home = { path: "?course", viewport: { width: 1440, height: 900 }, permissions: ["clipboard-read", "clipboard-write"] };
 const button = (page, name) => page.getByRole("button", { name }).first();
 const field = (page, name) => page.getByRole("textbox", { name, exact: true });
-const finished = (page) => page.locator("#results h1[aria-live=polite]").waitFor({ timeout: 240_000 });
+const bullets = (page) => page.getByRole("list", { name: "Finding" }).getByRole("listitem");
+const finished = (page) => bullets(page).first().waitFor({ timeout: 240_000 });
 
 async function downloaded(page, name) {
   const [download] = await Promise.all([page.waitForEvent("download"), button(page, name).click()]);
@@ -38,7 +39,7 @@ test("an experiment gives the command line's numbers, and its runs open on the s
     await page.getByText("Copied a link").waitFor();
     const link = await page.evaluate(() => navigator.clipboard.readText());
     const native = JSON.parse(execFileSync(process.env.TERRARIUM_BIN, ["experiment", link, "--json"]));
-    assert.equal(await page.locator("#results h1").innerText(), native.finding);
+    assert.deepEqual(await bullets(page).allInnerTexts(), native.bullets);
     const csv = String(await downloaded(page, "CSV")).split("\n");
     for (const { settings, runs } of native.variants) {
       for (const [name, value] of Object.entries(runs[0].metrics)) assert.ok(csv.includes(`${settings.strategy},1,${name},,${value ?? ""}`), name);
@@ -53,12 +54,13 @@ test("an experiment gives the command line's numbers, and its runs open on the s
     assert.equal((await state(page)).playing, false);
 
     await button(page, "Back to results").click();
-    assert.equal(await page.locator("#results h1").innerText(), native.finding, "the results outlive the view");
+    assert.deepEqual(await bullets(page).allInnerTexts(), native.bullets, "the results outlive the view");
     await field(page, "Consumers").fill("101");
     await page.getByText("expected a number from 1 to 100").waitFor();
     assert.ok(await button(page, /^Run \d/).isDisabled());
     assert.deepEqual(await page.locator("form label.wrong").allInnerTexts().then((all) => all.map((it) => it.trim())), ["Consumers"]);
     await page.locator(".outcome.stale").waitFor();
+    assert.equal(await bullets(page).count(), 0, "a finding about other numbers is hidden");
   }, home));
 
 test("a run can be stopped, and a real cluster's numbers fill in the form", () =>
@@ -70,6 +72,7 @@ test("a run can be stopped, and a real cluster's numbers fill in the form", () =
     await field(page, "Your cluster").fill(["Topic: a\tPartitionCount: 2\tReplicationFactor: 3\tConfigs: ", partition(0), partition(1)].join("\n"));
     await button(page, "Use these numbers").click();
     await becomes(() => Promise.all(["Brokers", "Partitions"].map((name) => field(page, name).inputValue())), ["4", "2"]);
+    await page.getByText("topic a, this experiment uses brokers = 4, partitions = 2, replication factor = 3").waitFor();
     const workers = page.workers().length;
     await button(page, "Run 9 simulations").click();
     await page.getByRole("heading", { name: /^Finished [1-8] of 9/ }).waitFor({ timeout: 120_000 });
@@ -95,7 +98,17 @@ test("the Metrics tab charts time that was never on screen", () =>
     { viewport: home.viewport },
   ));
 
-for (const question of ["Rolling deploy", "Consumer timeouts", "Zone outage", "Producer durability", "Broker roll", "Scale out", "Scale out with a share group"]) {
+const ADVICE = {
+  "Rolling deploy": /Killed: Static membership has the lowest peak lag/,
+  "Consumer timeouts": /session.timeout.ms = 20 s with max.poll.interval.ms = 60 s/,
+  "Zone outage": /^request.timeout.ms = 10 s and 5 s tie for the shortest write delays/,
+  "Producer durability": /^Only acks=all with min.insync.replicas=2 lost no acknowledged records/,
+  "Broker roll": /^Waiting for the ISR has the shortest write delays/,
+  "Scale out": /overloaded.*added consumers = 9 with partitions = 12 has the shortest/,
+  "Scale out with a share group": /overloaded.*Share group: Of the rest, added consumers = 9 has the shortest/,
+};
+
+for (const [question, advice] of Object.entries(ADVICE)) {
   fullTier(`${question} runs with its defaults, and fits a phone`, () =>
     withPage(
       async (page) => {
@@ -104,7 +117,8 @@ for (const question of ["Rolling deploy", "Consumer timeouts", "Zone outage", "P
         await page.locator(".questions [aria-pressed=true]", { hasText: question }).waitFor();
         await button(page, /^Run \d/).click();
         await finished(page);
-        assert.match(await page.locator("#results h1").innerText(), /best|smallest/);
+        assert.match((await bullets(page).allInnerTexts()).join(" "), advice);
+        assert.ok((await page.getByRole("img", { name: "Winner" }).count()) > 0);
         assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
       },
       { ...home, viewport: { width: 390, height: 664 } },

@@ -1,11 +1,11 @@
 //! Runs an experiment's simulations in one worker per core. Dropping the pool cancels them.
 
 use super::ExperimentAction;
-use crate::base::reports::Experiment;
+use crate::base::reports::{Diagnosis, Experiment};
 use crate::desk::host::Host;
 use js_sys::{Date, Reflect};
 use terrarium_model::experiment::Results;
-use terrarium_model::link::{ToPage, ToWorker};
+use terrarium_model::link::{Parsed, ToPage, ToWorker};
 use yew::Callback;
 
 /// Each worker has its own copy of the engine's memory.
@@ -15,8 +15,8 @@ const MAX_WORKERS: usize = 16;
 const SLOWDOWN: u64 = 2;
 
 pub(super) struct Pool {
-    /// Each worker, and the run that it's working on.
-    workers: Vec<(Host, Option<usize>)>,
+    /// Each worker, the run that it's working on, and that run's diagnosis, which arrives just before its result.
+    workers: Vec<(Host, Option<usize>, Diagnosis)>,
     next: usize,
     started_ms: f64,
 }
@@ -38,17 +38,25 @@ impl Pool {
     pub(super) fn start(runs: usize, send: &Callback<ExperimentAction>) -> Option<Self> {
         let start = |worker: usize| {
             let send = send.clone();
-            Some((Host::start(move |message| send.emit(ExperimentAction::Heard(worker, message)), false).ok()?, None))
+            Some((
+                Host::start(move |message| send.emit(ExperimentAction::Heard(worker, message)), false).ok()?,
+                None,
+                Diagnosis::default(),
+            ))
         };
         Some(Self { workers: (0..workers(runs)).map(start).collect::<Option<_>>()?, next: 0, started_ms: Date::now() })
     }
 
     /// Stores a worker's result, and gives it the next run.
     pub(super) fn hear(&mut self, worker: usize, message: ToPage, results: &mut Results) -> Result<(), String> {
-        let Some((host, running)) = self.workers.get_mut(worker) else { return Ok(()) };
+        let Some((host, running, diagnosis)) = self.workers.get_mut(worker) else { return Ok(()) };
         match (message, *running) {
             (ToPage::Ready, None) => {}
-            (ToPage::Measured(Ok(result)), Some(nth)) => results.runs[nth] = Some(*result),
+            (ToPage::Parsed(Parsed::Diagnosis(received)), _) => {
+                *diagnosis = received;
+                return Ok(());
+            }
+            (ToPage::Measured(Ok(result)), Some(nth)) => results.runs[nth] = Some((*result, std::mem::take(diagnosis))),
             (ToPage::Measured(Err(message)), Some(nth)) => {
                 return Err(format!("{} failed: {message}", results.name(results.experiment.run(nth).0)));
             }

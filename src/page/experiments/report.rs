@@ -9,7 +9,7 @@ use crate::browser::icons::icon;
 use crate::desk::Phase;
 use crate::panels::charts::{Charts, Column, Plot};
 use std::rc::Rc;
-use terrarium_model::experiment::{Results, assumptions};
+use terrarium_model::experiment::{Results, assumptions, column_heading};
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;
 
@@ -50,11 +50,8 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
             html! { <><h1>{ title }</h1><p class="invitation">{ advice }</p></> }
         }
         (None, None) => html! {
-            <>
-                <h1>{ question }</h1>
-                <p class="invitation">{ "Enter your own numbers, or keep the defaults, and click Run. Each variant runs in a simulated Kafka \
-                    cluster, here in your browser. You’ll get a table and charts, and you can watch any run." }</p>
-            </>
+            <p class="invitation">{ "Enter your own numbers, or keep the defaults, and click Run. Each variant runs in a simulated Kafka \
+                cluster, here in your browser. You’ll get a table and charts, and you can watch any run." }</p>
         },
     };
     let assumption = |text: &str| {
@@ -66,10 +63,11 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
     } else {
         &state.status
     };
+    let imported = state.prefill.as_ref().zip(state.draft.as_ref()).map(|(numbers, draft)| numbers.notice(draft));
     html! {
         <section id="results" aria-label="Results">
             <header>
-                <p>if results.is_some() { { question } }</p>
+                if state.editor.is_none() && obstacle.is_none() { <h1>{ question }</h1> }
                 if results.is_some_and(|it| it.finished() > 0) {
                     { tool("down", "CSV", || ExperimentAction::Csv) }{ tool("down", "PNG", || ExperimentAction::Png) }
                 }
@@ -80,6 +78,7 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
             </header>
             { crate::app::notices::crash(app, ctx) }
             <p class="status" aria-live="polite">{ status }</p>
+            <p class="status imported" aria-live="polite">{ imported.unwrap_or_default() }</p>
             { body }
             if let Some(experiment) = experiment {
                 <aside aria-label="Assumptions"><h2>{ "Assumptions" }</h2><div>{ for assumptions(experiment).map(assumption) }</div></aside>
@@ -116,17 +115,9 @@ fn editor(kind: Editor, text: &str, ctx: &Context<App>) -> Html {
 
 fn outcome(state: &Experiments, results: &Results, width: f64, ctx: &Context<App>) -> Html {
     let (done, all, charted) = (results.finished(), results.runs.len(), state.charted(results));
-    let headline = match &state.pool {
-        Some(_) => format!("Finished *{done} of {all}* simulations"),
-        None => results.finding(),
-    };
-    let part = |(n, text): (usize, &str)| {
-        if n % 2 == 1 {
-            html! { <b>{ text }</b> }
-        } else {
-            text.into()
-        }
-    };
+    // A finding about other numbers than the ones in the form would be a wrong answer.
+    let finding = if state.pool.is_some() || state.is_stale() { Vec::new() } else { results.finding() };
+    let winners = if finding.is_empty() { Vec::new() } else { results.winners() };
     let note = match &state.pool {
         Some(pool) => format!("About {} left. Keep this tab open.", duration(pool.seconds_left(results))),
         None if done < all => format!("Stopped after {done} of {all} simulations."),
@@ -146,12 +137,15 @@ fn outcome(state: &Experiments, results: &Results, width: f64, ctx: &Context<App
     let is_beside = results.is_heat_map() && width > 800.0;
     html! {
         <>
-            <h1 aria-live={if state.pool.is_some() { "off" } else { "polite" }}>{ for headline.split('*').enumerate().map(part) }</h1>
-            if state.pool.is_some() { <progress aria-label="Simulations" value={done.to_string()} max={all.to_string()} /> }
+            <ul class="finding" aria-label="Finding" aria-live="polite">{ for finding.iter().map(|text| bullet(text)) }</ul>
+            if state.pool.is_some() {
+                <h2>{ format!("Finished {done} of {all} simulations") }</h2>
+                <progress aria-label="Simulations" value={done.to_string()} max={all.to_string()} />
+            }
             <p class="q">{ note }</p>
             { for results.failures().into_iter().take(5).map(|failure| html! { <p class="wrong">{ failure }</p> }) }
             <div class={is_beside.then_some("beside")}>
-                <div class="result">{ if results.is_heat_map() { heat_map(state, results, charted[0], ctx) } else { table(results, ctx) } }</div>
+                <div class="result">{ if results.is_heat_map() { heat_map(state, results, charted[0], &winners, ctx) } else { table(results, &winners, ctx) } }</div>
                 <div class="result">
                     <header>
                         <h2>{ "Over time" }</h2>
@@ -163,6 +157,29 @@ fn outcome(state: &Experiments, results: &Results, width: f64, ctx: &Context<App
             </div>
             <details class="result"><summary>{ "All metrics and errors" }</summary>{ all_metrics(results, &charted, ctx) }</details>
         </>
+    }
+}
+
+/// Renders one of the finding's bullets, with the text between asterisks in bold.
+fn bullet(text: &str) -> Html {
+    let part = |(n, text): (usize, &str)| {
+        if n % 2 == 1 {
+            html! { <b>{ text }</b> }
+        } else {
+            text.into()
+        }
+    };
+    html! { <li>{ for text.split('*').enumerate().map(part) }</li> }
+}
+
+/// Marks a variant that won, or whose runs didn't end in a healthy state.
+fn badge(results: &Results, variant: usize, winners: &[usize]) -> Html {
+    match results.warning(variant) {
+        Some(warning) => html! { <small class="unhealthy">{ warning }</small> },
+        None if winners.contains(&variant) => {
+            html! { <span class="winner" role="img" aria-label="Winner">{ "✓" }</span> }
+        }
+        None => Html::default(),
     }
 }
 
@@ -192,16 +209,25 @@ fn label(results: &Results, variant: usize, name: String) -> Html {
 
 /// Returns the highest finite value of a metric in any run.
 fn highest(results: &Results, measure: Measure) -> u64 {
-    results.runs.iter().flatten().map(|run| run.metrics.total(measure)).filter(|it| *it != NEVER).fold(1, u64::max)
+    results.runs.iter().flatten().map(|(run, _)| run.metrics.total(measure)).filter(|it| *it != NEVER).fold(1, u64::max)
 }
 
-fn table(results: &Results, ctx: &Context<App>) -> Html {
+fn table(results: &Results, winners: &[usize], ctx: &Context<App>) -> Html {
     let (report, rows) = (&results.experiment.report, results.rows());
     let (firsts, top) = (|| (0..results.experiment.variants()).step_by(rows), highest(results, report[0]));
     let span = report.len().to_string();
     let bar = |variant: usize| {
-        let percent = results.spread(variant, report[0]).map_or(0, |it| it.median.min(top) * 100 / top);
-        html! { <span class="amount"><i style={format!("width: {percent}%; background: var(--{})", results.color(variant))} /></span> }
+        let Some(spread) = results.spread(variant, report[0]) else { return Html::default() };
+        let [min, median, max] = [spread.min, spread.median, spread.max].map(|value| value.min(top) * 100 / top);
+        html! {
+            <>
+                { badge(results, variant, winners) }
+                <span class="amount">
+                    <i style={format!("width: {median}%; background: var(--{})", results.color(variant))} />
+                    if min < max { <span class="whisker" style={format!("left: {min}%; width: {}%", max - min)} /> }
+                </span>
+            </>
+        }
     };
     let row = |row: usize| {
         let mut cells = Vec::new();
@@ -218,14 +244,14 @@ fn table(results: &Results, ctx: &Context<App>) -> Html {
                 if firsts().count() > 1 {
                     <tr><td />{ for firsts().map(|first| html! { <th colspan={span.clone()}><b>{ results.part_name(first, 1) }</b></th> }) }</tr>
                 }
-                <tr><th>{ results.heading() }</th>{ for firsts().flat_map(|_| report).map(|it| html! { <th>{ it.quantity().label }</th> }) }</tr>
+                <tr><th>{ results.heading() }</th>{ for firsts().flat_map(|_| report).map(|it| html! { <th>{ column_heading(*it) }</th> }) }</tr>
             </thead>
             <tbody>{ for (0..rows).map(row) }</tbody>
         </table>
     }
 }
 
-fn heat_map(state: &Experiments, results: &Results, selected: usize, ctx: &Context<App>) -> Html {
+fn heat_map(state: &Experiments, results: &Results, selected: usize, winners: &[usize], ctx: &Context<App>) -> Html {
     let (experiment, columns) = (&results.experiment, results.rows());
     let (measure, parameters) = (experiment.report[state.metric], experiment.settings(0));
     let top = highest(results, measure);
@@ -234,7 +260,7 @@ fn heat_map(state: &Experiments, results: &Results, selected: usize, ctx: &Conte
             ctx,
             "",
             Some(n == state.metric),
-            it.quantity().label.into(),
+            column_heading(*it).into(),
             Box::new(move || ExperimentAction::Metric(n)),
         )
     };
@@ -242,7 +268,9 @@ fn heat_map(state: &Experiments, results: &Results, selected: usize, ctx: &Conte
         let level = results.spread(variant, measure).map_or(5, |it| (it.median.min(top + 1) * 3).div_ceil(top));
         let class = ["heat-0", "heat-1", "heat-2", "heat-3", "heat-4", ""][level.min(5) as usize];
         let select = Box::new(move || ExperimentAction::Select(variant));
-        html! { <td>{ button(ctx, class, Some(variant == selected), numbers(results, variant, measure), select) }</td> }
+        let winners = if state.metric == 0 { winners } else { &[] };
+        let content = html! { <>{ numbers(results, variant, measure) }{ badge(results, variant, winners) }</> };
+        html! { <td>{ button(ctx, class, Some(variant == selected), content, select) }</td> }
     };
     let value = |variant: usize, nth: usize| {
         let (parameter, value) = experiment.settings(variant)[nth];
@@ -313,7 +341,7 @@ fn all_metrics(results: &Results, charted: &[usize], ctx: &Context<App>) -> Html
         <table>
             <thead>{ row("Metric", &|variant| html! { <th><b>{ results.name(variant) }</b></th> }) }</thead>
             <tbody>
-                { for Measure::ALL.map(|it| row(it.quantity().label, &|variant| cell(results, variant, it, Html::default(), ctx))) }
+                { for Measure::ALL.map(|it| row(&column_heading(it), &|variant| cell(results, variant, it, Html::default(), ctx))) }
                 { for kinds.iter().map(error) }
             </tbody>
         </table>

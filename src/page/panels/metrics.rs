@@ -51,25 +51,30 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html 
     let shown = all.into_iter().filter(|it| has_consumers || !matches!(it, Lag | EndToEnd | Processed | Unowned));
     // Real clients don't report their latency or their work, so a 0 would be wrong.
     let has_real = app.desk.with(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false);
-    let shown = shown.filter(|it| !has_real || has(*it) || matches!(it, UnderReplicated | Offline));
-    let value = |measure: Measure| {
+    let is_measured = |series: &Series| !has_real || has(*series) || matches!(series, UnderReplicated | Offline);
+    let shown = shown.filter(is_measured);
+    let is_unknown = |measure: Measure| {
         let is_complete = !has_real
             || matches!(
                 measure,
                 Measure::Lost | Measure::Rebalances | Measure::UnderReplicatedTime | Measure::OfflineTime
             );
-        match run.total(measure) {
-            0 if !is_complete => "unknown".to_owned(),
-            total => measure.quantity().unit.format(total),
-        }
+        !is_complete && run.total(measure) == 0
+    };
+    let value = |measure: Measure| {
+        if is_unknown(measure) { "unknown".to_owned() } else { measure.quantity().unit.format(run.total(measure)) }
     };
     let now = SimTime(desk.with(Player::now).unwrap_or(0.0) as u64);
     let playback = Some((now, Callback::from(move |at| desk.seek(Goal::Time(at)))));
     let total = |label: &str, value: String| html! { <span>{ label }{ " " }<b>{ value }</b></span> };
     let (name, exported) = (file_name(&app.desk.title(), "csv"), runs.clone());
+    let unknown_totals =
+        Measure::ALL.into_iter().filter(|measure| is_unknown(*measure)).map(|measure| measure.quantity().name);
+    let unknown_series = all.into_iter().filter(|series| !is_measured(series)).map(|series| series.quantity().name);
+    let unknown: Vec<&str> = unknown_totals.chain(unknown_series).collect();
     let csv = move |_| {
         let mut text = "metric,time_s,value\n".to_owned();
-        csv_rows(&mut text, "", &exported[0]);
+        csv_rows(&mut text, "", &exported[0], &unknown);
         download::offer(&name, text.as_bytes());
     };
     html! {

@@ -3,6 +3,7 @@
 use super::ran;
 use kafka_terrarium::base::reports::{Measure, MemberChange, Rebalancing};
 use kafka_terrarium::base::{SimDuration, SimTime};
+use kafka_terrarium::explore::experiment::measure;
 use kafka_terrarium::script::Script;
 use kafka_terrarium::session::{Observation, Session};
 
@@ -137,4 +138,24 @@ fn the_rebalance_comparison_copies_the_users_group() {
         restart.partitions.iter().filter(|it| it.unread.0 > 0).map(|it| &*it.readings[0].consumer).collect();
     assert_eq!((restart.partitions.len(), paused), (6, vec!["shop-1"; 2]));
     assert!((6..=12).contains(&(trial(MemberChange::Dies, Rebalancing::Eager).longest_unread().0 / 1_000_000)));
+}
+
+#[test]
+fn settle_waits_for_a_recovery_and_gives_up_without_failing() {
+    let start = format!(
+        "{ORDERS}consumer c --count 2 --topic orders --group g\nproducer p --topic orders --rate 5/s --keys uniform:50\nsettle\n"
+    );
+    ran(&format!("{start}expect time() < 20s\ncrash consumer c-1\nsettle\nexpect generation(g) = 2 and time() < 80s"));
+    let stuck =
+        ran(&format!("{start}run until time() >= 20s\nstop broker 1\nsettle --within 30s\nexpect time() = 50s"));
+    assert!(format!("{:?}", stuck.outputs()).contains("didn't settle in time"));
+    let mut session = Session::start(ORDERS, 1).unwrap();
+    assert!(session.command("settle").unwrap_err().message.contains("in a script"));
+}
+
+#[test]
+fn jitter_spreads_three_seeds_over_its_whole_range() {
+    let end = |flags: &str, seed| measure(&format!("{ORDERS}settle {flags}"), seed).unwrap().metrics.end;
+    let waits = [1, 2, 3].map(|seed| end("--jitter 30s --jitter 1s", seed).since(end("", seed)).0 / 1_000_000);
+    assert_eq!(waits, [18, 7, 25]);
 }

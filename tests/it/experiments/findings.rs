@@ -1,70 +1,182 @@
-//! Tests the sentence and the exports, with made-up results.
+//! Tests the finding's rules and the exports, with made-up results.
 
-use kafka_terrarium::base::SimDuration;
-use kafka_terrarium::base::reports::{Measure, RunMetrics, RunResult};
-use kafka_terrarium::explore::experiment::plan;
+use kafka_terrarium::base::reports::{Measure, NEVER, RunMetrics, RunResult};
+use kafka_terrarium::base::{Rng, SimDuration};
+use kafka_terrarium::explore::experiment::{plan, question};
+use terrarium_base::reports::{Blocker, Diagnosis, Problem};
 use terrarium_model::experiment::Results;
+use terrarium_model::link::{Parse, Parsed};
 
-/// Returns results with these peak lags for each variant's two seeds.
-fn results(vary: &str, lags: &[[u64; 2]]) -> Results {
+/// Returns results with these values of the first reported metric, for each variant's seeds.
+fn results<const SEEDS: usize>(flags: &str, values: &[[u64; SEEDS]]) -> Results {
     let script = format!(
-        "param a 1 --label Size\nparam b 1 --unit ms\nparam c x\nchoice c x Eager\nchoice c y KIP-848\nchoice c z Static\n\
-         experiment --seeds 2 {vary} --report peak-lag"
+        "param a 1 --label Size\nparam a.ms 1\nparam b.ms 1\nparam b 1 --unit ms\nparam c x\nchoice c x Eager\nchoice c y KIP-848\nchoice c z Static\n\
+         experiment --seeds {SEEDS} --report peak-lag {flags}"
     );
     let mut results = Results::new(plan(&script).unwrap());
-    for nth in 0..results.runs.len() {
+    let totals = vec![0; Measure::ALL.len()];
+    let metrics = RunMetrics { totals, step: SimDuration(500_000), samples: vec![[7; 9]], ..RunMetrics::default() };
+    results.runs.fill(Some((RunResult { metrics, failures: Vec::new() }, Diagnosis::default())));
+    let measure = results.experiment.report[0];
+    with(results, measure, values)
+}
+
+fn with<const SEEDS: usize>(mut results: Results, measure: Measure, values: &[[u64; SEEDS]]) -> Results {
+    for (nth, (run, _)) in results.runs.iter_mut().flatten().enumerate() {
         let (variant, seed) = results.experiment.run(nth);
-        let mut totals = vec![0; Measure::ALL.len()];
-        totals[Measure::PeakLag as usize] = lags[variant][seed as usize - 1];
-        let metrics = RunMetrics { totals, step: SimDuration(500_000), samples: vec![[7; 9]], ..RunMetrics::default() };
-        results.runs[nth] = Some(RunResult { metrics, failures: Vec::new() });
+        run.metrics.totals[measure as usize] = values[variant][seed as usize - 1];
     }
     results
 }
 
 #[test]
-fn the_finding_names_a_winner_only_if_the_ranges_do_not_overlap() {
-    let cases: [(&str, &[[u64; 2]], &str); 7] = [
+fn a_winner_needs_a_difference_that_matters_and_ranges_that_do_not_overlap() {
+    let cases: [(&str, &[[u64; 3]], &str); 11] = [
         (
             "--vary c=x,y",
-            &[[2_000, 3_000], [10, 20]],
-            "Judged by peak lag, *KIP-848* is best (10 records, compared with 2,000 for eager).",
+            &[[2_000, 2_500, 3_000], [10, 15, 20]],
+            "*KIP-848* has the lowest peak lag: 15 records, compared with 2,500 for eager.",
         ),
         (
             "--vary c=x,y",
-            &[[15, 3_000], [10, 20]],
-            "Judged by peak lag, there’s *no clear difference* (10 to 15 records).",
+            &[[15, 2_000, 3_000], [10, 15, 20]],
+            "The variants *tie* on peak lag, because their ranges overlap.",
         ),
-        ("--vary c=x,y", &[[0, 0], [0, 0]], "Judged by peak lag, it’s *0 records* either way."),
+        ("--vary c=x,y", &[[0; 3], [0; 3]], "The variants *tie* on peak lag, at 0 records."),
+        ("--vary c=x,y", &[[1_000; 3], [1_100; 3]], "The variants *tie* on peak lag, at 1,000 to 1,100 records."),
+        ("--vary c=x,y", &[[1; 3], [9; 3]], "The variants *tie* on peak lag, at 1 to 9 records."),
         (
             "--vary c=x,y,z",
-            &[[1, 5], [50, 60], [4, 9]],
-            "Judged by peak lag, *eager* and *static* are best (1 to 4 records, compared with 50 for KIP-848).",
+            &[[1, 2, 5], [50, 55, 60], [4, 4, 9]],
+            "*Eager and static* tie for the lowest peak lag, at 2 to 4 records.",
         ),
-        ("", &[[3, 4]], "Peak lag: *3*."),
+        (
+            "--vary c=x,y,z",
+            &[[100; 3], [120; 3], [140; 3]],
+            "There’s *no clear winner*, but *static* has a higher peak lag: 140 records, compared with 100 for eager.",
+        ),
+        ("", &[[3, 3, 4]], "Peak lag: *3 records*."),
         (
             "--vary c=x,z --vary a=1,2",
-            &[[1, 2], [1, 2], [9, 9], [3, 4]],
-            "Judged by peak lag, in the size = 1 case, there’s *no clear difference* (1 record); in the size = 2 case, *static* is best (3 records, compared with 9 for eager).",
+            &[[90; 3], [30; 3], [1; 3], [1; 3]],
+            "Size = 1: *Static* has the lowest peak lag: 30 records, compared with 90 for eager.",
         ),
         (
-            "--vary a=3,2 --vary b=1000,9000",
-            &[[0, 0], [0, 0], [0, 0], [0, 1]],
-            "The smallest values with no peak lag are *Size = 2* and *b = 1 s*.",
+            "--vary a.ms=3,2 --vary b.ms=1000,9000 --report evictions",
+            &[[0; 3], [0; 3], [0; 3], [1; 3]],
+            "The lowest setting with no avoidable rebalances is *a.ms=2 with b.ms=1000*.",
+        ),
+        (
+            "--vary c=x,y --report lost",
+            &[[91; 3], [981; 3]],
+            "*None of the variants is safe*. The number of lost records depends on timing, so fewer isn’t safer.",
         ),
     ];
-    for (vary, lags, finding) in cases {
-        assert_eq!(results(vary, lags).finding(), finding);
+    for (flags, values, bullet) in cases {
+        assert_eq!(results(flags, values).finding()[0], bullet);
     }
 }
 
 #[test]
-fn the_exports_have_every_seed_the_finding_and_the_assumptions() {
-    let results = results("--vary c=x,y", &[[1, 2], [3, 4]]);
-    let csv = results.csv();
+fn two_seeds_name_no_winner_and_their_median_is_the_midpoint() {
+    let results = results("--vary c=x,y", &[[10, 20], [2_000, NEVER]]);
+    assert!(results.winners().is_empty() && results.finding()[0].starts_with("*More seeds are needed*"));
+    assert_eq!([0, 1].map(|variant| results.spread(variant, Measure::PeakLag).unwrap().median), [15, NEVER]);
+}
+
+#[test]
+fn the_cost_is_the_metric_where_a_winner_does_worst() {
+    let tied = results("--vary c=x,y,z --report peak-lag,rebalances", &[[51; 3], [51; 3], [900; 3]]);
+    let tied = with(tied, Measure::Rebalances, &[[9; 3], [48; 3], [0; 3]]);
+    assert_eq!(tied.finding()[1], "The cost of KIP-848 is *more rebalances*: 48, compared with 0 for static.");
+    let tied = with(tied, Measure::Duplicates, &[[67; 3], [0; 3], [0; 3]]);
+    assert_eq!(tied.finding()[1], "The cost of eager is *more duplicates*: 67, compared with 0 for KIP-848.");
+}
+
+#[test]
+fn a_variant_cannot_win_by_leaving_work_undone() {
+    for (measure, amount) in [(Measure::Failed, 500), (Measure::Skipped, 500), (Measure::Downtime, 60_000_000)] {
+        let results = with(results("--vary c=x,y", &[[0; 3], [900; 3]]), measure, &[[amount; 3], [0; 3]]);
+        assert!(results.winners().is_empty() && results.finding()[0].contains("*no winner*"), "{measure:?}");
+    }
+}
+
+#[test]
+fn random_results_obey_the_rules() {
+    let grids =
+        ["", "--vary c=x,y,z", "--vary c=x,y --vary a=1,2,3", "--vary a=1,2 --vary b=1,2", "--vary a=1 --vary c=x,y"];
+    let mut with_winners = 0;
+    for seed in 0..2_000 {
+        let mut rng = Rng::stream(seed, "findings");
+        let measure = Measure::ALL[rng.below(22) as usize];
+        let flags = format!("{} --report {},duplicates", grids[rng.below(5) as usize], measure.quantity().name);
+        let mut results = results(&flags, &[[0; 3]; 6]);
+        for measure in [measure, Measure::ALL[rng.below(22) as usize]] {
+            let levels = [(); 6].map(|()| [0, 30, 40, 9_000_000][rng.below(4) as usize]);
+            results = with(results, measure, &levels.map(|level| [(); 3].map(|()| level + rng.below(level))));
+        }
+        for run in &mut results.runs {
+            let diagnosis = &mut run.as_mut().unwrap().1;
+            match rng.below(50) {
+                0 => *run = None,
+                1 => diagnosis.problem = Some(Problem::WritesBlocked(Blocker::NoQuorum)),
+                2 => diagnosis.reads = Some((Blocker::AbsentMember, SimDuration(5))),
+                _ => {}
+            }
+        }
+        let (finding, variants) = (results.plain_finding(), 0..results.experiment.variants());
+        assert!((2..=3).contains(&finding.len()), "seed {seed}: {finding:?}");
+        if variants.clone().any(|variant| results.problem(variant).is_some()) {
+            assert!(finding[0].contains("never recovered"), "seed {seed}: {finding:?}");
+        }
+        for winner in results.winners() {
+            let own = results.spread(winner, measure).unwrap();
+            let is_beaten = |other| results.spread(other, measure).unwrap().min > own.max;
+            assert!(own.seeds == 3 && results.problem(winner).is_none(), "seed {seed}: {finding:?}");
+            assert!(variants.clone().any(is_beaten), "seed {seed}: {finding:?}");
+            with_winners += 1;
+        }
+    }
+    assert!(with_winners > 500, "{with_winners}");
+}
+
+#[test]
+fn the_exports_have_every_seed_the_finding_the_settings_and_the_assumptions() {
+    let csv = results("--vary c=x,y", &[[1, 2], [3, 4]]).csv();
     for line in ["c,seed,metric,time_s,value", "y,2,peak-lag,,4", "x,1,lag,0.5,7", "x,2,produce-latency,0.5,0.000007"] {
         assert!(csv.lines().any(|it| it == line), "{line}");
     }
-    let poster = results.poster(&[0, 1]).svg();
-    assert!(poster.contains("eager is best") && poster.contains("These are simulated results."), "{poster}");
+    let poster = results("--vary c=x,y --vary a=7", &[[1; 3], [300; 3]]).poster(&[0, 1]).svg();
+    for text in ["Eager has the lowest", "Peak lag (records)", "Size: 7", "These are simulated results."] {
+        assert!(poster.contains(text), "{text}: {poster}");
+    }
+}
+
+#[test]
+fn an_experiment_says_which_imported_numbers_it_uses() {
+    let described = "Topic: payments\tPartitionCount: 2\tReplicationFactor: 2\tConfigs: min.insync.replicas=2
+\tTopic: payments\tPartition: 0\tLeader: 1\tReplicas: 1,2\tIsr: 1,2
+\tTopic: payments\tPartition: 1\tLeader: 3\tReplicas: 3,4\tIsr: 3,4
+Topic: audit\tPartitionCount: 1\tReplicationFactor: 3\tConfigs:
+\tTopic: audit\tPartition: 0\tLeader: 1\tReplicas: 1,2,3\tIsr: 1,2,3";
+    let Parsed::Cluster(Ok(numbers)) = terrarium_watch::queries::parse(&Parse::Cluster(described.into())) else {
+        panic!()
+    };
+    let notice = |name| {
+        let mut experiment = plan(question(name).unwrap()).unwrap();
+        numbers.fill(&mut experiment);
+        numbers.notice(&experiment)
+    };
+    let roll = notice("broker-roll");
+    assert!(
+        roll.contains(
+            "topic payments, this experiment uses brokers = 4, partitions = 2, replication factor = 2, and min."
+        ),
+        "{roll}"
+    );
+    let durability = notice("producer-durability");
+    assert!(
+        durability.contains("It leaves out brokers = 4, min.insync.replicas = 2, 1 other topic, the replica placement"),
+        "{durability}"
+    );
 }

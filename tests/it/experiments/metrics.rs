@@ -15,6 +15,10 @@ run until time() >= 10s
 reset metrics
 ";
 
+const THREE: &str = "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=3
+";
+
 #[test]
 fn latency_is_the_sum_of_the_network_hops() {
     let metrics = ran(&format!("{FLOWING}run 10s")).world().metrics();
@@ -69,4 +73,94 @@ fn a_long_run_keeps_a_bounded_series_however_it_is_split() {
     let metrics = run(100_000);
     assert!((160..320).contains(&metrics.samples.len()), "{}", metrics.samples.len());
     assert_eq!(metrics, run(125));
+}
+
+fn seconds(script: &str, measures: &[Measure]) -> Vec<u64> {
+    let metrics = ran(script).world().metrics();
+    measures.iter().map(|measure| (metrics.total(*measure) + 500_000) / 1_000_000).collect()
+}
+
+#[test]
+fn a_write_that_is_waiting_failed_or_abandoned_counts_with_its_wait() {
+    let measures = [Measure::ProduceMax, Measure::ProduceP50, Measure::Downtime, Measure::EndToEndMax];
+    let outage = format!("{FLOWING}pause broker 1\nrun 20s\n");
+    assert_eq!(seconds(&outage, &measures), [20, 10, 20, 20]);
+    assert_eq!(seconds(&format!("{outage}crash producer p\nrun 5s"), &measures[..3]), [20, 10, 20]);
+    let charted = ran(&outage).world().metrics().value_at(Series::Produce, SimTime(25_000_000));
+    assert_eq!(charted.map(|wait| wait / 1_000_000), Some(15));
+    // Each write fails after `delivery.timeout.ms`.
+    let blocked = format!("{THREE}producer p --topic t --rate 5/s\nrun 5s\ncrash broker 1\nreset metrics\nrun 150s");
+    assert_eq!(seconds(&blocked, &[Measure::ProduceMax, Measure::Downtime]), [120, 150]);
+}
+
+#[test]
+fn writes_that_fail_immediately_are_downtime() {
+    let producer = "producer p --topic t --rate 5/s --producer-property retries=0";
+    let script = format!("{THREE}{producer}\nstop broker 3\nrun 5s\nreset metrics\nrun 10s");
+    assert_eq!(seconds(&script, &[Measure::ProduceMax, Measure::Downtime]), [0, 10]);
+}
+
+#[test]
+fn time_blocked_in_send_counts_for_every_record_that_it_held_up() {
+    let script = format!(
+        "{THREE}pause broker 1\npause broker 2\npause broker 3\nproducer p --topic t --rate 20/s\nrun 4s
+resume broker 1\nresume broker 2\nresume broker 3\nrun 2s\nexpect slowest-ack(p) > 4s and slowest-ack(p) < 4500ms"
+    );
+    // 80 records were due while it waited for metadata, and 40 afterward.
+    assert_eq!(seconds(&script, &[Measure::ProduceMax, Measure::ProduceP50]), [4, 1]);
+}
+
+#[test]
+fn an_unprocessed_record_counts_with_its_age() {
+    let measures = [Measure::EndToEndMax, Measure::EndToEndP99, Measure::EndToEndP50];
+    assert_eq!(seconds(&format!("{FLOWING}pause consumer c\nrun 10s"), &measures), [10, 10, 5]);
+    let share = format!(
+        "{THREE}consumer c --topic t --group g --share\nrun 15s\nproducer p --topic t --rate 20/s\nrun 2s\nreset metrics
+pause consumer c\nrun 10s"
+    );
+    assert_eq!(seconds(&share, &measures), [10, 10, 5]);
+}
+
+#[test]
+fn a_partition_that_never_had_an_owner_is_unowned_and_has_lag() {
+    let grown = format!(
+        "{FLOWING}close p\nkafka-topics.sh --alter --topic t --partitions 4\nrun 100ms\nproducer q --topic t
+send q partition=3 value=a\nrun 30s\nexpect generation(g) = 1"
+    );
+    assert_eq!(seconds(&grown, &[Measure::UnownedMax, Measure::UnownedTotal, Measure::EndToEndMax]), [30, 60, 30]);
+    assert_eq!(ran(&grown).world().metrics().value_at(Series::Lag, SimTime(30_000_000)), Some(1));
+    let never_joins = format!("{THREE}consumer c --topic t --group g\npause consumer c\nrun 8s");
+    assert_eq!(seconds(&never_joins, &[Measure::UnownedMax]), [8]);
+}
+
+#[test]
+fn a_busy_group_that_keeps_up_has_caught_up() {
+    let catch_up = |work: &str| {
+        let script = format!(
+            "{FLOWING}restart consumer c --work {work}\nrun 20s\nreset metrics\npause consumer c\nrun 500ms\nresume consumer c\nrun 20s"
+        );
+        ran(&script).world().measure(Measure::CatchUp)
+    };
+    assert!(catch_up("40ms") < 1_000_000);
+    assert_eq!(catch_up("60ms"), NEVER);
+}
+
+#[test]
+fn a_marker_lasts_until_its_own_fault_is_undone() {
+    let commands = [
+        "slow link broker 1 broker 3 --latency 20s",
+        "slow link broker 3 broker 1 --latency 1ms",
+        "cut broker 1 broker 2",
+        "power-loss leader(t-0)",
+        "heal",
+        "skew broker 2 +1s",
+        "start broker 1",
+        "skew broker 2 +0s",
+        "pause broker 3",
+    ];
+    let script = format!("{THREE}run until time() >= 10s\n{}", commands.join("\nrun 1s\n"));
+    let second = |time: SimTime| time.0 / 1_000_000;
+    let faults = ran(&script).world().metrics().faults;
+    let spans: Vec<_> = faults.iter().map(|fault| (second(fault.at), fault.until.map(second))).collect();
+    assert_eq!(spans, [(10, Some(11)), (12, Some(14)), (13, Some(16)), (15, Some(17)), (18, None)]);
 }

@@ -1,5 +1,6 @@
 //! Tests experiments: the script commands behind them, the run's metrics, the findings, and the command line.
 
+mod advice;
 mod commands;
 mod findings;
 mod metrics;
@@ -104,10 +105,7 @@ fn the_command_line_reports_the_same_numbers_as_single_runs() {
     duplicates.sort_unstable();
     assert_eq!(["min", "median", "max"].map(|key| killed["metrics"]["duplicates"][key].as_u64().unwrap()), duplicates);
     assert!(
-        report["finding"]
-            .as_str()
-            .unwrap()
-            .starts_with("Judged by duplicates, clean is best (0 records, compared with"),
+        report["finding"].as_str().unwrap().starts_with("Clean has the fewest duplicates: 0, compared with"),
         "{report}"
     );
     assert_eq!((&killed["settings"]["how"], output.status), (&"killed".into(), 0));

@@ -6,6 +6,7 @@
 mod applications;
 mod branches;
 mod breakpoints;
+mod diagnosis;
 mod disks;
 mod experiments;
 mod history;
@@ -19,6 +20,7 @@ mod trials;
 pub use applications::*;
 pub use branches::*;
 pub use breakpoints::*;
+pub use diagnosis::*;
 pub use disks::*;
 pub use experiments::*;
 pub use history::*;

@@ -35,7 +35,7 @@ pub use metadata::CachedLeaders;
 pub use producer::{
     Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Produced, Producer, ProducerChanges,
     ProducerConfig, ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,
-    TransactionStatus, TransactionalRequest, Workload, producer_memory,
+    TransactionStatus, TransactionalRequest, WaitingWrites, Workload, producer_memory,
 };
 
 use crate::base::{earlier, exponential_backoff};

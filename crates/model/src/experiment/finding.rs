@@ -1,102 +1,339 @@
-//! Sums up an experiment in one sentence. It names a winner only if that variant's range doesn't overlap the others'.
+//! Sums up an experiment in two or three bullets.
+//!
+//! A run that was overloaded or never recovered comes first. Then come the verdict, the winner's cost, and what blocked
+//! records.
 
-use super::{Results, Spread};
-use crate::base::Sort;
-use crate::base::reports::{Measure, NEVER, Unit};
+use super::Results;
+use super::verdict::{Cost, HARMS, MIN_SEEDS, Verdict, is_data_loss, matters};
+use super::wording::{self, amount, because, listed, more, noun, sentence};
+use crate::base::SimDuration;
+use crate::base::reports::{Blocker, Diagnosis, Measure, NEVER, Problem};
 
-impl Results {
-    /// Returns the finding about the first reported metric, with `*` around the parts to emphasize. It's empty until a
-    /// run has finished.
-    pub fn finding(&self) -> String {
-        let (measure, rows, variants) = (self.experiment.report[0], self.rows(), self.experiment.variants());
-        let spreads = |from: usize, to: usize| -> Vec<(usize, Spread)> {
-            (from..to).filter_map(|variant| Some((variant, self.spread(variant, measure)?))).collect()
-        };
-        let (all, label) = (spreads(0, variants), measure.quantity().label);
-        let Some((_, first)) = all.first() else { return String::new() };
-        let judged = format!("Judged by {}", in_sentence(label));
-        let sentence = if let Some(variant) = self.smallest_without(measure) {
-            let [a, b] = [0, 1].map(|nth| self.part_name(variant, nth));
-            format!("The smallest values with no {} are *{a}* and *{b}*", label.to_lowercase())
-        } else if variants == 1 {
-            format!("{label}: *{}*", first.texts(measure).0)
-        } else if variants == 2 * rows && !self.is_heat_map() && all.len() == variants && rows > 1 {
-            let clause = |from: usize| {
-                let clause = self.clause(measure, spreads(from, from + rows), &|variant| self.part_name(variant, 0));
-                format!("in the {} case, {clause}", in_sentence(&self.part_name(from, 1)))
-            };
-            format!("{judged}, {}; {}", clause(0), clause(rows))
-        } else {
-            format!("{judged}, {}", self.clause(measure, all.clone(), &|variant| self.name(variant)))
-        };
-        let is_thin = all.len() > 1 && all.iter().any(|(_, spread)| spread.seeds == 1);
-        format!("{sentence}{}.", if is_thin { ", but one seed can’t show the range" } else { "" })
-    }
+const MAX_BULLETS: usize = 3;
 
-    /// In a heat map where a metric is always zero in some cells, returns the zero cell with the smallest values.
-    pub fn smallest_without(&self, measure: Measure) -> Option<usize> {
-        let (rows, variants) = (self.rows(), 0..self.experiment.variants());
-        let is_zero = |variant: &usize| self.spread(*variant, measure).is_some_and(|spread| spread.max == 0);
-        // The values can be listed in any order.
-        let rank = |nth: usize, at: usize| {
-            let numbers: Vec<f64> = self.experiment.vary[nth].1.iter().map(|it| it.parse().unwrap_or(0.0)).collect();
-            numbers.iter().filter(|number| **number < numbers[at]).count()
-        };
-        let applies = self.is_heat_map() && !variants.clone().all(|variant| is_zero(&variant));
-        variants.filter(|it| applies && is_zero(it)).min_by_key(|it| rank(0, it % rows) + rank(1, it / rows))
-    }
+/// The verdict on one set of variants.
+struct Case {
+    variants: Vec<usize>,
+    verdict: Verdict,
+    cost: Option<Cost>,
+    /// The start of its bullets, such as `Killed: `. It's empty if there's only one case.
+    label: String,
+}
 
-    fn clause(&self, measure: Measure, mut all: Vec<(usize, Spread)>, name: &dyn Fn(usize) -> String) -> String {
-        all.order_by_key(|(_, spread)| (spread.min, spread.max));
-        // The leaders are the variants that overlap the best one, directly or through each other.
-        let mut reach = all[0].1.max;
-        let overlaps = |(_, spread): &&(usize, Spread)| {
-            let overlaps = spread.min <= reach;
-            reach = reach.max(spread.max);
-            overlaps
-        };
-        let (leaders, others) = all.split_at(all.iter().take_while(overlaps).count());
-        let medians = |of: &[(usize, Spread)]| {
-            let values = || of.iter().map(|(_, spread)| spread.median);
-            let (min, max) = (values().min().unwrap_or(0), values().max().unwrap_or(0));
-            let unit = measure.quantity().unit;
-            let (min, max) = (unit.format(min), unit.format(max));
-            if min == max { min } else { format!("{min} to {max}") }
-        };
-        let values = match (medians(leaders), measure.quantity().unit) {
-            (one, Unit::Records) if one == "1" => one + " record",
-            (values, Unit::Records) => values + " records",
-            (values, _) => values,
-        };
-        let names: Vec<String> =
-            leaders.iter().map(|(variant, _)| format!("*{}*", in_sentence(&name(*variant)))).collect();
-        let best = match &names[..] {
-            [only] if others.is_empty() => return format!("{only} has {values}"),
-            _ if others.is_empty() && all[0].1.min == reach => return format!("it’s *{values}* either way"),
-            _ if others.is_empty() => return format!("there’s *no clear difference* ({values})"),
-            [only] => format!("{only} is best"),
-            [first, ..] if first.contains(", ") => format!("{} variants tie, including {first}", names.len()),
-            [a, b] => format!("{a} and {b} are best"),
-            [a, b, c] => format!("{a}, {b}, and {c} are best"),
-            _ => format!("*{} variants* tie", names.len()),
-        };
-        match others {
-            [(variant, _)] => {
-                format!("{best} ({values}, compared with {} for {})", medians(others), in_sentence(&name(*variant)))
-            }
-            _ if others.iter().all(|(_, it)| it.median == NEVER) => {
-                format!("{best} ({values}), and the others never catch up")
-            }
-            _ => format!("{best} ({values}, compared with {} for the others)", medians(others)),
-        }
+impl Case {
+    fn bullet(&self, text: &str) -> String {
+        format!("{}{}", self.label, sentence(text))
     }
 }
 
-/// Lowercases a label for the middle of a sentence, unless it starts with an abbreviation.
-fn in_sentence(label: &str) -> String {
-    let lowered = |part: &str| match part.split_at_checked(1) {
-        Some((first, rest)) if rest.starts_with(char::is_lowercase) => first.to_lowercase() + rest,
-        _ => part.into(),
-    };
-    label.split(", ").map(lowered).collect::<Vec<_>>().join(", ")
+impl Results {
+    /// Returns the finding's bullets, with `*` around the parts to emphasize. It's empty until a run has finished.
+    pub fn finding(&self) -> Vec<String> {
+        let all: Vec<usize> = (0..self.experiment.variants()).collect();
+        if self.finished() == 0 {
+            return Vec::new();
+        }
+        if all.iter().any(|variant| self.of(*variant).is_empty()) {
+            let advice = "Run the experiment to the end to compare them.";
+            return vec!["There’s *no winner yet*, because some variants haven’t run.".into(), advice.into()];
+        }
+        let cases = self.notable_cases();
+        let mut bullets: Vec<String> = self.problem_bullet(&all).into_iter().collect();
+        let mut explanations: Vec<String> =
+            self.loss_bullet(&all, &cases).into_iter().chain(self.acks_zero_bullet(&all)).collect();
+        let mut cause = self.cause_bullet(&all);
+        // The pause in a rebalance is expected, so it's only mentioned if there's room.
+        explanations.extend(cause.take_if(|(blocker, _)| *blocker != Blocker::Rebalance).map(|(_, bullet)| bullet));
+        let mut room = MAX_BULLETS.saturating_sub(bullets.len() + cases.len().max(1) + explanations.len());
+        let mut extras: Vec<String> = cases.iter().filter_map(|case| self.extra_bullet(case)).take(room).collect();
+        room -= extras.len();
+        if cases.is_empty() {
+            bullets.push(self.summary_bullet(&all));
+        }
+        for case in &cases {
+            let verdict = case.bullet(&self.verdict_text(&case.verdict, &case.variants, self.experiment.report[0]));
+            match case.cost {
+                Some(cost) if room > 0 => {
+                    room -= 1;
+                    bullets.extend([verdict, case.bullet(&self.cost_text(case, cost, true))]);
+                }
+                Some(cost) => bullets.push(format!("{verdict} {}", sentence(&self.cost_text(case, cost, false)))),
+                None => bullets.push(verdict),
+            }
+        }
+        bullets.append(&mut extras);
+        bullets.append(&mut explanations);
+        bullets.extend(cause.filter(|_| room > 0).map(|(_, bullet)| bullet));
+        if bullets.len() == 1 {
+            bullets.push(self.closing_bullet(&all, &cases));
+        }
+        // Nothing here may be left out, so whatever doesn't fit shares the last bullet.
+        let overflow = bullets.split_off(bullets.len().min(MAX_BULLETS) - 1);
+        bullets.push(overflow.join(" "));
+        bullets
+    }
+
+    /// Returns the finding's bullets without emphasis.
+    pub fn plain_finding(&self) -> Vec<String> {
+        self.finding().iter().map(|bullet| bullet.replace('*', "")).collect()
+    }
+
+    /// Returns the first case with a healthy variant, and the last one, preferably with different winners.
+    fn notable_cases(&self) -> Vec<Case> {
+        let cases = self.cases();
+        let judged = cases.iter().map(|variants| {
+            let verdict = self.verdict(variants, self.experiment.report[0]);
+            let label = if cases.len() > 1 { self.part_name(variants[0], 1) + ": " } else { String::new() };
+            let cost = match verdict {
+                Verdict::Gradual { best, .. } => self.cost(variants, &[best]),
+                Verdict::Tie | Verdict::Overlap if self.of(variants[variants.len() - 1]).len() >= MIN_SEEDS => {
+                    self.cost(variants, &self.healthy(variants)).filter(|cost| HARMS.contains(&cost.measure))
+                }
+                _ => self.cost(variants, verdict.winners()),
+            };
+            Case { variants: variants.clone(), verdict, cost, label }
+        });
+        let mut judged = judged.filter(|case| case.verdict != Verdict::AllUnhealthy);
+        let Some(first) = judged.next() else { return Vec::new() };
+        let rows = |case: &Case| case.verdict.winners().iter().map(|winner| winner % self.rows()).collect::<Vec<_>>();
+        let last = judged.max_by_key(|case| rows(case) != rows(&first));
+        [first].into_iter().chain(last).collect()
+    }
+
+    /// Returns a sentence that is about some of the variants.
+    fn scoped(&self, variants: &[usize], all: &[usize], text: &str) -> String {
+        let is_within =
+            |case: &Vec<usize>| case.len() < all.len() && variants.iter().all(|variant| case.contains(variant));
+        match self.cases().into_iter().find(is_within) {
+            Some(case) => {
+                format!("{}: {}", self.part_name(case[0], 1), sentence(&(self.condition(variants, &case) + text)))
+            }
+            None => sentence(&(self.condition(variants, all) + text)),
+        }
+    }
+
+    /// Says which variants were overloaded or never recovered.
+    fn problem_bullet(&self, all: &[usize]) -> Option<String> {
+        let mut problems: Vec<(usize, Problem)> =
+            all.iter().filter_map(|variant| Some((*variant, self.problem(*variant)?))).collect();
+        let mut sentences = Vec::new();
+        let mut has_rates = false;
+        while let Some(&(_, first)) = problems.first() {
+            // Only the first overload gets its rates, and the rest share one sentence.
+            let is_alike = |problem: Problem| match (first, problem) {
+                (Problem::Overloaded(one), Problem::Overloaded(other)) => {
+                    let has_same_traffic = one.traffic.abs_diff(other.traffic) <= one.traffic / 20;
+                    has_rates || (has_same_traffic && (one.limit, one.capacity) == (other.limit, other.capacity))
+                }
+                _ => problem == first,
+            };
+            let variants: Vec<usize> =
+                problems.extract_if(.., |(_, problem)| is_alike(*problem)).map(|(variant, _)| variant).collect();
+            let is_overload = matches!(first, Problem::Overloaded(_));
+            let mut text =
+                if is_overload && has_rates { "it’s overloaded too".into() } else { wording::problem(first) };
+            has_rates |= is_overload;
+            let mut runs = variants.iter().flat_map(|variant| self.diagnoses_of(*variant));
+            if runs.any(|diagnosis| diagnosis.problem.is_none()) {
+                text.insert_str(text.find(". ").unwrap_or(text.len()), ", on some seeds");
+            }
+            sentences.push(self.scoped(&variants, all, &text));
+        }
+        (!sentences.is_empty()).then(|| sentences.join(" "))
+    }
+
+    fn acks_zero_bullet(&self, all: &[usize]) -> Option<String> {
+        let text = "With acks=0, nothing is acknowledged, so *lost records aren’t counted*.";
+        all.iter().any(|variant| self.has_acks_zero(*variant)).then(|| text.into())
+    }
+
+    /// Reports lost or skipped records that no other bullet mentions.
+    fn loss_bullet(&self, all: &[usize], cases: &[Case]) -> Option<String> {
+        let losses =
+            [(Measure::Lost, "*acknowledged records were lost*"), (Measure::Skipped, "*the group skipped records*")];
+        losses.into_iter().find_map(|(measure, text)| {
+            let is_mentioned = |case: &Case| {
+                (measure == self.experiment.report[0] && case.verdict != Verdict::NeedsSeeds)
+                    || case.cost.is_some_and(|cost| cost.measure == measure)
+            };
+            let losers: Vec<usize> =
+                all.iter().copied().filter(|variant| self.range(*variant, measure).max > 0).collect();
+            let most = losers.iter().map(|variant| self.range(*variant, measure).max).max()?;
+            let text = format!("{text}: up to {} in a run", amount(measure, most));
+            (!cases.iter().any(is_mentioned)).then(|| self.scoped(&losers, all, &text))
+        })
+    }
+
+    /// Names what blocked writes or, if nothing did, reads.
+    fn cause_bullet(&self, all: &[usize]) -> Option<(Blocker, String)> {
+        let winners = self.winners();
+        let explain = |what: &str, blocked: fn(&Diagnosis) -> Option<(Blocker, SimDuration)>| {
+            let blockers = |variant: &usize| self.diagnoses_of(*variant).filter_map(blocked);
+            // A winner's own outage explains its cost, so that comes before a longer one elsewhere.
+            let ranked = all.iter().flat_map(|variant| {
+                let is_winner = winners.contains(variant);
+                blockers(variant).map(move |(blocker, span)| (blocker.is_lasting().then_some(is_winner), span, blocker))
+            });
+            let (_, _, blocker) = ranked.max()?;
+            let variants: Vec<usize> =
+                all.iter().copied().filter(|variant| blockers(variant).any(|(other, _)| other == blocker)).collect();
+            let all_fail = variants.iter().all(|variant| self.range(*variant, Measure::Failed).max > 0);
+            let failures = if all_fail && what == "writes" { ", and some failed," } else { "" };
+            Some((blocker, self.scoped(&variants, all, &format!("{what} were blocked{failures}{}", because(blocker)))))
+        };
+        let (blocker, bullet) = explain("writes", |run| run.writes).or_else(|| explain("reads", |run| run.reads))?;
+        let mentions = [Problem::WritesBlocked(blocker), Problem::ReadsBlocked(blocker)];
+        let is_mentioned =
+            all.iter().filter_map(|variant| self.problem(*variant)).any(|problem| mentions.contains(&problem));
+        (!is_mentioned).then_some((blocker, bullet))
+    }
+
+    /// Stands in for the verdict when there's nothing to compare.
+    fn summary_bullet(&self, all: &[usize]) -> String {
+        match all {
+            [only] => self.value_bullet(*only, self.experiment.report[0]),
+            _ => "There’s *no winner*, because these numbers depend on when each run was stopped.".into(),
+        }
+    }
+
+    fn value_bullet(&self, variant: usize, measure: Measure) -> String {
+        format!("{}: *{}*.", measure.quantity().label, amount(measure, self.range(variant, measure).median))
+    }
+
+    /// Formats the medians of some variants as one value or a range.
+    fn medians(&self, variants: &[usize], measure: Measure) -> String {
+        let medians = || variants.iter().map(|variant| self.range(*variant, measure).median);
+        let (low, high) = (medians().min().unwrap_or(0), medians().max().unwrap_or(0));
+        match amount(measure, high) {
+            text if text == amount(measure, low) => text,
+            text => format!("{} to {text}", measure.quantity().unit.format(low)),
+        }
+    }
+
+    /// Formats two variants' medians, as in `93 records, compared with 281 for eager`.
+    fn contrast(&self, variant: usize, other: usize, among: &[usize], measure: Measure) -> String {
+        let theirs = measure.quantity().unit.format(self.range(other, measure).median);
+        format!("{}, compared with {theirs} for {}", self.medians(&[variant], measure), self.describe(&[other], among))
+    }
+
+    fn verdict_text(&self, verdict: &Verdict, case: &[usize], measure: Measure) -> String {
+        let name = |variants: &[usize]| format!("*{}*", self.describe(variants, case));
+        let (healthy, what) = (self.healthy(case), noun(measure));
+        let compared = if healthy.len() < case.len() { "the other variants" } else { "the variants" };
+        let up_to = if matches!(measure, Measure::ProduceMax | Measure::UnownedMax) { "up to " } else { "" };
+        match verdict {
+            Verdict::AllUnhealthy => "there’s *no winner*".into(),
+            Verdict::OnlyHealthy(winners) => {
+                format!("only {} avoided that ({what}: {})", name(winners), self.medians(winners, measure))
+            }
+            Verdict::Tie if is_data_loss(measure) => {
+                format!("{compared} *tie*, with no {what} in these runs. That doesn’t prove that they’re safe")
+            }
+            Verdict::Tie => format!("{compared} *tie* on {what}, at {}", self.medians(&healthy, measure)),
+            Verdict::Overlap => format!("{compared} *tie* on {what}, because their ranges overlap"),
+            Verdict::NeedsSeeds if case.iter().any(|variant| self.of(*variant).len() < MIN_SEEDS) => {
+                format!("*more seeds are needed* to compare {what}. It takes at least three to name a winner")
+            }
+            Verdict::NeedsSeeds => {
+                format!("*more seeds are needed* to compare {what}, because the outcome depends on timing")
+            }
+            Verdict::Best { winners, next } => {
+                let among = if healthy.len() < case.len() { "of the rest, " } else { "" };
+                let (name, best) = (format!("{among}{}", name(winners)), wording::best(measure));
+                match winners[..] {
+                    [winner] => format!("{name} has {best}: {up_to}{}", self.contrast(winner, *next, case, measure)),
+                    _ => {
+                        // One value can name several variants, if the other parameter makes no difference.
+                        let verb =
+                            if name.contains(" and ") || name.ends_with("variants*") { "tie for" } else { "has" };
+                        format!("{name} {verb} {best}, at {}", self.medians(winners, measure))
+                    }
+                }
+            }
+            Verdict::Gradual { best, worst } => {
+                let (name, numbers) = (name(&[*worst]), self.contrast(*worst, *best, case, measure));
+                format!("there’s *no clear winner*, but {name} has {}: {numbers}", more(measure))
+            }
+            Verdict::DidLess { variant, undone: Measure::Downtime } => {
+                format!(
+                    "there’s *no winner* on {what}, because {} gets its lower number by blocking writes",
+                    name(&[*variant])
+                )
+            }
+            Verdict::DidLess { variant, undone } => {
+                format!(
+                    "there’s *no winner* on {what}, because {} gets its lower number with {}",
+                    name(&[*variant]),
+                    more(*undone)
+                )
+            }
+            Verdict::Safe(safe) if safe.is_empty() && is_data_loss(measure) => {
+                format!("*none of {compared} is safe*. The number of {what} depends on timing, so fewer isn’t safer")
+            }
+            Verdict::Safe(safe) if safe.is_empty() => format!("*all of {compared} have {what}*, so try larger values"),
+            Verdict::Safe(safe) if measure == Measure::Lost => {
+                format!("only {} lost no acknowledged records in these runs", name(safe))
+            }
+            Verdict::Safe(safe) => format!("only {} had no {what} in these runs", name(safe)),
+            Verdict::Smallest(variant) => format!("the lowest setting with no {what} is {}", name(&[*variant])),
+        }
+    }
+
+    fn cost_text(&self, case: &Case, Cost { winner, measure, rival }: Cost, has_numbers: bool) -> String {
+        let name = |variant: usize| self.describe(&[variant], &case.variants);
+        let whose = if case.verdict.winners() == [winner] { String::new() } else { format!(" of {}", name(winner)) };
+        let detail = match has_numbers {
+            true => format!(": {}", self.contrast(winner, rival, &case.variants, measure)),
+            false => String::new(),
+        };
+        format!("the cost{whose} is *{}*{detail}", more(measure))
+    }
+
+    /// Returns another result that helps with the choice, if there is one.
+    fn extra_bullet(&self, case: &Case) -> Option<String> {
+        let (report, variants) = (&self.experiment.report, &case.variants);
+        let healthy = self.healthy(variants);
+        if case.verdict == Verdict::NeedsSeeds {
+            let median = |variant: &&usize| self.range(**variant, report[0]).median;
+            let (low, high) = (healthy.iter().min_by_key(median)?, healthy.iter().max_by_key(median)?);
+            let text = format!("so far, the results range from {}", self.medians(&healthy, report[0]));
+            return matters(report[0], median(&low), median(&high)).then(|| case.bullet(&text));
+        }
+        if self.is_heat_map() && report[0] == Measure::CatchUp && healthy.len() < variants.len() {
+            let catches_up = |variant: &usize| self.range(*variant, Measure::CatchUp).max != NEVER;
+            let smallest = [self.smallest(&healthy.into_iter().filter(catches_up).collect::<Vec<_>>())?];
+            let (name, time) = (self.describe(&smallest, variants), self.medians(&smallest, report[0]));
+            let text = format!("the smallest setup that catches up is *{name}*, in {time}");
+            return (case.verdict.winners() != smallest).then(|| case.bullet(&text));
+        }
+        if case.verdict != Verdict::Tie || case.cost.is_some() {
+            return None;
+        }
+        report[1..].iter().find_map(|measure| match self.verdict(variants, *measure) {
+            Verdict::NeedsSeeds if healthy.len() == variants.len() => {
+                let (what, range) = (noun(*measure), self.medians(variants, *measure));
+                Some(case.bullet(&format!("they may differ in {what} ({range}), but *more seeds are needed* to tell")))
+            }
+            verdict @ Verdict::Best { .. } => Some(case.bullet(&self.verdict_text(&verdict, variants, *measure))),
+            _ => None,
+        })
+    }
+
+    /// Says what else was checked, when there's nothing else to report.
+    fn closing_bullet(&self, all: &[usize], cases: &[Case]) -> String {
+        let others = &self.experiment.report[1..];
+        let is_zero = |measure: &&Measure| {
+            wording::is_count(**measure) && all.iter().all(|variant| self.range(*variant, **measure).max == 0)
+        };
+        let zeros: Vec<String> = others.iter().filter(is_zero).map(|measure| noun(*measure)).collect();
+        match (cases, others) {
+            ([], [next, ..]) => self.value_bullet(all[0], *next),
+            ([case], [_, ..]) if !case.verdict.winners().is_empty() => {
+                let nouns: Vec<String> = others.iter().map(|measure| noun(*measure)).collect();
+                format!("That has *no clear cost* in {}.", listed(&nouns, "or"))
+            }
+            _ if !zeros.is_empty() => format!("No run had any {}.", listed(&zeros, "or")),
+            _ => "Every run ended healthy, and no writes or reads were blocked.".into(),
+        }
+    }
 }

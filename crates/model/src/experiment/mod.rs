@@ -1,32 +1,38 @@
 //! An experiment's results: the median and range of each metric, the finding, and the exports.
 //!
-//! The page and the CLI both report from [`Results`], so they show the same numbers and the same sentence.
+//! The page and the CLI both report from [`Results`], so they show the same numbers and the same finding.
 
 mod finding;
+mod numbers;
 mod poster;
+mod verdict;
+mod wording;
 
-use crate::base::reports::{Experiment, Measure, Parameter, RunMetrics, RunResult, SIMULATED, Series};
+pub use numbers::ClusterNumbers;
+
+use crate::base::reports::{
+    Diagnosis, Experiment, Measure, NEVER, Parameter, Problem, RunMetrics, RunResult, SIMULATED, Series,
+};
 use crate::base::{SimTime, Sort};
 use crate::metrics::Axes;
 use crate::picture::Color;
-use crate::scene::{Scene, is_system_topic};
 
 /// The runs of an experiment that have finished so far.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Results {
     pub experiment: Experiment,
     /// In the order of [`Experiment::run`].
-    pub runs: Vec<Option<RunResult>>,
+    pub runs: Vec<Option<(RunResult, Diagnosis)>>,
 }
 
 /// One metric's values across the seeds of a variant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Spread {
     pub min: u64,
-    /// With an even number of seeds, the lower of the two in the middle, so that it's always a real run's value.
+    /// With an even number of seeds, the midpoint of the two in the middle, rounded up.
     pub median: u64,
     pub max: u64,
-    /// The seed of the run with the median value.
+    /// The seed of the run with the median value, or the one just below it.
     pub seed: u64,
     pub seeds: usize,
 }
@@ -53,7 +59,11 @@ impl Results {
     /// Returns a variant's finished runs, with their seeds.
     pub fn of(&self, variant: usize) -> Vec<(u64, &RunResult)> {
         let runs = self.runs.iter().skip(variant).step_by(self.experiment.variants());
-        (1..).zip(runs).filter_map(|(seed, run)| Some((seed, run.as_ref()?))).collect()
+        (1..).zip(runs).filter_map(|(seed, run)| Some((seed, &run.as_ref()?.0))).collect()
+    }
+
+    fn diagnoses_of(&self, variant: usize) -> impl Iterator<Item = &Diagnosis> {
+        self.runs.iter().skip(variant).step_by(self.experiment.variants()).flatten().map(|(_, diagnosis)| diagnosis)
     }
 
     pub fn metrics(&self, variant: usize) -> Vec<&RunMetrics> {
@@ -65,14 +75,18 @@ impl Results {
         let mut all: Vec<_> =
             self.of(variant).into_iter().map(|(seed, run)| (run.metrics.total(measure), seed)).collect();
         all.order();
-        let (min, max, (median, seed)) = (all.first()?.0, all.last()?.0, all[(all.len() - 1) / 2]);
+        let (min, max, (lower, seed)) = (all.first()?.0, all.last()?.0, all[(all.len() - 1) / 2]);
+        let median = match all[all.len() / 2].0 {
+            NEVER => NEVER,
+            upper => lower + (upper - lower).div_ceil(2),
+        };
         Some(Spread { min, median, max, seed, seeds: all.len() })
     }
 
     /// Returns the run with the median value of a metric, and its seed.
     pub fn median_run(&self, variant: usize, measure: Measure) -> Option<(u64, &RunMetrics)> {
         let seed = self.spread(variant, measure)?.seed;
-        let run = self.runs[(seed as usize - 1) * self.experiment.variants() + variant].as_ref()?;
+        let (run, _) = self.runs[(seed as usize - 1) * self.experiment.variants() + variant].as_ref()?;
         Some((seed, &run.metrics))
     }
 
@@ -90,6 +104,20 @@ impl Results {
     pub fn is_heat_map(&self) -> bool {
         let settings = self.experiment.settings(0);
         settings.len() == 2 && settings.iter().all(|(parameter, _)| parameter.choices.is_empty())
+    }
+
+    /// Returns a few words that mark a variant in the table, if one of its runs didn't end in a healthy state.
+    pub fn warning(&self, variant: usize) -> Option<&'static str> {
+        self.problem(variant).map(|problem| match problem {
+            Problem::Overloaded(_) => "overloaded",
+            Problem::Behind => "still behind",
+            Problem::WritesBlocked(_) | Problem::ReadsBlocked(_) => "never recovered",
+        })
+    }
+
+    /// Names a variant in a table that has a row for each one.
+    pub fn row_name(&self, variant: usize) -> String {
+        self.name(variant) + &self.warning(variant).map(|warning| format!(" ({warning})")).unwrap_or_default()
     }
 
     /// Says what the numbers in the table are.
@@ -140,7 +168,7 @@ impl Results {
                 self.experiment.settings(variant).iter().map(|(_, it)| format!("{},", cell(it))).collect();
             self.of(variant)
                 .into_iter()
-                .for_each(|(seed, run)| csv_rows(&mut text, &format!("{values}{seed},"), &run.metrics));
+                .for_each(|(seed, run)| csv_rows(&mut text, &format!("{values}{seed},"), &run.metrics, &[]));
         }
         text
     }
@@ -151,25 +179,17 @@ pub fn assumptions(experiment: &Experiment) -> impl Iterator<Item = &str> {
     [SIMULATED].into_iter().chain(experiment.assumptions.iter().map(String::as_str))
 }
 
-/// Names a cluster's numbers as the built-in questions do. The numbers are the brokers, the partitions, the replication
-/// factor, `min.insync.replicas`, and the consumers. Zero means unknown.
-pub fn parameter_values(numbers: [u32; 5]) -> Vec<(String, String)> {
-    let names = ["brokers", "partitions", "replication", "min.insync.replicas", "consumers"];
-    names.into_iter().zip(numbers).filter(|(_, n)| *n > 0).map(|(name, n)| (name.into(), n.to_string())).collect()
-}
-
-/// Returns the parameter values that describe the cluster on the stage, with its largest topic and group.
-pub fn numbers_of(scene: &Scene) -> Vec<(String, String)> {
-    let topics = scene.topics.iter().filter(|(name, _)| !is_system_topic(name)).map(|(_, topic)| topic);
-    let topic = topics.map(|it| [it.partitions, it.replication_factor.into(), it.min_isr]).max().unwrap_or_default();
-    let consumers = scene.groups.values().map(|group| group.members.len()).max().unwrap_or(0);
-    let [partitions, replication, min_isr] = topic.map(|n| n as u32);
-    parameter_values([scene.brokers.len() as u32, partitions, replication, min_isr, consumers as u32])
+/// Returns a metric's heading in a table, with its unit unless the label or the values have it.
+pub fn column_heading(measure: Measure) -> String {
+    format!("{}{}", measure.quantity().label, if wording::is_lag(measure) { " (records)" } else { "" })
 }
 
 /// Appends one row for each total, error type, and sample. A total has no time. Every row starts with `prefix`.
-pub fn csv_rows(text: &mut String, prefix: &str, run: &RunMetrics) {
-    let mut row = |name: &str, time: &str, value: String| *text += &format!("{prefix}{name},{time},{value}\n");
+/// The metrics named in `unknown` get no value.
+pub fn csv_rows(text: &mut String, prefix: &str, run: &RunMetrics, unknown: &[&str]) {
+    let mut row = |name: &str, time: &str, value: String| {
+        *text += &format!("{prefix}{name},{time},{}\n", if unknown.contains(&name) { "" } else { &value });
+    };
     for measure in Measure::ALL {
         row(measure.quantity().name, "", measure.quantity().unit.exact(run.total(measure)));
     }
@@ -193,6 +213,9 @@ fn cell(value: &str) -> String {
 
 fn setting_name((parameter, value): (&Parameter, &str)) -> String {
     match parameter.choices.is_empty() {
+        true if parameter.label == parameter.name && parameter.unit.is_empty() => {
+            format!("{}={value}", parameter.label)
+        }
         true => format!("{} = {}", parameter.label, parameter.shown(value)),
         false => parameter.shown(value),
     }

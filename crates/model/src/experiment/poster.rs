@@ -1,6 +1,6 @@
 //! Lays out an experiment's results as one image: the finding, the table, the charts, the settings, and the assumptions.
 
-use super::{Results, assumptions};
+use super::{Results, assumptions, column_heading};
 use crate::metrics::{Chart, text};
 use crate::picture::{Align, Color, Picture};
 use crate::stage::Rect;
@@ -18,9 +18,11 @@ impl Results {
     pub fn poster(&self, charted: &[usize]) -> Picture {
         let (experiment, report) = (&self.experiment, &self.experiment.report);
         let mut page = Picture { width: WIDTH, height: MARGIN, ..Picture::default() };
-        paragraph(&mut page, &experiment.question, 15.0, "ink-3");
-        paragraph(&mut page, &self.finding().replace('*', ""), 24.0, "ink");
-        let labels: Vec<String> = report.iter().map(|it| it.quantity().label.into()).collect();
+        paragraph(&mut page, &experiment.question, 24.0, "ink");
+        for bullet in self.plain_finding() {
+            paragraph(&mut page, &format!("• {bullet}"), 18.0, "ink");
+        }
+        let labels: Vec<String> = report.iter().copied().map(column_heading).collect();
         row(&mut page, &self.heading(), &labels, "ink-3");
         for variant in 0..experiment.variants() {
             let cell = |measure| match self.spread(variant, measure).map(|spread| spread.texts(measure)) {
@@ -28,7 +30,7 @@ impl Results {
                 Some((median, None)) => median,
                 None => "not run".into(),
             };
-            row(&mut page, &self.name(variant), &report.iter().copied().map(cell).collect::<Vec<_>>(), "ink");
+            row(&mut page, &self.row_name(variant), &report.iter().copied().map(cell).collect::<Vec<_>>(), "ink");
         }
         for variants in charted.chunks(4) {
             let width = INNER / charted.len().min(4) as f64;
@@ -55,8 +57,15 @@ impl Results {
                 page.height += CHART_HEIGHT + 26.0;
             }
         }
-        let fixed = experiment.parameters.iter().filter(|it| experiment.vary.iter().all(|(name, _)| *name != it.name));
-        let settings: Vec<String> = fixed.map(|it| format!("{}: {}", it.label, it.shown(&it.value))).collect();
+        let fixed = experiment.parameters.iter().filter_map(|parameter| {
+            let value = match experiment.vary.iter().find(|(name, _)| *name == parameter.name) {
+                Some((_, values)) if values.len() > 1 => return None,
+                Some((_, values)) => values.first()?,
+                None => &parameter.value,
+            };
+            Some(format!("{}: {}", parameter.label, parameter.shown(value)))
+        });
+        let settings: Vec<String> = fixed.collect();
         paragraph(&mut page, &settings.join(" · "), 13.0, "ink");
         assumptions(experiment).for_each(|assumption| paragraph(&mut page, assumption, 13.0, "ink-2"));
         page.height += MARGIN;

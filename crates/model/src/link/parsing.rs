@@ -1,6 +1,7 @@
 //! Text that the page asks the worker to parse, because only the engine has the parsers.
 
-use crate::base::reports::Experiment;
+use crate::base::reports::{Diagnosis, Experiment};
+use crate::experiment::ClusterNumbers;
 use serde::{Deserialize, Serialize};
 
 /// Text to parse. The result doesn't depend on the open session.
@@ -37,8 +38,10 @@ pub enum Parsed {
     TopicConfigs(Option<String>),
     /// The experiment, or the line number and message of its first error.
     Experiment(Result<Box<Experiment>, (u32, String)>),
-    /// The parameter values that describe the cluster, or why it can't be read.
-    Cluster(Result<Vec<(String, String)>, String>),
+    /// The numbers that describe the cluster, or why it can't be read.
+    Cluster(Result<ClusterNumbers, String>),
+    /// What went wrong in a run. It comes just before [`super::ToPage::Measured`], which is released and can't hold it.
+    Diagnosis(Diagnosis),
 }
 
 /// What a config file describes.

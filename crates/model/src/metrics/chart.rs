@@ -143,12 +143,17 @@ impl Chart<'_> {
         let Some(run) = self.run else { return };
         let (mut line, mut band) = (Vec::new(), Vec::new());
         for at in (1..=run.samples.len() as u64).map(|n| n * run.step.0) {
-            let value = |run: &RunMetrics| run.value_at(axes.series, SimTime(at));
+            // Each seed's first fault hits at a different time, so line the runs up on it.
+            let value = |other: &RunMetrics| {
+                let (ours, theirs) =
+                    run.faults.first().zip(other.faults.first()).map_or((0, 0), |(a, b)| (a.at.0, b.at.0));
+                other.value_at(axes.series, SimTime((at + theirs).checked_sub(ours)?))
+            };
             let values = || self.all.iter().filter_map(|run| value(run));
             line.extend(value(run).map(|value| (x(at), y(value))));
             band.extend(values().min().zip(values().max()).map(|(low, high)| (x(at), y(low), y(high))));
         }
-        // A latency has no value while nothing finishes. Joining the two sides would make an outage look gradual.
+        // A latency has no value while there are no records.
         let gap = x(GAP.max(run.step.0 * 5 / 2)) - x(0);
         for part in band.chunk_by(|a, b| b.0 - a.0 <= gap).filter(|_| self.all.len() > 1) {
             let outline = part.iter().map(|it| (it.0, it.2)).chain(part.iter().rev().map(|it| (it.0, it.1)));

@@ -86,9 +86,9 @@ pub enum Effect {
 /// Something that a client measured for the run's metrics. Unlike a fact, it isn't part of the trace or its hash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Measurement {
-    /// A record was acknowledged this long after it entered the producer's buffer.
+    /// A record was acknowledged this long after the application called `send`.
     Acknowledged(SimDuration),
-    /// A write failed, or `send` returned, after waiting for this long.
+    /// A record failed this long after the application called `send`.
     Stalled(SimDuration),
     /// A producer will resend this many records because of an error.
     Retried(ErrorCode, u32),

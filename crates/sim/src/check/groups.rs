@@ -7,7 +7,7 @@
 
 use super::evidence::Evidence;
 use super::verdicts::{Law, Verdicts};
-use crate::base::{HostId, OrdMap, Sort, TopicPartition, member_name};
+use crate::base::{HostId, OrdMap, OrdSet, Sort, TopicPartition, member_name};
 use crate::machine::{Fact, LogStartMove, PositionFrom, SegmentDeletion};
 use crate::storage::Log;
 use std::collections::VecDeque;
@@ -49,6 +49,11 @@ struct Group {
     /// The latest generation that the coordinator has started.
     begun: i32,
     partitions: OrdMap<TopicPartition, PartitionProgress>,
+    /// The topics that its members have subscribed to.
+    topics: OrdSet<Arc<str>>,
+    /// The subscribed partitions that no member has started to read, each with its end offset when the wait began.
+    /// Earlier records don't count as lag, because `auto.offset.reset` may skip them.
+    unstarted: OrdMap<TopicPartition, i64>,
     duplicates: u64,
     /// The number of partitions revoked since the group's newest consumer started.
     revoked: u64,
@@ -130,6 +135,13 @@ impl PartitionProgress {
             }
         }
         again
+    }
+
+    /// Returns the offset after the last record that was processed or skipped, or `None` if no member has started.
+    fn next_offset(&self) -> Option<i64> {
+        let spans =
+            [self.worked.last().map(|it| it.0), self.passed.last().copied(), self.skipped.back().map(|it| it.span)];
+        Some(spans.into_iter().flatten().map(|(_, last)| last + 1).fold(self.start?, i64::max))
     }
 
     /// Marks a span as having nothing to process.
@@ -236,6 +248,11 @@ impl fmt::Display for ReprocessedSpan {
     }
 }
 
+/// Returns whether a console consumer generated the group, which is then abandoned when the tool exits.
+fn is_temporary(group: &str) -> bool {
+    group.contains("console-consumer-")
+}
+
 /// Returns a member's name without its trailing UUID.
 fn name_of(member: &str) -> &str {
     member_name::split(member).0
@@ -251,6 +268,7 @@ impl Groups {
                 place.furthest = place.furthest.max(*offset);
                 if let Some((group, member)) = self.members.get(&host).cloned() {
                     let deleted = self.deleted.get(partition).copied();
+                    self.group(&group).unstarted.remove(partition);
                     self.group(&group).done(partition, evidence).begin(*offset, *from, &member, deleted);
                 }
             }
@@ -405,17 +423,30 @@ impl Groups {
         self.groups.iter().fold((0, 0), |sums, (name, it)| (sums.0 + it.duplicates, sums.1 + self.unprocessed(name)))
     }
 
-    /// Returns the number of committed records after the last one that each group has processed, summed over the groups.
-    /// The groups that console consumers generate don't count, because they're abandoned when the tool exits.
-    pub(super) fn backlog(&self, committed_end: &dyn Fn(&TopicPartition) -> Option<i64>) -> u64 {
-        let of = |(tp, done): (&TopicPartition, &PartitionProgress)| {
-            let spans =
-                [done.worked.last().map(|it| it.0), done.passed.last().copied(), done.skipped.back().map(|it| it.span)];
-            let reached = spans.into_iter().flatten().map(|(_, last)| last + 1).fold(done.start?, i64::max);
-            u64::try_from(committed_end(tp)? - reached).ok()
-        };
-        let groups = self.groups.iter().filter(|(name, _)| !name.contains("console-consumer-"));
-        groups.flat_map(|(_, group)| group.partitions.iter().filter_map(of)).sum()
+    /// Records that a group subscribes to a topic. Returns `false` if that's already known, or if the group doesn't count.
+    pub(super) fn subscribe(&mut self, group: &Arc<str>, topic: &Arc<str>) -> bool {
+        !is_temporary(group) && self.group(group).topics.insert(topic.clone())
+    }
+
+    pub(super) fn subscribers(&self, topic: &Arc<str>) -> impl Iterator<Item = &Arc<str>> {
+        self.groups.iter().filter(|(_, group)| group.topics.contains(topic)).map(|(name, _)| name)
+    }
+
+    /// Records that a group is responsible for a partition's records from `offset` on.
+    pub(super) fn await_start(&mut self, group: &Arc<str>, tp: &TopicPartition, offset: i64) {
+        let group = self.group(group);
+        if group.partitions.get(tp).is_none_or(|progress| progress.start.is_none()) {
+            group.unstarted.insert(tp.clone(), offset);
+        }
+    }
+
+    /// Returns each group and partition, with the offset after the last record that the group has processed.
+    pub(super) fn positions(&self) -> impl Iterator<Item = (&Arc<str>, &TopicPartition, i64)> {
+        self.groups.iter().filter(|(name, _)| !is_temporary(name)).flat_map(|(name, group)| {
+            let started = group.partitions.iter().filter_map(|(tp, progress)| Some((tp, progress.next_offset()?)));
+            let unstarted = group.unstarted.iter().map(|(tp, offset)| (tp, *offset));
+            started.chain(unstarted).map(move |(tp, offset)| (name, tp, offset))
+        })
     }
 
     /// Explains why records were reprocessed or never processed.

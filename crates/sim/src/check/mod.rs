@@ -196,7 +196,26 @@ impl Laws {
 
     /// Returns the number of committed records that groups have yet to process.
     pub(crate) fn backlog(&self) -> u64 {
-        self.groups.backlog(&|tp| self.committed_end(tp))
+        self.positions().filter_map(|(_, tp, next)| u64::try_from(self.committed_end(tp)? - next).ok()).sum()
+    }
+
+    /// Returns each consumer group and partition, with the offset of the next record to process.
+    pub(crate) fn positions(&self) -> impl Iterator<Item = (&Arc<str>, &TopicPartition, i64)> {
+        self.groups.positions()
+    }
+
+    /// Records that a consumer group subscribes to a topic, so each of its partitions needs an owner from now on.
+    pub(crate) fn subscribe(&mut self, group: &Arc<str>, topic: &Arc<str>, now: SimTime) {
+        if self.groups.subscribe(group, topic) {
+            for (tp, partition) in self.partitions.range(all_of(topic)) {
+                self.groups.await_start(group, tp, partition.committed_end());
+                self.readers.subscribed(tp, now);
+            }
+        }
+    }
+
+    pub(crate) fn is_subscribed(&self, topic: &Arc<str>) -> bool {
+        self.groups.subscribers(topic).next().is_some()
     }
 
     /// Returns the duplicates and the unprocessed records of all groups.
@@ -489,6 +508,12 @@ impl Laws {
                     self.shares.observe(&from, event, evidence, &mut self.verdicts);
                 }
             }
+            // This covers patterns, whose topics aren't known when a consumer starts.
+            Fact::PartitionsAssigned { group, owned, .. } | Fact::MemberEpoch { group, owned, .. } => {
+                for tp in owned {
+                    self.subscribe(group, &tp.topic, evidence.now());
+                }
+            }
             Fact::TopicDeleted { topic } => self.forget(topic),
             Fact::PartitionChanged { .. } => self.partition_changed(fact, evidence),
             _ => {}
@@ -592,6 +617,10 @@ impl Laws {
         {
             let law = PartitionLaw::new(*id, known.clone());
             self.partitions.insert(tp.clone(), Arc::new(law));
+            for group in self.groups.subscribers(&tp.topic).cloned().collect::<Vec<_>>() {
+                self.groups.await_start(&group, tp, 0);
+                self.readers.subscribed(tp, evidence.now());
+            }
         }
         self.partition(tp, evidence, |law, look| law.changed(known, look));
     }

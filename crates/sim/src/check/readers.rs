@@ -1,7 +1,7 @@
 //! Measures how long each partition goes without a consumer.
 //!
 //! A consumer counts from when it has a position in the partition until the partition is revoked, or until its process
-//! exits or freezes. The time before a partition's first consumer doesn't count.
+//! exits or freezes. The wait for a partition's first consumer starts when the partition exists and a group wants it.
 
 use crate::base::{HostId, OrdMap, OrdSet, SimDuration, SimTime, TopicPartition};
 use crate::machine::Fact;
@@ -14,6 +14,8 @@ pub(super) struct Readers {
     /// The consumers that are frozen.
     still: OrdSet<HostId>,
     partitions: OrdMap<TopicPartition, ConsumerCoverage>,
+    /// When each partition that has never had a consumer started to wait for one.
+    awaited: OrdMap<TopicPartition, SimTime>,
     /// The gaps that have ended since `counted_from`.
     ended: Unowned,
     counted_from: SimTime,
@@ -62,6 +64,13 @@ impl Readers {
         }
     }
 
+    /// Records that a group subscribes to a partition.
+    pub(super) fn subscribed(&mut self, tp: &TopicPartition, now: SimTime) {
+        if !self.partitions.contains_key(tp) {
+            self.awaited.entry(tp.clone()).or_insert(now);
+        }
+    }
+
     /// Records that a consumer stopped consuming.
     pub(super) fn ended(&mut self, host: HostId, now: SimTime) {
         self.paused(host, now);
@@ -88,6 +97,7 @@ impl Readers {
     /// Drops the state of a deleted partition.
     pub(super) fn forget(&mut self, tp: &TopicPartition) {
         self.partitions.remove(tp);
+        self.awaited.remove(tp);
         for host in self.reading.keys().copied().collect::<Vec<_>>() {
             self.reads(host).remove(tp);
         }
@@ -101,9 +111,10 @@ impl Readers {
 
     pub(super) fn unowned(&self, now: SimTime) -> Unowned {
         let mut all = self.ended;
-        for open in self.partitions.values().filter(|it| it.readers == 0) {
+        let abandoned = self.partitions.values().filter(|it| it.readers == 0).map(|it| it.since);
+        for since in abandoned.chain(self.awaited.values().copied()) {
             all.partitions += 1;
-            all.add(now.since(open.since.max(self.counted_from)));
+            all.add(now.since(since.max(self.counted_from)));
         }
         all
     }
@@ -117,6 +128,9 @@ impl Readers {
     }
 
     fn comes(&mut self, tp: &TopicPartition, now: SimTime) {
+        if let Some(since) = self.awaited.remove(tp) {
+            self.ended.add(now.since(since.max(self.counted_from)));
+        }
         let known = self
             .partitions
             .entry(tp.clone())

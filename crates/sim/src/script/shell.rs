@@ -62,6 +62,8 @@ pub(super) enum ScriptCommand {
     HealPartition(TopicPartition),
     /// `limit memory 4GB`, in bytes.
     LimitMemory(u64),
+    /// `settle --within 2m --jitter 5s`.
+    Settle { within: SimDuration, jitter: SimDuration },
 }
 
 impl ScriptCommand {
@@ -185,6 +187,10 @@ impl Statement {
     /// Returns `true` for a `partition` command.
     pub(crate) fn sets_partition(&self) -> bool {
         matches!(self.script_command(), Some(ScriptCommand::SetPartition(..)))
+    }
+
+    pub(crate) fn is_settle(&self) -> bool {
+        matches!(self.script_command(), Some(ScriptCommand::Settle { .. }))
     }
 
     /// Returns `true` if the line ends with a console producer that has no input but the keyboard.

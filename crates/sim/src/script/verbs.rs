@@ -32,6 +32,15 @@ pub const VERBS: &[Verb] = &[
         &["run 10m", "run until leader(orders-0) = 2 within 30s"],
         &[],
     ),
+    verb(
+        "settle",
+        "in a script, advances time until the cluster is healthy and lag has stopped shrinking",
+        &["settle", "settle --within 2m --jitter 5s"],
+        &[
+            ("--within", "the longest to wait, after which the script continues anyway (default: 10m)"),
+            ("--jitter", "then waits up to this much longer, depending on the seed. If repeated, the longest applies"),
+        ],
+    ),
     verb("at", "schedules a command for a given time", &["at 12s crash broker 1"], &[]),
     verb("show", "prints the value of an expression", &["show leader(orders-0)"], &[]),
     verb(

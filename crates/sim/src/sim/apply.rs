@@ -1,6 +1,7 @@
 //! Applies commands to a world.
 
 use super::command::{Applied, Command, CommandError, Restart};
+use super::faults::Fault;
 use super::host::{Host, Node};
 use super::spec::ClusterSpec;
 use super::trace::TraceKind;
@@ -43,7 +44,9 @@ impl World {
                 self.check_new_client(name)?;
                 let consumer =
                     Consumer::new(name, reads.clone(), config.clone(), self.bootstrap_for(config.common.is_in_docker));
-                Ok(self.start_client(line, format!("consumer {name}"), Node::Consumer(consumer)))
+                let applied = self.start_client(line, format!("consumer {name}"), Node::Consumer(consumer));
+                self.meter.consumer_added(self.now());
+                Ok(applied)
             }
             Command::Copier { name, config } => {
                 self.check_new_client(name)?;
@@ -202,9 +205,11 @@ impl World {
         self.check_no_tool(host)?;
         self.check_not_paused(host)?;
         let cause = self.commanded(line);
-        if *call == Call::Unsubscribe {
-            let now = self.now();
-            self.law_state_mut().reads_no_more(host, now);
+        let now = self.now();
+        match call {
+            Call::Unsubscribe => self.law_state_mut().reads_no_more(host, now),
+            Call::Busy(span) => self.meter.markers.add(now, Some(now + *span)),
+            _ => {}
         }
         let mut result = Ok(());
         self.with_host(host, Some(cause), |host, ctx| {
@@ -221,6 +226,7 @@ impl World {
         let host = found.ok_or_else(|| CommandError(format!("client {client} is not running")))?;
         self.check_not_paused(host)?;
         let cause = self.commanded(line);
+        self.mark_fault(&Fault::Stop(host));
         self.host_mut(host).next = None;
         self.begin_closing(host, cause);
         Ok(Applied::Done)
@@ -277,6 +283,7 @@ impl World {
     fn restart(&mut self, line: &str, restart: &Restart) -> Result<Applied, CommandError> {
         let (id, node) = self.restarted(restart)?;
         let cause = self.commanded(line);
+        self.mark_fault(&Fault::Restart(id));
         self.host_mut(id).next = Some(Box::new(node));
         if self.is_running(id) {
             self.begin_closing(id, cause);
@@ -341,7 +348,7 @@ impl World {
     }
 
     pub(super) fn commanded(&mut self, line: &str) -> EventId {
-        self.meter.commanded(self.now(), line);
+        self.meter.commanded(line);
         self.emit(None, None, TraceKind::Commanded { line: line.to_string() })
     }
 }

@@ -110,6 +110,7 @@ impl World {
 
     /// Applies a fault that has passed `check_fault`.
     pub(super) fn inflict(&mut self, fault: &Fault, cause: EventId) {
+        self.mark_fault(fault);
         match *fault {
             Fault::Crash(host) => self.end(host, End::Crash, cause),
             Fault::PowerLoss(host) => self.end(host, End::PowerLoss, cause),

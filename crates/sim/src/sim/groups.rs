@@ -80,6 +80,7 @@ impl World {
     /// Starts a host's process. If it's a consumer in a group, that group's revocations are counted from now on.
     pub(super) fn run_process(&mut self, host: HostId, cause: EventId) {
         self.with_host(host, Some(cause), |host, ctx| host.handle(Input::Started, ctx));
+        self.meter_start(host);
         if let Some(group) = self.consumer_on(host).and_then(Consumer::group) {
             let group = qualified(self.prefix(self.cluster_of(host)), group);
             self.law_state_mut().consumer_started(&group);

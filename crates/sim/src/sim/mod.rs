@@ -17,6 +17,7 @@ mod docker;
 mod ensemble;
 mod faults;
 mod groups;
+mod health;
 mod history;
 mod host;
 mod http;

@@ -69,6 +69,11 @@ impl ShareProgress {
         if self.is_observed { self.skipped + of(&self.accepted) + of(&self.archived) } else { 0 }
     }
 
+    /// Returns whether a record has yet to be processed.
+    pub(super) fn is_waiting(&self, offset: i64) -> bool {
+        self.finished.count((offset, offset + 1)) + self.processed.count((offset, offset + 1)) == 0
+    }
+
     fn start_at(&mut self, offset: i64) {
         if offset >= 0 {
             self.start_offset = self.start_offset.max(Some(offset));
@@ -158,11 +163,17 @@ impl World {
     /// Returns the number of committed records that share groups have yet to process. As for consumer groups, a record
     /// stops counting when it's processed, even if the broker doesn't know that yet.
     pub(super) fn share_backlog(&self) -> u64 {
-        let of = |((_, tp), it): (&(Arc<str>, TopicPartition), &Arc<ShareProgress>)| {
-            let unacknowledged = it.processed.len() - it.processed.count_shared(&it.finished);
-            Some(self.share_lag(tp, it)?.saturating_sub(unacknowledged))
-        };
-        self.shares.iter().filter(|((group, _), _)| !group.ends_with(CONSOLE_GROUP)).filter_map(of).sum()
+        let backlogs = self.share_positions().filter_map(|(_, tp, _, progress)| {
+            let unacknowledged = progress.processed.len() - progress.processed.count_shared(&progress.finished);
+            Some(self.share_lag(tp, progress)?.saturating_sub(unacknowledged))
+        });
+        backlogs.sum()
+    }
+
+    /// Returns each share group and partition, with its start offset and progress.
+    pub(super) fn share_positions(&self) -> impl Iterator<Item = (&Arc<str>, &TopicPartition, i64, &ShareProgress)> {
+        let lasting = self.shares.iter().filter(|((group, _), _)| !group.ends_with(CONSOLE_GROUP));
+        lasting.filter_map(|((group, tp), progress)| Some((group, tp, progress.start_offset?, &**progress)))
     }
 
     /// Returns the state of every share partition that a running leader has loaded, with names as in the trace.

@@ -70,6 +70,10 @@ impl World {
             self.check_new_process(ApplicationKind::Streams, name)?;
         }
         let cause = self.commanded(line);
+        if restarts {
+            let now = self.now();
+            self.meter.markers.add(now, Some(now));
+        }
         for (at, host) in hosts.into_iter().enumerate() {
             self.with_process::<Instance>(host, cause, |instance, _| instance.configure(config.clone()));
             let runs = instances.map_or(self.is_running(host), |count| at < count as usize);

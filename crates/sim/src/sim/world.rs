@@ -349,8 +349,8 @@ impl World {
         if cost > SimDuration::ZERO {
             host.busy_until = host.busy_until.max(self.now) + cost;
         }
-        for measurement in self.measurements.drain(..) {
-            self.meter.measured(self.now, measurement);
+        while let Some(measurement) = self.measurements.pop() {
+            self.meter_measurement(id, measurement);
         }
         for effect in effects.drain(..) {
             self.perform(id, effect, cause);
@@ -463,6 +463,7 @@ impl World {
     }
 
     pub(super) fn exit(&mut self, id: HostId, cause: Option<EventId>) -> EventId {
+        self.count_abandoned(id);
         let now = self.now();
         let host = self.host_mut(id);
         (host.running, host.since) = (false, now);

@@ -159,7 +159,9 @@ impl<'a> Summary<'a> {
         let idempotence_differs = left.producers().any(|(_, own)| {
             right.producer(own.name()).is_some_and(|it| it.config().is_idempotent() != own.config().is_idempotent())
         });
-        if idempotence_differs {
+        if self.runs.iter().any(|run| terrarium_model::scene::has_real_clients(run.scene())) {
+            "This comparison can’t see how long real clients waited, or what they processed."
+        } else if idempotence_differs {
             "Without idempotence, retries can also reorder records, which this comparison doesn’t check."
         } else {
             "Different faults or timing can change the result."

@@ -1,11 +1,11 @@
 //! Parses text on the page's behalf.
 
 use crate::cluster::config_defs;
-use crate::import::describe::{self, Shape};
+use crate::import::describe::{self, MainTopic, Shape};
 use crate::import::{FileKind, Imported, Report, Warning, check_client};
 use crate::lesson::lesson_of_file;
 use crate::script::Script;
-use terrarium_model::experiment::parameter_values;
+use terrarium_model::experiment::ClusterNumbers;
 use terrarium_model::forms::Draft;
 use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
 use terrarium_sim::explore::experiment;
@@ -44,10 +44,12 @@ fn config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport,
     Ok(plain(imported.summary, imported.report, Some(script)))
 }
 
-fn cluster_numbers(text: &str) -> Result<Vec<(String, String)>, String> {
-    let shape = describe::shape(text).ok_or("Cannot find a topic. Paste the output of kafka-topics.sh --describe.")?;
+fn cluster_numbers(text: &str) -> Result<ClusterNumbers, String> {
+    let MainTopic { name, other_topics, shape } =
+        describe::main_topic(text).ok_or("Cannot find a topic. Paste the output of kafka-topics.sh --describe.")?;
     let Shape { brokers, partitions, replication_factor, min_insync_replicas, consumers } = shape;
-    Ok(parameter_values([brokers, partitions, replication_factor, min_insync_replicas, consumers]))
+    let values = [brokers, partitions, replication_factor, min_insync_replicas, consumers];
+    Ok(ClusterNumbers { topic: name, other_topics, values })
 }
 
 fn plain(summary: String, report: Report, script: Option<String>) -> ConfigReport {

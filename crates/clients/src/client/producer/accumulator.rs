@@ -111,7 +111,7 @@ impl Accumulator {
     pub(super) fn append(
         &mut self,
         topic_name: &Arc<str>,
-        (partition, record): (Option<i32>, &Record),
+        (partition, record, sent_at): (Option<i32>, &Record, SimTime),
         may_begin: bool,
         metadata: &Metadata,
         now: SimTime,
@@ -130,11 +130,11 @@ impl Accumulator {
         }
         let last = topic.queues.get(&index).and_then(Vector::last).copied();
         let before = last.map_or(0, |last| self.batches.get(last).estimated_size());
-        let joined = last.filter(|last| self.batches.get_mut(*last).try_append(record));
+        let joined = last.filter(|last| self.batches.get_mut(*last).try_append(record, sent_at));
         let (batch, before) = match joined {
             Some(last) => (last, before),
             None if may_begin && self.available_memory >= size as u64 => {
-                (self.begin_batch(TopicPartition::new(topic_name.clone(), index), record, size, now), 0)
+                (self.begin_batch(TopicPartition::new(topic_name.clone(), index), record, sent_at, size, now), 0)
             }
             None => return Appended::NoMemory,
         };
@@ -149,13 +149,20 @@ impl Accumulator {
     }
 
     /// Starts a batch of `size` bytes with a record.
-    fn begin_batch(&mut self, tp: TopicPartition, record: &Record, size: usize, now: SimTime) -> BatchId {
+    fn begin_batch(
+        &mut self,
+        tp: TopicPartition,
+        record: &Record,
+        sent_at: SimTime,
+        size: usize,
+        now: SimTime,
+    ) -> BatchId {
         let ratio = self.topics.get(&tp.topic).and_then(|topic| topic.ratio).unwrap_or(1.0);
         let codec = Codec { compression: self.config.compression, level: self.config.compression_level() };
         let mut batch = Batch::new(tp.clone(), codec, ratio, size, now);
         batch.memory = size as u64;
         self.available_memory -= size as u64;
-        assert!(batch.try_append(record), "an empty batch accepts any record");
+        assert!(batch.try_append(record, sent_at), "an empty batch accepts any record");
         let id = self.batches.add(batch);
         self.queue_mut(&tp).push_back(id);
         id

@@ -24,6 +24,8 @@ const ESTIMATION_FACTOR: f32 = 1.05;
 pub(super) struct Batch {
     pub(super) partition: TopicPartition,
     records: Vector<Record>,
+    /// When `send` was called for each record.
+    send_times: Vec<SimTime>,
     /// The uncompressed size of the records.
     records_size: usize,
     /// The size limit, which only the first record may exceed.
@@ -63,6 +65,7 @@ impl Batch {
         Self {
             partition,
             records: Vector::new(),
+            send_times: Vec::new(),
             records_size: 0,
             write_limit: size,
             memory: 0,
@@ -83,7 +86,7 @@ impl Batch {
     }
 
     /// Appends a record. If there's no room, closes the batch to further appends and returns `false`.
-    pub(super) fn try_append(&mut self, record: &Record) -> bool {
+    pub(super) fn try_append(&mut self, record: &Record, sent_at: SimTime) -> bool {
         let first = self.records.front().unwrap_or(record).timestamp_ms;
         let size = records::record_size(record, record.timestamp_ms.wrapping_sub(first), self.records.len() as i64);
         let room = self.records.is_empty() || self.estimated_size() + size <= self.write_limit;
@@ -93,6 +96,7 @@ impl Batch {
         }
         self.records_size += size;
         self.records.push_back(record.clone());
+        self.send_times.push(sent_at);
         true
     }
 
@@ -116,6 +120,10 @@ impl Batch {
 
     pub(super) fn records(&self) -> &Vector<Record> {
         &self.records
+    }
+
+    pub(super) fn send_times(&self) -> impl Iterator<Item = SimTime> {
+        self.send_times.iter().copied()
     }
 
     pub(super) fn record_count(&self) -> u32 {
@@ -217,10 +225,10 @@ impl Batch {
         let begin =
             |record| Self::new(self.partition.clone(), self.codec, estimated_ratio, room(record), self.created_at);
         let mut parts: Vec<Self> = Vec::new();
-        for record in &self.records {
-            if !parts.last_mut().is_some_and(|part| part.try_append(record)) {
+        for (record, sent_at) in self.records.iter().zip(self.send_times()) {
+            if !parts.last_mut().is_some_and(|part| part.try_append(record, sent_at)) {
                 let mut part = begin(record);
-                assert!(part.try_append(record), "an empty batch accepts any record");
+                assert!(part.try_append(record, sent_at), "an empty batch accepts any record");
                 parts.push(part);
             }
         }
@@ -318,21 +326,25 @@ mod tests {
     fn predicts_the_encoded_size() {
         let mut batch = batch(PLAIN, 10_000);
         for n in 0..100 {
-            assert!(batch.try_append(&record(n)), "{n}");
+            assert!(batch.try_append(&record(n), SimTime::ZERO), "{n}");
         }
         let expected = batch.estimated_size();
         batch.close();
         assert_eq!(batch.packed().0.len(), expected);
-        assert!(!batch.try_append(&record(1)), "a closed batch rejects records");
+        assert!(!batch.try_append(&record(1), SimTime::ZERO), "a closed batch rejects records");
     }
 
     #[test]
     fn first_record_always_fits_and_a_full_batch_rejects_more() {
         let mut batch = batch(PLAIN, 100);
-        assert!(batch.try_append(&record(1_000)) && batch.is_full() && !batch.try_append(&record(0)));
+        assert!(
+            batch.try_append(&record(1_000), SimTime::ZERO)
+                && batch.is_full()
+                && !batch.try_append(&record(0), SimTime::ZERO)
+        );
         // The header takes 61 bytes, and each of these records takes 9, including its length.
         let mut small = super::tests::batch(PLAIN, 61 + 9 * 3);
-        let taken = (0..10).filter(|_| small.try_append(&record(2))).count();
+        let taken = (0..10).filter(|_| small.try_append(&record(2), SimTime::ZERO)).count();
         assert_eq!(taken, 3);
     }
 
@@ -340,7 +352,7 @@ mod tests {
     fn estimated_compression_makes_room_for_more_records() {
         let gzip = Codec { compression: Compression::Gzip, level: -1 };
         let mut batch = Batch { estimated_ratio: 0.1, ..batch(gzip, 1_000) };
-        let taken = (0..1_000).take_while(|_| batch.try_append(&record(50))).count();
+        let taken = (0..1_000).take_while(|_| batch.try_append(&record(50), SimTime::ZERO)).count();
         assert!(taken > 100, "{taken} records of 50 bytes in a batch of 1000");
         let ratio = batch.close().expect("it was not closed before");
         assert!(ratio < 0.1 && batch.close().is_none() && batch.compression_ratio() == ratio);
@@ -349,7 +361,7 @@ mod tests {
     #[test]
     fn split_preserves_order_and_sequence_numbers() {
         let mut whole = batch(PLAIN, 10_000);
-        (0..20).for_each(|n| assert!(whole.try_append(&record(n))));
+        (0..20).for_each(|n| assert!(whole.try_append(&record(n), SimTime::ZERO)));
         whole.set_stamp(ProducerStamp { producer_id: 4, epoch: 1, base_sequence: 100 });
         let parts = whole.split(160, 1.0);
         assert!(parts.len() > 2 && parts.iter().all(Batch::is_full));

@@ -22,6 +22,7 @@ mod sequences;
 mod transaction_manager;
 mod transactions;
 mod usage;
+mod waiting;
 mod workload;
 
 pub use calls::TransactionStatus;
@@ -32,6 +33,7 @@ pub use sends::ProducerRecord;
 pub use transaction_manager::{ProducerState, TransactionManager};
 pub use transactions::{GroupMetadata, TransactionError, TransactionOffset, TransactionalRequest};
 pub use usage::{Produced, producer_memory};
+pub use waiting::WaitingWrites;
 pub use workload::{Burst, Keys, Workload};
 
 use super::avro::Codec;
@@ -220,7 +222,7 @@ impl Producer {
         self.acked
     }
 
-    /// Returns the longest that a record has waited for its acknowledgment, measured from its batch's creation.
+    /// Returns the longest that a record has waited for its acknowledgment, measured from its `send` call.
     pub fn slowest_ack(&self) -> SimDuration {
         self.slowest_ack
     }

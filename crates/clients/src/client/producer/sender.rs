@@ -278,12 +278,10 @@ impl Producer {
         self.forget_in_flight(&sent.partition, sent.id);
         self.acked += u64::from(sent.records);
         self.remember_acked(batch.records(), ctx.now());
-        self.slowest_ack = self.slowest_ack.max(ctx.now().since(batch.created_at));
-        // The first record created the batch, and the timestamps say how much later the others joined it.
-        let (waited, first) = (ctx.now().since(batch.created_at), batch.records().front().map(|it| it.timestamp_ms));
-        for record in batch.records() {
-            let later = record.timestamp_ms.saturating_sub(first.unwrap_or(0)).max(0) as u64;
-            ctx.measure(Measurement::Acknowledged(waited.saturating_sub(SimDuration::from_millis(later))));
+        for sent_at in batch.send_times() {
+            let waited = ctx.now().since(sent_at);
+            self.slowest_ack = self.slowest_ack.max(waited);
+            ctx.measure(Measurement::Acknowledged(waited));
         }
         ctx.fact(Fact::Acknowledged {
             partition: sent.partition.clone(),
@@ -312,9 +310,7 @@ impl Producer {
             self.tell_if_fenced(before, ctx);
         }
         self.forget_in_flight(&batch.partition, id);
-        ctx.measure(Measurement::Stalled(ctx.now().since(batch.created_at)));
-        self.report(|| given_up(&batch, error, &message));
-        self.give_up(&batch.partition.topic, batch.record_count(), error, message, ctx);
+        self.report_failure(&batch, error, message, ctx);
         Some(batch)
     }
 
@@ -329,9 +325,15 @@ impl Producer {
     /// Fails a batch that has already been dequeued.
     pub(super) fn drop_batch(&mut self, id: BatchId, error: ErrorCode, message: &str, ctx: &mut Ctx<'_>) {
         let batch = self.accumulator.remove(id).expect("a dequeued batch exists");
-        ctx.measure(Measurement::Stalled(ctx.now().since(batch.created_at)));
-        self.report(|| given_up(&batch, error, message));
-        self.give_up(&batch.partition.topic, batch.record_count(), error, message.to_owned(), ctx);
+        self.report_failure(&batch, error, message.to_owned(), ctx);
+    }
+
+    fn report_failure(&mut self, batch: &Batch, error: ErrorCode, message: String, ctx: &mut Ctx<'_>) {
+        for sent_at in batch.send_times() {
+            ctx.measure(Measurement::Stalled(ctx.now().since(sent_at)));
+        }
+        self.report(|| given_up(batch, error, &message));
+        self.give_up(&batch.partition.topic, batch.record_count(), error, message, ctx);
     }
 
     fn forget_in_flight(&mut self, partition: &TopicPartition, id: BatchId) {

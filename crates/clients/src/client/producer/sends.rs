@@ -36,11 +36,11 @@ pub(super) struct Send {
     record: Record,
     is_dated: bool,
     is_serialized: bool,
-    since: SimTime,
+    pub(super) since: SimTime,
     /// When it started waiting for memory.
     memory_since: Option<SimTime>,
     /// Whether the workload made this call. The workload pauses while it's blocked.
-    of_workload: bool,
+    pub(super) of_workload: bool,
 }
 
 impl Send {
@@ -178,9 +178,6 @@ impl Producer {
                 tried => tried,
             };
             failure = None;
-            if send.since < ctx.now() && matches!(tried, SendAttempt::Taken { .. } | SendAttempt::Failed(..)) {
-                ctx.measure(Measurement::Stalled(ctx.now().since(send.since)));
-            }
             match tried {
                 SendAttempt::Taken { wake: now } => wake |= now,
                 SendAttempt::Failed(error, message) => {
@@ -213,7 +210,8 @@ impl Producer {
         if let Some(manager) = &mut self.manager {
             manager.send_error(error, &message);
         }
-        let Send { topic, record, .. } = send;
+        let Send { topic, record, since, .. } = send;
+        ctx.measure(Measurement::Stalled(ctx.now().since(*since)));
         let result = Err((error, message.clone()));
         self.report(|| Outcome { topic: topic.clone(), records: [record.clone()].into_iter().collect(), result });
         self.give_up(&send.topic, 1, error, message, ctx);
@@ -221,7 +219,8 @@ impl Producer {
 
     /// Fails a `send` with a `SerializationException`. No broker has seen the record, so an open transaction isn't
     /// affected.
-    fn fail_serializing(&mut self, Send { topic, record, .. }: Send, reason: String, ctx: &mut Ctx<'_>) {
+    fn fail_serializing(&mut self, Send { topic, record, since, .. }: Send, reason: String, ctx: &mut Ctx<'_>) {
+        ctx.measure(Measurement::Stalled(ctx.now().since(since)));
         let result = Err((ErrorCode::INVALID_RECORD, reason.clone()));
         self.report(|| Outcome { topic: topic.clone(), records: [record].into_iter().collect(), result });
         self.failed += 1;
@@ -308,7 +307,7 @@ impl Producer {
             return SendAttempt::Failed(ErrorCode::INVALID_CONFIG, text);
         }
         let (metadata, now) = (self.net.metadata(), ctx.now());
-        let what = (partition, &send.record);
+        let what = (partition, &send.record, send.since);
         let (partition, wake) = match self.accumulator.append(&send.topic, what, memory, metadata, now, ctx.rng()) {
             Appended::Joined { partition, full } => (partition, full),
             Appended::Began { partition, full } => (partition, full || self.began_a_batch(ctx)),

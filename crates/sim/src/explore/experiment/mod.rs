@@ -1,7 +1,9 @@
 //! Plans and runs experiments. Each run is an ordinary script with an ordinary seed, so the page and the CLI get the same
 //! numbers, and any run can be opened on the stage.
 
-use crate::base::reports::{Experiment, Measure, QUESTIONS, RunResult, Series, Unit};
+mod diagnosis;
+
+use crate::base::reports::{Diagnosis, Experiment, Measure, QUESTIONS, RunResult, Series, Unit};
 use crate::base::{SimDuration, SimTime};
 use crate::script::{CommandResult, Error, Line, Position, Runner, Script, Statement};
 use crate::sim::Command;
@@ -87,19 +89,33 @@ pub fn read(text: &str) -> Result<Experiment, Error> {
 /// # Errors
 /// Fails if the script is invalid, if one of its commands is rejected, or if it reaches a limit.
 pub fn measure(script: &str, seed: u64) -> Result<RunResult, Error> {
-    measure_while(script, seed, &mut |_| true)
+    run(script, seed).map(|(result, _)| result)
 }
 
-/// Like [`measure`], but regularly passes the run's estimated bytes of memory to `may_continue`.
+/// Like [`measure`], but also returns what went wrong in the run.
+///
+/// # Errors
+/// Fails as [`measure`] does.
+pub fn run(script: &str, seed: u64) -> Result<(RunResult, Diagnosis), Error> {
+    run_while(script, seed, &mut |_| true)
+}
+
+/// Like [`run`], but regularly passes the run's estimated bytes of memory to `may_continue`.
 ///
 /// # Errors
 /// Also fails as soon as `may_continue` returns `false`.
-pub fn measure_while(script: &str, seed: u64, may_continue: &mut dyn FnMut(u64) -> bool) -> Result<RunResult, Error> {
+pub fn run_while(
+    script: &str,
+    seed: u64,
+    may_continue: &mut dyn FnMut(u64) -> bool,
+) -> Result<(RunResult, Diagnosis), Error> {
+    let mut observer = diagnosis::Observer::default();
     let mut runner = Runner::new(Script::parse(script)?, seed);
     while !runner.is_done() {
         runner.turn(SimTime(u64::MAX));
         check_limits(&runner)?;
         let world = runner.world_mut();
+        observer.observe(world);
         if world.untaken_trace().len() > 1_000 || world.has_large_trace() {
             world.take_trace();
             if !may_continue(world.usage.memory) {
@@ -122,7 +138,7 @@ pub fn measure_while(script: &str, seed: u64, may_continue: &mut dyn FnMut(u64) 
             _ => {}
         }
     }
-    Ok(RunResult { metrics: runner.world().metrics(), failures })
+    Ok((RunResult { metrics: runner.world().metrics(), failures }, observer.finish(runner.world())))
 }
 
 fn check_limits(runner: &Runner) -> Result<(), Error> {

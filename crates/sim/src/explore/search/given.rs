@@ -57,14 +57,15 @@ impl FirstRun {
         let (mut timed, mut sets_up) = (Vec::new(), true);
         let lines = &self.runner.script().lines;
         for (index, line) in lines.iter().enumerate() {
-            sets_up &= !matches!(
-                line.kind,
-                Statement::Run(_)
-                    | Statement::RunUntil { .. }
-                    | Statement::Fault(_)
-                    | Statement::Roll(_)
-                    | Statement::Change(Command::Rack(..))
-            );
+            sets_up &= !line.kind.is_settle()
+                && !matches!(
+                    line.kind,
+                    Statement::Run(_)
+                        | Statement::RunUntil { .. }
+                        | Statement::Fault(_)
+                        | Statement::Roll(_)
+                        | Statement::Change(Command::Rack(..))
+                );
             if !acts(&line.kind) || crate::script::is_omitted(line) || self.fails_on_purpose(line)? {
                 continue;
             }
@@ -159,7 +160,7 @@ fn acts(statement: &Statement) -> bool {
         Statement::At { then, .. } => acts(&then.kind),
         Statement::Run(_) | Statement::RunUntil { .. } => false,
         Statement::Allow(_) => true,
-        other => !other.looks(),
+        other => !other.looks() && !other.is_settle(),
     }
 }
 

@@ -47,6 +47,14 @@ pub struct Shape {
     pub consumers: u32,
 }
 
+/// The topic that stands for a whole cluster in an experiment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MainTopic {
+    pub name: String,
+    pub other_topics: usize,
+    pub shape: Shape,
+}
+
 /// Everything that the output says about the cluster.
 #[derive(Default)]
 struct Description {
@@ -58,6 +66,11 @@ struct Description {
 /// Returns the shape of the largest topic that a group reads, or else of the largest topic. Internal topics don't
 /// count, and the cluster may be too large to import.
 pub fn shape(text: &str) -> Option<Shape> {
+    main_topic(text).map(|topic| topic.shape)
+}
+
+/// Like [`shape`], but also says which topic it chose.
+pub fn main_topic(text: &str) -> Option<MainTopic> {
     let description = lines::read(text).ok()?;
     let mut readers: SortedMap<&str, usize> = SortedMap::new();
     for group in description.groups.values() {
@@ -67,15 +80,18 @@ pub fn shape(text: &str) -> Option<Shape> {
         }
     }
     let topics = description.topics.iter().filter(|(name, topic)| topic.is_user_topic(name));
-    let topics = topics.map(|(name, topic)| (topic, readers.get(name.as_str()).copied().unwrap_or(0)));
-    let (topic, consumers) = topics.max_by_key(|(topic, consumers)| (*consumers > 0, topic.partitions, *consumers))?;
-    Some(Shape {
+    let topics: Vec<_> =
+        topics.map(|(name, topic)| (name, topic, readers.get(name.as_str()).copied().unwrap_or(0))).collect();
+    let &(name, topic, consumers) =
+        topics.iter().max_by_key(|(_, topic, consumers)| (*consumers > 0, topic.partitions, *consumers))?;
+    let shape = Shape {
         brokers: description.brokers().len().max(description.widest()) as u32,
         partitions: topic.partitions as u32,
         replication_factor: topic.replication_factor() as u32,
         min_insync_replicas: topic.min_insync_replicas().unwrap_or(1) as u32,
         consumers: consumers as u32,
-    })
+    };
+    Some(MainTopic { name: name.clone(), other_topics: topics.len() - 1, shape })
 }
 
 pub(super) fn import(name: &str, text: &str) -> Result<Imported, Error> {

@@ -1,10 +1,12 @@
-//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `roll`, and faults in a rack.
+//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `roll`, `settle`, and faults in a
+//! rack.
 
 use super::{faults, flags, parse_duration};
 use crate::base::SimDuration;
 use crate::script::ast::{Line, Roll, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
+use crate::script::shell::ScriptCommand;
 use crate::script::source::quoted;
 use crate::sim::{Command, RackFault};
 
@@ -47,6 +49,7 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
     let mut ahead = *cursor;
     let statement = match verb.text.as_str() {
         "roll" => Some(roll(&mut ahead)?),
+        "settle" => Some(settle(&mut ahead)?),
         "consumer" => consumers(verb, &mut ahead)?,
         "restart" if ahead.take_word("group").is_some() => {
             let group = ahead.expect_word("a group name")?.text;
@@ -138,4 +141,18 @@ fn rack(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Statement>, Error
     };
     cursor.end(&format!("the `{}` command", verb.text))?;
     Ok(Some(Statement::Change(Command::Rack(name, fault))))
+}
+
+/// `settle [--within 10m] [--jitter 5s]…`.
+fn settle(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    let (mut within, mut jitter) = (None, SimDuration::ZERO);
+    while let Some(flag) = flags::next(cursor, "settle", &["--within", "--jitter"])? {
+        let name = flag.name.clone();
+        let span = parse_duration(&flag.value(cursor, "a duration")?)?;
+        match name.text.as_str() {
+            "--within" => flags::once(&mut within, span, &name)?,
+            _ => jitter = jitter.max(span),
+        }
+    }
+    Ok(ScriptCommand::Settle { within: within.unwrap_or(SimDuration::from_secs(600)), jitter }.into_statement())
 }

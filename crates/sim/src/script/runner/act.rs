@@ -197,6 +197,7 @@ impl Runner {
     pub(super) fn run_script_command(&mut self, command: &ScriptCommand, by: CommandSource) -> Result<(), Error> {
         match command {
             ScriptCommand::SetPartition(tp, state) => self.set_partition(tp, state, &by),
+            ScriptCommand::Settle { within, jitter } => self.start_settling(*within, *jitter, by),
             ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &by),
             ScriptCommand::LimitMemory(bytes) => {
                 self.world.usage.memory_limit = *bytes;

@@ -16,6 +16,7 @@ mod containers;
 mod limits;
 mod partitions;
 mod roll;
+mod settle;
 mod shell;
 mod status;
 mod verdict;
@@ -77,7 +78,7 @@ enum Wait {
     Predicate { line: usize, expression: Arc<Expression>, moments: Arc<[SimTime]>, deadline: SimTime },
     /// A tool to exit.
     Tool(HostId),
-    /// The end of a roll.
+    /// The end of a roll, or of `settle`.
     Roll,
 }
 

@@ -1,13 +1,15 @@
 //! Restarts a group's consumers, or the brokers: one at a time for `roll`, or all together for `restart group`.
 //!
-//! Both run ordinary commands, so the trace and the timeline show each stop and start.
+//! Both run ordinary commands, so the trace and the timeline show each stop and start. `settle` waits the same way
+//! that a roll does.
 
+use super::settle::{self, Settling};
 use super::{CommandSource, Runner, Wait};
 use crate::base::{HostId, SimDuration, SimTime, Vector};
 use crate::broker::BrokerProcess;
 use crate::script::ast::{Line, Roll};
 use crate::script::error::Error;
-use crate::script::output::Origin;
+use crate::script::output::{CommandResult, Origin};
 
 /// The longest that a roll waits for a process to exit or for the replicas to catch up.
 const PATIENCE: SimDuration = SimDuration::from_secs(1_800);
@@ -29,6 +31,7 @@ enum Step {
     AwaitExit(HostId),
     /// Waits until the broker is in service and no partition is under-replicated.
     AwaitIsr(HostId),
+    Settle(Settling),
 }
 
 impl Runner {
@@ -52,7 +55,10 @@ impl Runner {
 
     pub(super) fn start_roll(&mut self, roll: &Roll, by: CommandSource) -> Result<(), Error> {
         let members = match &roll.group {
-            _ if self.rolling.is_some() => Err("cannot start a roll while another one is in progress".into()),
+            _ if self.rolling.is_some() => {
+                Err("cannot start a roll while another one is in progress, or while the script waits in `settle`"
+                    .into())
+            }
             Some(group) => self.world.group_members(group),
             None => Ok(self.world.brokers().map(|(host, server)| (host, server.id().to_string())).collect()),
         };
@@ -77,19 +83,43 @@ impl Runner {
             }
             steps.push_back(Step::Sleep(roll.gap));
         }
+        self.start_steps(steps, by);
+        Ok(())
+    }
+
+    pub(super) fn start_settling(
+        &mut self,
+        within: SimDuration,
+        jitter: SimDuration,
+        by: CommandSource,
+    ) -> Result<(), Error> {
+        if by.origin != Origin::Script {
+            return self.refused(
+                "cannot use `settle` here: it must be on its own line in a script. Use `run` instead".into(),
+                &by,
+            );
+        }
+        if self.rolling.is_some() {
+            return self.refused("cannot settle while a roll is in progress".into(), &by);
+        }
+        let settling = Step::Settle(Settling::until(self.world.now() + within));
+        self.start_steps([settling, Step::Sleep(settle::jitter(jitter, self.world.seed()))].into_iter().collect(), by);
+        Ok(())
+    }
+
+    fn start_steps(&mut self, steps: Vector<Step>, by: CommandSource) {
         if by.origin == Origin::Script {
             self.wait = Wait::Roll;
         }
         self.rolling = Some(Box::new(Rolling { steps, until: None, by }));
         self.continue_roll();
-        Ok(())
     }
 
     /// Takes every step of the roll that is due.
     pub(super) fn continue_roll(&mut self) {
         let Some(mut rolling) = self.rolling.take() else { return };
         let (now, mut result) = (self.world.now(), Ok(()));
-        while let (Some(step), Ok(())) = (rolling.steps.front(), &result) {
+        while let (Some(step), Ok(())) = (rolling.steps.front_mut(), &result) {
             let is_done = match step {
                 Step::Command(text, host, runs) => {
                     if self.world.is_running(*host) != *runs {
@@ -98,6 +128,16 @@ impl Runner {
                     true
                 }
                 Step::Sleep(span) => now >= *rolling.until.get_or_insert(now + *span),
+                Step::Settle(_) if rolling.until.is_some_and(|next_check| now < next_check) => false,
+                Step::Settle(settling) => {
+                    rolling.until = Some(now + settle::INTERVAL);
+                    let outcome = settling.check(&self.world);
+                    if outcome == Some(false) {
+                        let text = "The cluster didn't settle in time. The script continues anyway.\n";
+                        self.say(&rolling.by, CommandResult::Status(text.into()));
+                    }
+                    outcome.is_some()
+                }
                 Step::AwaitExit(host) => !self.world.is_running(*host),
                 Step::AwaitIsr(host) => {
                     self.world.under_replicated_partitions() == 0

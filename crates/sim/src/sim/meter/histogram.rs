@@ -22,10 +22,6 @@ impl Histogram {
         self.max = self.max.max(value);
     }
 
-    pub(super) fn len(&self) -> u64 {
-        self.total
-    }
-
     pub(super) fn clear(&mut self) {
         self.counts.clear();
         (self.total, self.max) = (0, 0);

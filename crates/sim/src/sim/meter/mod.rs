@@ -4,19 +4,21 @@
 //! in it reaches the trace. Its memory is bounded, because the time series halves its resolution whenever it's full.
 
 mod histogram;
+mod markers;
+mod waiting;
 
 use super::World;
-use crate::base::reports::{FaultMarker, Measure, NEVER, RunMetrics, Sample, Series, Unit};
+use crate::base::reports::{Measure, NEVER, RunMetrics, Sample, Series, Unit};
 use crate::base::{HostId, OrdMap, SimDuration, SimTime, TopicPartition, Vector};
-use crate::machine::{Fact, Measurement};
+use crate::client::Reads;
+use crate::machine::{Fact, Measurement, RegistryFact, qualified};
 use histogram::Histogram;
+use markers::Markers;
 
 /// How often lag and the other gauges are read, in microseconds.
 const TICK: u64 = 250_000;
 
 const MAX_SAMPLES: usize = 320;
-
-const MAX_MARKERS: usize = 200;
 
 /// A write that waits at least this long counts as downtime.
 const STALL: SimDuration = SimDuration::from_secs(1);
@@ -24,28 +26,16 @@ const STALL: SimDuration = SimDuration::from_secs(1);
 /// How many separate periods of downtime can still be merged by one long write.
 const MAX_STALLS: usize = 64;
 
-/// A group has caught up when its lag is down to this percentage of the peak.
+/// A group has caught up when its lag is down to this percentage of the peak, or back to normal.
 const CAUGHT_UP: u64 = 5;
 
-const FAULTS: [&str; 15] = [
-    "crash",
-    "power-loss",
-    "stop",
-    "pause",
-    "cut",
-    "slow",
-    "fail",
-    "fill",
-    "close",
-    "restart",
-    "busy",
-    "reset",
-    "skew",
-    "drop",
-    "delay",
-];
+/// A busy consumer can have this many records queued without being behind, because records arrive unevenly.
+const NORMAL_QUEUE: u64 = 5;
 
-const RECOVERIES: [&str; 6] = ["start", "resume", "heal", "repair", "replace", "restart"];
+/// The indexes of the two latencies.
+const PRODUCE: usize = 0;
+
+const END_TO_END: usize = 1;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Meter {
@@ -64,7 +54,7 @@ pub(super) struct Meter {
     open: Sample,
     /// The produce and end-to-end latencies in the current interval.
     latencies: [Histogram; 2],
-    markers: Vector<FaultMarker>,
+    pub(super) markers: Markers,
 }
 
 /// Everything that `reset metrics` clears.
@@ -78,8 +68,7 @@ struct Totals {
     lag: Histogram,
     peak_at: SimTime,
     caught_up_at: Option<SimTime>,
-    /// The latest periods of downtime, in order and without overlaps.
-    stalls: Vec<(SimTime, SimTime)>,
+    downtime: Downtime,
     errors: OrdMap<String, u64>,
 }
 
@@ -88,20 +77,36 @@ impl Totals {
         self.counters[measure as usize] += more;
     }
 
-    fn stalled(&mut self, now: SimTime, waited: SimDuration) {
+    fn waited(&mut self, now: SimTime, waited: SimDuration) {
+        self.downtime.add(now, waited, self.since);
+    }
+}
+
+/// The time during which at least one write was stuck.
+#[derive(Clone, Debug, Default)]
+struct Downtime {
+    /// In microseconds.
+    total: u64,
+    /// The latest periods, in order and without overlaps.
+    stalls: Vec<(SimTime, SimTime)>,
+}
+
+impl Downtime {
+    /// Adds a write's wait, except for any part before the metrics were reset.
+    fn add(&mut self, now: SimTime, waited: SimDuration, reset_at: Option<SimTime>) {
         if waited < STALL {
             return;
         }
-        let mut from = (now - waited).max(self.since.unwrap_or_default());
+        let mut from = SimTime(now.0.saturating_sub(waited.0)).max(reset_at.unwrap_or_default());
         while let Some((start, end)) = self.stalls.pop_if(|(_, end)| *end >= from) {
-            self.counters[Measure::Downtime as usize] -= end.since(start).0;
+            self.total -= end.since(start).0;
             from = from.min(start);
         }
         if self.stalls.len() == MAX_STALLS {
             self.stalls.remove(0);
         }
         self.stalls.push((from, now));
-        self.count(Measure::Downtime, now.since(from).0);
+        self.total += now.since(from).0;
     }
 }
 
@@ -110,25 +115,11 @@ impl Meter {
         TICK << self.doublings
     }
 
-    pub(super) fn measured(&mut self, now: SimTime, measurement: Measurement) {
-        match measurement {
-            Measurement::Acknowledged(waited) => {
-                self.latency(0, waited);
-                self.totals.stalled(now, waited);
-            }
-            Measurement::Processed(age) => self.latency(1, age),
-            Measurement::Stalled(waited) => self.totals.stalled(now, waited),
-            Measurement::Retried(error, records) => {
-                self.write_error(Measure::Retries, format!("Retried: {error}"), records)
-            }
-        }
-    }
-
-    fn latency(&mut self, which: usize, latency: SimDuration) {
+    fn latency(&mut self, which: usize, latency: SimDuration, records: u32) {
         // In a sample, 0 means that there was no record.
         let latency = latency.0.max(1);
-        self.latencies[which].add(latency, 1);
-        self.totals.latencies[which].add(latency, 1);
+        self.latencies[which].add(latency, records);
+        self.totals.latencies[which].add(latency, records);
     }
 
     fn write_error(&mut self, measure: Measure, kind: String, records: u32) {
@@ -159,32 +150,19 @@ impl Meter {
         if self.health.0[n] > 0 { now.since(self.health.1).0 } else { 0 }
     }
 
-    /// Adds a marker for a fault, or ends the markers that a command undoes.
-    pub(super) fn commanded(&mut self, now: SimTime, line: &str) {
+    pub(super) fn commanded(&mut self, line: &str) {
         self.gauges = None;
-        let words: Vec<&str> = line.split_whitespace().take(3).take_while(|word| !word.starts_with("--")).collect();
-        let (Some(verb), Some(subject)) = (words.first(), words.last()) else { return };
-        if RECOVERIES.contains(verb) {
-            let is_about = |it: &FaultMarker| it.until.is_none() && it.command.rsplit(' ').next() == Some(subject);
-            let is_known = self.markers.iter().any(is_about);
-            if is_known || *verb != "restart" {
-                let ended = self.markers.iter_mut().filter(|it| is_about(it) || it.until.is_none() && !is_known);
-                return ended.for_each(|marker| marker.until = Some(now));
-            }
-        }
+        self.markers.commanded(line);
+    }
+
+    pub(super) fn consumer_added(&mut self, now: SimTime) {
         // After the warm-up, a new consumer disturbs its group too.
-        let joins = *verb == "consumer" && self.totals.since.is_some();
-        if (FAULTS.contains(verb) || joins) && self.markers.last().is_none_or(|last| last.at < now || !joins) {
-            if self.markers.len() == MAX_MARKERS {
-                self.markers.pop_front();
-            }
-            let until = (joins || *verb == "restart").then_some(now);
-            let command = if joins { "add consumers".into() } else { words.join(" ") };
-            self.markers.push_back(FaultMarker { at: now, until, command });
+        if self.totals.since.is_some() {
+            self.markers.add_consumer(now);
         }
     }
 
-    fn tick(&mut self, at: SimTime, (lag, unowned): (u64, u64), ticks: u32) {
+    fn tick(&mut self, at: SimTime, (lag, unowned): (u64, u64), normal_lag: u64, ticks: u32) {
         let [under_replicated, offline] = self.health.0;
         let gauges = [Series::Lag, Series::Unowned, Series::UnderReplicated, Series::Offline];
         for (series, value) in gauges.into_iter().zip([lag, unowned, under_replicated, offline]) {
@@ -193,18 +171,19 @@ impl Meter {
         let (peak, totals) = (self.totals.lag.percentile(100), &mut self.totals);
         if lag > peak {
             (totals.peak_at, totals.caught_up_at) = (at, None);
-        } else if lag * 100 <= peak * CAUGHT_UP {
+        }
+        if lag * 100 <= peak * CAUGHT_UP || lag <= normal_lag {
             totals.caught_up_at.get_or_insert(at);
         }
         totals.lag.add(lag, ticks);
     }
 
-    fn end_interval(&mut self) {
+    /// `waiting` is the longest wait of the unfinished records, for each latency.
+    fn end_interval(&mut self, waiting: [SimDuration; 2]) {
         let (mut sample, step) = (std::mem::take(&mut self.open), self.step());
-        let pairs = [(Series::Produce, Series::Acknowledged), (Series::EndToEnd, Series::Processed)];
-        for ((latency, rate), histogram) in pairs.into_iter().zip(&mut self.latencies) {
-            (sample[latency as usize], sample[rate as usize]) = (histogram.percentile(99), histogram.len());
-            histogram.clear();
+        for (which, series) in [(PRODUCE, Series::Produce), (END_TO_END, Series::EndToEnd)] {
+            sample[series as usize] = self.latencies[which].percentile(99).max(waiting[which].0);
+            self.latencies[which].clear();
         }
         let is_rate = |series: Series| series.quantity().unit == Unit::Rate;
         for series in Series::ALL.into_iter().filter(|series| is_rate(*series)) {
@@ -234,19 +213,74 @@ impl World {
     }
 
     fn sample(&mut self, to: SimTime) {
-        let (at, laws) = (self.meter.next_tick, self.law_state());
-        let gauges =
-            self.meter.gauges.unwrap_or_else(|| (laws.backlog() + self.share_backlog(), laws.unowned(at).partitions));
-        let meter = &mut self.meter;
-        // Nothing changes before `to`, so the ticks up to the end of the interval are identical.
-        let ends = at.0.checked_next_multiple_of(meter.step()).unwrap_or(u64::MAX);
-        let last = ends.min((to.0 - 1) / TICK * TICK);
-        meter.gauges = Some(gauges);
-        meter.tick(at, gauges, u32::try_from((last - at.0) / TICK + 1).unwrap_or(u32::MAX));
+        let at = self.meter.next_tick;
+        let gauges = self.meter.gauges.unwrap_or_else(|| (self.total_lag(), self.law_state().unowned(at).partitions));
+        let normal_lag = if gauges.0 > 0 { self.normal_lag() } else { 0 };
+        // Nothing changes before `to`, so the ticks up to the end of the interval are usually identical.
+        let ends = at.0.checked_next_multiple_of(self.meter.step()).unwrap_or(u64::MAX);
+        let last = if self.count_unsent(at) { at.0 } else { ends.min((to.0 - 1) / TICK * TICK) };
+        self.meter.gauges = Some(gauges);
+        self.meter.tick(at, gauges, normal_lag, u32::try_from((last - at.0) / TICK + 1).unwrap_or(u32::MAX));
         if last == ends && last > 0 {
-            meter.end_interval();
+            let waiting = [PRODUCE, END_TO_END].map(|which| self.longest_wait(which, SimTime(last)));
+            self.meter.end_interval(waiting);
         }
-        meter.next_tick = SimTime(last) + SimDuration(TICK);
+        self.meter.next_tick = SimTime(last) + SimDuration(TICK);
+    }
+
+    /// Returns the number of committed records that all groups have yet to process.
+    pub(crate) fn total_lag(&self) -> u64 {
+        self.law_state().backlog() + self.share_backlog()
+    }
+
+    /// Returns the lag that groups can have while they keep up: a second's work, or a short queue per busy consumer.
+    fn normal_lag(&self) -> u64 {
+        let per_second = self.meter.samples.last().map_or(0, |sample| sample[Series::Processed as usize] / 1_000);
+        let busy = self.consumers().filter(|(host, consumer)| consumer.backlog() > 0 && !self.is_paused(*host));
+        per_second.max(busy.count() as u64 * NORMAL_QUEUE)
+    }
+
+    /// Returns whether the groups have more than `factor` times their normal lag, not just records in transit.
+    pub(crate) fn is_behind(&self, factor: u64) -> bool {
+        self.total_lag() > factor * self.normal_lag() && self.longest_wait(END_TO_END, self.now()) >= STALL
+    }
+
+    pub(super) fn meter_measurement(&mut self, host: HostId, measurement: Measurement) {
+        let now = self.now();
+        let meter = &mut self.meter;
+        match measurement {
+            Measurement::Acknowledged(waited) => {
+                meter.open[Series::Acknowledged as usize] += 1;
+                meter.latency(PRODUCE, waited, 1);
+                meter.totals.waited(now, waited);
+            }
+            Measurement::Processed(age) => {
+                meter.open[Series::Processed as usize] += 1;
+                meter.latency(END_TO_END, age, 1);
+            }
+            Measurement::Stalled(waited) => {
+                // Writes that fail quickly are an outage too.
+                meter.totals.waited(now, waited.max(STALL));
+                self.count_undelivered(host, waited, 1);
+            }
+            Measurement::Retried(error, records) => {
+                meter.write_error(Measure::Retries, format!("Retried: {error}"), records)
+            }
+        }
+    }
+
+    /// Records that a host's process started.
+    pub(super) fn meter_start(&mut self, host: HostId) {
+        let now = self.now();
+        self.meter.markers.started(now, host);
+        let Some(consumer) = self.consumer_on(host).filter(|consumer| !consumer.is_share()) else { return };
+        if let (Some(group), Reads::Topics(topics)) = (consumer.group(), consumer.reads()) {
+            let prefix = self.prefix(self.cluster_of(host));
+            let group = qualified(prefix, group);
+            for topic in topics.iter().map(|topic| qualified(prefix, topic)).collect::<Vec<_>>() {
+                self.law_state_mut().subscribe(&group, &topic, now);
+            }
+        }
     }
 
     pub(super) fn meter_fact(&mut self, host: HostId, fact: &Fact) {
@@ -265,6 +299,9 @@ impl World {
             }
             Fact::SendFailed { records, error, .. } => {
                 meter.write_error(Measure::Failed, format!("Failed: {error}"), *records)
+            }
+            Fact::Registry(RegistryFact::NotSerialized { .. }) => {
+                meter.write_error(Measure::Failed, "Failed: SerializationException".into(), 1)
             }
             Fact::CommitFailed { .. } => meter.error("Failed offset commits".into(), 1),
             Fact::ClientError { .. } => meter.error("Exceptions in applications".into(), 1),
@@ -287,6 +324,10 @@ impl World {
         }
     }
 
+    pub(crate) fn metrics_reset_at(&self) -> Option<SimTime> {
+        self.meter.totals.since
+    }
+
     /// Returns the number of partitions that have fewer in-sync replicas than their replication factor.
     pub fn under_replicated_partitions(&self) -> u64 {
         self.meter.health.0[0]
@@ -300,22 +341,26 @@ impl World {
     /// Returns one of the run's totals, in the measure's unit.
     pub fn measure(&self, measure: Measure) -> u64 {
         let (now, laws, totals) = (self.now(), self.law_state(), &self.meter.totals);
-        let (counter, [produce, end_to_end]) = (totals.counters[measure as usize], &totals.latencies);
+        let counter = totals.counters[measure as usize];
+        let longest = |which: usize| totals.latencies[which].percentile(100).max(self.longest_wait(which, now).0);
         match measure {
             Measure::PeakLag => totals.lag.percentile(100),
             Measure::LagP50 => totals.lag.percentile(50),
             Measure::LagP99 => totals.lag.percentile(99),
             Measure::CatchUp if totals.lag.percentile(100) == 0 => 0,
             Measure::CatchUp => totals.caught_up_at.map_or(NEVER, |at| at.since(totals.peak_at).0),
-            Measure::EndToEndP50 => end_to_end.percentile(50),
-            Measure::EndToEndP99 => end_to_end.percentile(99),
-            Measure::EndToEndMax => end_to_end.percentile(100),
-            Measure::ProduceP50 => produce.percentile(50),
-            Measure::ProduceP99 => produce.percentile(99),
-            Measure::ProduceMax => produce.percentile(100),
-            Measure::Downtime | Measure::Retries | Measure::Failed | Measure::Rebalances | Measure::Evictions => {
-                counter
+            Measure::EndToEndP50 => self.latencies_so_far(END_TO_END).percentile(50),
+            Measure::EndToEndP99 => self.latencies_so_far(END_TO_END).percentile(99),
+            Measure::EndToEndMax => longest(END_TO_END),
+            Measure::ProduceP50 => self.latencies_so_far(PRODUCE).percentile(50),
+            Measure::ProduceP99 => self.latencies_so_far(PRODUCE).percentile(99),
+            Measure::ProduceMax => longest(PRODUCE),
+            Measure::Downtime => {
+                let mut downtime = totals.downtime.clone();
+                downtime.add(now, self.longest_wait(PRODUCE, now), totals.since);
+                downtime.total
             }
+            Measure::Retries | Measure::Failed | Measure::Rebalances | Measure::Evictions => counter,
             Measure::Lost => laws.lost().saturating_sub(counter),
             Measure::Duplicates => laws.group_totals().0.saturating_sub(counter),
             Measure::Skipped => {
@@ -336,7 +381,7 @@ impl World {
             errors: self.meter.totals.errors.iter().map(|(kind, count)| (kind.clone(), *count)).collect(),
             step: SimDuration(self.meter.step()),
             samples: self.meter.samples.iter().copied().collect(),
-            faults: self.meter.markers.iter().cloned().collect(),
+            faults: self.meter.markers.list(),
             end: self.now(),
         }
     }

@@ -1,0 +1,85 @@
+//! What went wrong in an experiment's run, beyond what its metrics can say.
+
+use crate::SimDuration;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Diagnosis {
+    /// What was still wrong when the run ended. With a problem, the metrics depend on how long the run was.
+    pub problem: Option<Problem>,
+    /// What blocked writes for the longest time, and for how long.
+    pub writes: Option<(Blocker, SimDuration)>,
+    /// The same for reads.
+    pub reads: Option<(Blocker, SimDuration)>,
+    /// Whether a producer used `acks=0`, whose losses no metric counts.
+    pub has_acks_zero: bool,
+}
+
+/// The reason that a run didn't end in a healthy state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Problem {
+    Overloaded(Overload),
+    WritesBlocked(Blocker),
+    ReadsBlocked(Blocker),
+    /// The consumers were working, but hadn't caught up.
+    Behind,
+}
+
+/// Consumers that get records at least as fast as they can process them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Overload {
+    pub limit: Bottleneck,
+    /// In thousandths of a record per second.
+    pub capacity: u64,
+    /// In thousandths of a record per second.
+    pub traffic: u64,
+}
+
+/// What limits an overloaded group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Bottleneck {
+    Consumers,
+    /// Some consumers are idle, because there are no partitions left for them.
+    Partitions,
+    /// The group has enough capacity, but one consumer has more than its share of the traffic.
+    BusiestConsumer,
+}
+
+/// What keeps records from being written or read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Blocker {
+    /// A broker failed, and too few controllers were left to react.
+    NoQuorum,
+    /// No replica could become the leader.
+    Offline,
+    BelowMinIsr {
+        replicas: usize,
+        min_isr: usize,
+    },
+    /// The leader or an in-sync follower had failed, and the controller hadn't noticed yet.
+    BrokerDown,
+    /// The client was still waiting for a broker that had failed.
+    HungRequest,
+    /// An in-sync follower wasn't replicating.
+    SlowFollower,
+    /// The group's partition of `__consumer_offsets` couldn't accept writes.
+    NoCoordinator,
+    /// A consumer was dead or frozen, but still a member of its group.
+    AbsentMember,
+    NoConsumers,
+    Rebalance,
+    /// The group was stable, but hadn't assigned the partition.
+    Unassigned,
+    /// The partition was healthy, but the producer couldn't send as fast as its records arrived.
+    Throughput,
+    /// The client was frozen, or cut off from the leader.
+    ClientUnreachable,
+    Unknown,
+}
+
+impl Blocker {
+    /// Returns whether it lasts until the fault is repaired, rather than until one of Kafka's timeouts.
+    pub fn is_lasting(self) -> bool {
+        matches!(self, Self::NoQuorum | Self::Offline | Self::BelowMinIsr { .. })
+    }
+}

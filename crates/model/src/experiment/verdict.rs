@@ -1,0 +1,252 @@
+//! Decides what the results prove. A variant wins only if the difference is large enough to matter, and the ranges of
+//! at least three seeds don't overlap.
+
+use super::wording::is_lag;
+use super::{Results, Spread};
+use crate::base::Sort;
+use crate::base::reports::{Measure, NEVER, Problem, Unit};
+
+/// The fewest seeds that can show a range.
+pub(super) const MIN_SEEDS: usize = 3;
+
+/// A difference matters if it's at least this percentage of the larger value, and at least the metric's [`floor`].
+const MARGIN: u64 = 20;
+
+/// The costs that are checked even if the experiment doesn't report them, with the most serious first.
+pub(super) const HARMS: [Measure; 4] = [Measure::Lost, Measure::Skipped, Measure::Failed, Measure::Duplicates];
+
+/// The outcome of comparing some variants on one metric.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Verdict {
+    /// None of the variants ended in a healthy state.
+    AllUnhealthy,
+    /// Only these did, and they don't differ from each other.
+    OnlyHealthy(Vec<usize>),
+    /// No difference is large enough to matter.
+    Tie,
+    /// The medians differ, but the ranges overlap.
+    Overlap,
+    NeedsSeeds,
+    /// Each winner beats all the other variants. `next` is the best of those.
+    Best {
+        winners: Vec<usize>,
+        next: usize,
+    },
+    /// No variants stand apart, but one beats another.
+    Gradual {
+        best: usize,
+        worst: usize,
+    },
+    /// The variant with the best number left more work undone, as `undone` shows.
+    DidLess {
+        variant: usize,
+        undone: Measure,
+    },
+    /// Only these variants have none of something that is unacceptable in any amount. There may be no such variant.
+    Safe(Vec<usize>),
+    /// This variant has the smallest values among those for which the metric is zero.
+    Smallest(usize),
+}
+
+impl Verdict {
+    pub(super) fn winners(&self) -> &[usize] {
+        match self {
+            Self::OnlyHealthy(winners) | Self::Best { winners, .. } | Self::Safe(winners) => winners,
+            Self::Smallest(winner) => std::slice::from_ref(winner),
+            _ => &[],
+        }
+    }
+}
+
+/// The metric in which a winner does worst, and the variant that does best in it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Cost {
+    pub(super) winner: usize,
+    pub(super) measure: Measure,
+    pub(super) rival: usize,
+}
+
+/// Returns the smallest difference that can matter.
+fn floor(measure: Measure) -> u64 {
+    match measure {
+        Measure::PeakLag | Measure::LagP50 | Measure::LagP99 => 20,
+        Measure::Duplicates | Measure::Retries => 10,
+        Measure::ProduceP50 | Measure::ProduceP99 | Measure::EndToEndP50 | Measure::EndToEndP99 => 5_000,
+        _ if measure.quantity().unit == Unit::Time => 1_000_000,
+        _ => 1,
+    }
+}
+
+/// Returns whether `low` is enough below `high` to matter.
+pub(super) fn matters(measure: Measure, low: u64, high: u64) -> bool {
+    let difference = high.saturating_sub(low);
+    difference >= floor(measure) && u128::from(difference) * 100 >= u128::from(high) * u128::from(MARGIN)
+}
+
+/// Returns whether any amount is unacceptable. How much is lost depends on timing, so less isn't safer.
+pub(super) fn is_data_loss(measure: Measure) -> bool {
+    matches!(measure, Measure::Lost | Measure::Skipped)
+}
+
+impl Results {
+    /// Returns the variants that the finding names as the best in the first reported metric.
+    pub fn winners(&self) -> Vec<usize> {
+        let measure = self.experiment.report[0];
+        self.cases().iter().flat_map(|case| self.verdict(case, measure).winners().to_vec()).collect()
+    }
+
+    /// Splits the variants into the sets to compare: one for each value of the second parameter, unless the question
+    /// is which combination to choose. There are none until every variant has a result.
+    pub(super) fn cases(&self) -> Vec<Vec<usize>> {
+        let all: Vec<usize> = (0..self.experiment.variants()).collect();
+        if all.len() == 1 || all.iter().any(|variant| self.of(*variant).is_empty()) {
+            Vec::new()
+        } else if self.rows() == 1 || self.is_heat_map() || is_data_loss(self.experiment.report[0]) {
+            vec![all]
+        } else {
+            all.chunks(self.rows()).map(<[usize]>::to_vec).collect()
+        }
+    }
+
+    /// Returns the problem that a variant's first unhealthy run ended with.
+    pub fn problem(&self, variant: usize) -> Option<Problem> {
+        self.diagnoses_of(variant).find_map(|diagnosis| diagnosis.problem)
+    }
+
+    pub(super) fn has_acks_zero(&self, variant: usize) -> bool {
+        self.diagnoses_of(variant).any(|diagnosis| diagnosis.has_acks_zero)
+    }
+
+    pub(super) fn healthy(&self, variants: &[usize]) -> Vec<usize> {
+        variants.iter().copied().filter(|variant| self.problem(*variant).is_none()).collect()
+    }
+
+    /// Returns the spread of a variant that has a result.
+    pub(super) fn range(&self, variant: usize, measure: Measure) -> Spread {
+        self.spread(variant, measure).expect("only variants with a result are compared")
+    }
+
+    fn beats(&self, measure: Measure, winner: usize, loser: usize) -> bool {
+        let (low, high) = (self.range(winner, measure), self.range(loser, measure));
+        low.max < high.min && matters(measure, low.median, high.median)
+    }
+
+    pub(super) fn verdict(&self, case: &[usize], measure: Measure) -> Verdict {
+        let healthy = self.healthy(case);
+        if healthy.is_empty() {
+            return Verdict::AllUnhealthy;
+        }
+        let always_fails = |variant: &usize| self.diagnoses_of(*variant).all(|diagnosis| diagnosis.problem.is_some());
+        let failing = case.iter().filter(|variant| always_fails(variant)).count();
+        let verdict = match self.compare(&healthy, measure) {
+            Verdict::Tie | Verdict::Overlap if failing > 0 && failing + healthy.len() == case.len() => {
+                Verdict::OnlyHealthy(healthy)
+            }
+            Verdict::Tie if healthy.len() == 1 => Verdict::NeedsSeeds,
+            verdict => verdict,
+        };
+        let needs_ranges = verdict != Verdict::Tie && verdict != Verdict::Safe(Vec::new());
+        if needs_ranges && case.iter().any(|variant| self.of(*variant).len() < MIN_SEEDS) {
+            return Verdict::NeedsSeeds;
+        }
+        verdict
+    }
+
+    fn compare(&self, variants: &[usize], measure: Measure) -> Verdict {
+        let range = |variant: &usize| self.range(*variant, measure);
+        let (mut zeros, others): (Vec<usize>, Vec<usize>) =
+            variants.iter().partition(|variant| range(variant).max == 0);
+        if is_data_loss(measure) && !others.is_empty() {
+            zeros.retain(|variant| measure != Measure::Lost || !self.has_acks_zero(*variant));
+            // If only a few runs had losses, the variants without any may have been lucky.
+            let losing_runs =
+                |variant: &usize| self.metrics(*variant).iter().filter(|run| run.total(measure) > 0).count();
+            let is_clear = zeros.is_empty() || others.iter().any(|variant| losing_runs(variant) >= MIN_SEEDS);
+            return if is_clear { Verdict::Safe(zeros) } else { Verdict::NeedsSeeds };
+        }
+        // Longer timeouts always avoid more evictions, so the question is how short they can be.
+        let varies_timeouts = self.experiment.settings(0).iter().all(|(parameter, _)| parameter.name.ends_with(".ms"));
+        if measure == Measure::Evictions && varies_timeouts && !others.is_empty() {
+            return match self.smallest(&zeros) {
+                Some(_) if others.iter().all(|variant| range(variant).min == 0) => Verdict::Overlap,
+                Some(variant) => Verdict::Smallest(variant),
+                None => Verdict::Safe(zeros),
+            };
+        }
+        let mut ranked = variants.to_vec();
+        ranked.order_by_key(|variant| range(variant).median);
+        let (best, worst) = (ranked[0], ranked[ranked.len() - 1]);
+        if !matters(measure, range(&best).median, range(&worst).median) {
+            return Verdict::Tie;
+        }
+        let beats = |winner: &usize, loser: &usize| self.beats(measure, *winner, *loser);
+        let stands_apart = |(winners, rest): &(&[usize], &[usize])| {
+            winners
+                .iter()
+                .all(|one| rest.iter().all(|other| beats(one, other)) && !winners.iter().any(|other| beats(one, other)))
+        };
+        let (verdict, leaders, loser) = match (1..ranked.len()).map(|count| ranked.split_at(count)).find(stands_apart) {
+            Some((leaders, rest)) => {
+                let winners = variants.iter().copied().filter(|variant| leaders.contains(variant)).collect();
+                (Verdict::Best { winners, next: rest[0] }, leaders, rest[0])
+            }
+            None => {
+                let mut pairs = ranked.iter().flat_map(|low| ranked.iter().rev().map(move |high| (low, high)));
+                let Some((best, worst)) = pairs.find(|(low, high)| beats(low, high)) else { return Verdict::Overlap };
+                (Verdict::Gradual { best: *best, worst: *worst }, std::slice::from_ref(best), *worst)
+            }
+        };
+        leaders.iter().find_map(|leader| self.did_less(*leader, loser, measure)).unwrap_or(verdict)
+    }
+
+    /// Checks whether a variant leads only because it handled fewer records. A write that fails is fast, and a record
+    /// that is never written causes no lag.
+    fn did_less(&self, variant: usize, other: usize, measure: Measure) -> Option<Verdict> {
+        let has_more = |sign: &Measure| *sign != measure && self.beats(*sign, other, variant);
+        let mut blockers = self.diagnoses_of(variant).filter_map(|diagnosis| diagnosis.writes);
+        let wrote_less = has_more(&Measure::Downtime) || blockers.any(|(blocker, _)| blocker.is_lasting());
+        let hides_lag = wrote_less && (is_lag(measure) || measure == Measure::CatchUp);
+        let undone =
+            [Measure::Failed, Measure::Skipped].into_iter().find(has_more).or(hides_lag.then_some(Measure::Downtime))?;
+        Some(Verdict::DidLess { variant, undone })
+    }
+
+    /// Returns the variant with the smallest values, among these.
+    pub(super) fn smallest(&self, variants: &[usize]) -> Option<usize> {
+        // The values can be listed in any order.
+        let rank = |(at, (_, values)): (usize, &(String, Vec<String>))| {
+            let numbers: Vec<f64> = values.iter().map(|value| value.parse().unwrap_or(0.0)).collect();
+            numbers.iter().filter(|number| **number < numbers[at]).count()
+        };
+        variants.iter().copied().min_by_key(|variant| {
+            let ranks: Vec<usize> = [variant % self.rows(), variant / self.rows()]
+                .into_iter()
+                .zip(&self.experiment.vary)
+                .map(rank)
+                .collect();
+            (ranks.iter().sum::<usize>(), ranks)
+        })
+    }
+
+    /// Finds where the winners do worst compared with the other healthy variants. Harm to records comes first, and
+    /// then the largest ratio. Rebalances and retries come last, because they only matter through their effects.
+    pub(super) fn cost(&self, case: &[usize], winners: &[usize]) -> Option<Cost> {
+        let report = &self.experiment.report;
+        let healthy = self.healthy(case);
+        let measures = report.iter().chain(&HARMS).copied().filter(|measure| *measure != report[0]);
+        let costs = measures.filter_map(|measure| {
+            let order = |variant: &&usize| (self.range(**variant, measure).median, self.range(**variant, measure).max);
+            let (winner, rival) = (*winners.iter().max_by_key(order)?, *healthy.iter().min_by_key(order)?);
+            let (high, low) = (self.range(winner, measure), self.range(rival, measure));
+            let is_cost = self.beats(measure, rival, winner) || (low.max == 0 && matters(measure, 0, high.median));
+            let rank = match HARMS.iter().position(|harm| *harm == measure) {
+                Some(rank) => rank,
+                None => HARMS.len() + usize::from(matches!(measure, Measure::Rebalances | Measure::Retries)),
+            };
+            let share = if high.median == NEVER { 0 } else { low.median.saturating_mul(1_000) / high.median.max(1) };
+            let is_fair = is_data_loss(measure) || self.did_less(rival, winner, measure).is_none();
+            (is_cost && is_fair).then_some(((rank, share), Cost { winner, measure, rival }))
+        });
+        costs.min_by_key(|(order, _)| *order).map(|(_, cost)| cost)
+    }
+}

@@ -1,0 +1,150 @@
+//! Watches an experiment's run to find out what blocked its records, and whether it ended in a healthy state.
+
+use crate::base::reports::{Blocker, Bottleneck, Diagnosis, Measure, NEVER, Overload, Problem};
+use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
+use crate::client::Consumer;
+use crate::script::partitions;
+use crate::sim::World;
+
+const INTERVAL: SimDuration = SimDuration::from_secs(1);
+
+/// A shorter interruption isn't worth explaining.
+const NOTABLE: SimDuration = SimDuration::from_secs(2);
+
+/// At the end, a group is behind if it has this many times its normal lag, or if it never got down to normal.
+const BEHIND: u64 = 3;
+
+#[derive(Default)]
+pub(super) struct Observer {
+    next_at: SimTime,
+    /// When the metrics were last reset.
+    reset_at: Option<SimTime>,
+    writes: Interruptions,
+    reads: Interruptions,
+    failed: u64,
+    has_acks_zero: bool,
+    /// When the steady traffic was first seen, and each partition's committed end offset at that time.
+    baseline: Option<(SimTime, SortedMap<TopicPartition, i64>)>,
+}
+
+/// The times during which writes, or reads, were blocked.
+#[derive(Default)]
+struct Interruptions {
+    totals: SortedMap<Blocker, SimDuration>,
+    /// The latest blocker, and how long the current interruption has lasted.
+    current: Option<(Blocker, SimDuration)>,
+}
+
+impl Interruptions {
+    fn add(&mut self, blocker: Option<Blocker>) {
+        self.current = blocker.map(|blocker| match self.current {
+            // The queue that an outage leaves behind is part of that outage.
+            Some((cause, span))
+                if cause != Blocker::Unknown && matches!(blocker, Blocker::Throughput | Blocker::Unknown) =>
+            {
+                (cause, span + INTERVAL)
+            }
+            Some((_, span)) => (blocker, span + INTERVAL),
+            None => (blocker, INTERVAL),
+        });
+        if let Some((blocker, _)) = self.current {
+            let total = self.totals.entry(blocker).or_default();
+            *total = *total + INTERVAL;
+        }
+    }
+
+    /// Returns the main blocker, and the total time. Waiting for a failover ends by itself, so a blocker that doesn't
+    /// comes first.
+    fn main(&self) -> Option<(Blocker, SimDuration)> {
+        let notable = self.totals.iter().filter(|(_, span)| **span >= NOTABLE);
+        let (blocker, _) = notable.max_by_key(|(blocker, span)| (blocker.is_lasting(), **span))?;
+        Some((*blocker, SimDuration(self.totals.values().map(|span| span.0).sum())))
+    }
+
+    fn ongoing(&self) -> Option<Blocker> {
+        self.current.filter(|(_, span)| *span >= NOTABLE).map(|(blocker, _)| blocker)
+    }
+}
+
+impl Observer {
+    /// Looks at the world, at most once per interval.
+    pub(super) fn observe(&mut self, world: &World) {
+        if world.metrics_reset_at() != self.reset_at {
+            *self = Self { reset_at: world.metrics_reset_at(), ..Self::default() };
+        }
+        if world.now() < self.next_at {
+            return;
+        }
+        self.next_at = SimTime((world.now().0 + 1).next_multiple_of(INTERVAL.0));
+        // A producer that doesn't retry never has a stuck record.
+        let failed_before = std::mem::replace(&mut self.failed, world.measure(Measure::Failed));
+        let rejected = (self.failed > failed_before).then(|| {
+            world
+                .producers()
+                .find_map(|(host, producer)| world.topic_blocker(host, producer))
+                .unwrap_or(Blocker::Unknown)
+        });
+        self.writes.add(world.write_blocker().or(rejected));
+        self.reads.add(world.read_blocker());
+        self.has_acks_zero |= world.producers().any(|(_, producer)| producer.config().acks == 0);
+        if !world.producers().any(|(_, producer)| producer.workload().is_some()) {
+            self.baseline = None;
+        } else if self.baseline.is_none() {
+            let ends = partitions(world).into_iter().map(|tp| (tp.clone(), committed_end(world, &tp)));
+            self.baseline = Some((world.now(), ends.collect()));
+        }
+    }
+
+    pub(super) fn finish(self, world: &World) -> Diagnosis {
+        let groups: SortedSet<&str> = world.consumers().filter_map(|(_, consumer)| consumer.group()).collect();
+        let overload = groups.iter().find_map(|group| self.overload(world, group));
+        let tolerance = if world.measure(Measure::CatchUp) == NEVER { 1 } else { BEHIND };
+        let problem = overload
+            .map(Problem::Overloaded)
+            .or(self.writes.ongoing().map(Problem::WritesBlocked))
+            .or(self.reads.ongoing().map(Problem::ReadsBlocked))
+            .or_else(|| world.is_behind(tolerance).then_some(Problem::Behind));
+        Diagnosis { problem, writes: self.writes.main(), reads: self.reads.main(), has_acks_zero: self.has_acks_zero }
+    }
+
+    /// Compares a group's average traffic with what its consumers can process.
+    fn overload(&self, world: &World, group: &str) -> Option<Overload> {
+        let (since, ends) = self.baseline.as_ref()?;
+        let elapsed = world.now().since(*since).0.max(1);
+        let traffic = |partitions: &[TopicPartition]| {
+            let added = |tp| committed_end(world, tp) - ends.get(tp).copied().unwrap_or(0);
+            (partitions.iter().map(added).sum::<i64>().max(0) as u64).saturating_mul(1_000_000_000) / elapsed
+        };
+        let consumers: Vec<&Consumer> = world.group_consumers(group).map(|(_, consumer)| consumer).collect();
+        let is_share = consumers.first()?.is_share();
+        let mut subscribed = partitions(world);
+        subscribed.retain(|tp| consumers.iter().any(|consumer| consumer.topics().any(|topic| *topic == tp.topic)));
+        let active = if is_share { consumers.len() } else { consumers.len().min(subscribed.len()) };
+        let whole = Overload {
+            limit: if active < consumers.len() { Bottleneck::Partitions } else { Bottleneck::Consumers },
+            capacity: consumers[..active].iter().map(|consumer| capacity(consumer)).fold(0, u64::saturating_add),
+            traffic: traffic(&subscribed),
+        };
+        // The measured traffic is slightly low, because the last records are still in the producer.
+        if active > 0 && whole.traffic >= whole.capacity - whole.capacity / 100 {
+            return Some(whole);
+        }
+        let has_owners = !is_share && consumers.iter().all(|consumer| consumer.is_settled(world.now()));
+        let each = consumers.iter().filter(|_| has_owners).map(|consumer| Overload {
+            limit: Bottleneck::BusiestConsumer,
+            capacity: capacity(consumer),
+            traffic: traffic(&consumer.assigned()),
+        });
+        each.filter(|load| load.traffic > load.capacity && world.is_behind(1)).max_by_key(|load| load.traffic)
+    }
+}
+
+/// Returns how many thousandths of a record a consumer can process per second.
+fn capacity(consumer: &Consumer) -> u64 {
+    let application = &consumer.config().application;
+    1_000_000_000_u64.checked_div(application.work.0 + application.work_spread.0 / 2).unwrap_or(u64::MAX)
+}
+
+fn committed_end(world: &World, tp: &TopicPartition) -> i64 {
+    world.law_state().committed_end(tp).unwrap_or(0)
+}

@@ -1,0 +1,172 @@
+//! Says whether records are flowing right now and, if they aren't, what blocks them.
+//!
+//! Only `settle` and experiments ask, once per simulated second, so other runs don't pay for it.
+
+use super::{Cluster, World};
+use crate::base::reports::Blocker;
+use crate::base::{HostId, SimDuration, SortedMap, TopicPartition};
+use crate::broker::group::coordinator_partition;
+use crate::client::{Producer, WaitingWrites};
+use crate::machine::{qualified, qualified_partition};
+
+/// A record that has waited this long, on top of `linger.ms`, isn't just in transit.
+const STUCK: SimDuration = SimDuration::from_secs(1);
+
+impl World {
+    /// Returns whether every partition is fully replicated, every group is stable, and no record is stuck.
+    pub(crate) fn is_healthy(&self) -> bool {
+        let mut members = self.consumers().filter(|(_, consumer)| consumer.group().is_some());
+        self.under_replicated_partitions() + self.offline_partitions() == 0
+            && members.all(|(_, consumer)| consumer.is_settled(self.now()))
+            && self.groups().iter().all(|group| matches!(group.state, "Stable" | "Empty"))
+            && self.write_blocker().is_none()
+            && self.read_blocker().is_none()
+    }
+
+    /// Returns what blocks the oldest stuck write, if there is one.
+    pub(crate) fn write_blocker(&self) -> Option<Blocker> {
+        let waiting = self.producers().filter_map(|(host, it)| Some((host, it, WaitingWrites(it).oldest()?)));
+        let stuck = waiting.filter(|(_, it, (since, _))| self.now().since(*since) >= STUCK + it.config().linger);
+        let (host, producer, (_, partition)) = stuck.min_by_key(|(_, _, (since, _))| *since)?;
+        let Some(partition) = partition else {
+            return Some(self.topic_blocker(host, producer).unwrap_or(Blocker::Unknown));
+        };
+        let tp = qualified_partition(self.prefix(self.cluster_of(host)), partition);
+        let blocker = self.partition_blocker(&tp, producer.config().acks == -1);
+        Some(blocker.or_else(|| self.client_blocker(host, &tp)).unwrap_or_else(|| {
+            // A long queue that is still moving points to the bandwidth or a quota.
+            let queue = producer.queues().get(partition).copied().unwrap_or_default();
+            if queue.queued > 0 && queue.in_flight > 0 { Blocker::Throughput } else { Blocker::Unknown }
+        }))
+    }
+
+    /// Returns what blocks any of the partitions that a producer writes to.
+    pub(crate) fn topic_blocker(&self, host: HostId, producer: &Producer) -> Option<Blocker> {
+        let topic = qualified(self.prefix(self.cluster_of(host)), producer.topic());
+        let partitions = (0..).map(|index| TopicPartition::new(topic.clone(), index));
+        let mut partitions = partitions.take_while(|tp| self.known_partition(tp).is_some());
+        partitions.find_map(|tp| self.partition_blocker(&tp, producer.config().acks == -1))
+    }
+
+    /// Returns what blocks the oldest record that can't be read, if there is one. A record that is only waiting for
+    /// a busy consumer isn't blocked.
+    pub(crate) fn read_blocker(&self) -> Option<Blocker> {
+        let of_shares = self.share_positions().map(|(group, tp, start, _)| (group, tp, start));
+        let stuck = self.law_state().positions().chain(of_shares).filter_map(|(group, tp, next)| {
+            let (offset, age) = self.record_ages(tp, next, self.now()).next().filter(|(_, age)| *age >= STUCK)?;
+            Some((group, tp, offset, age))
+        });
+        let mut groups = SortedMap::new();
+        let blocked = stuck.filter_map(|(group, tp, offset, age)| {
+            let is_uncommitted = self.law_state().committed_end(tp).is_none_or(|end| end <= offset);
+            let blocker = self.partition_blocker(tp, is_uncommitted).or_else(|| {
+                let (owners, blocker) =
+                    groups.entry(group).or_insert_with(|| (self.owners(group), self.group_blocker(group)));
+                match owners.get(&*self.split_partition(tp).1) {
+                    Some(owner) if self.consumer_on(*owner)?.backlog() > 0 => None,
+                    Some(owner) => self.client_blocker(*owner, tp),
+                    None => *blocker,
+                }
+            });
+            Some((age, blocker?))
+        });
+        blocked.max().map(|(_, blocker)| blocker)
+    }
+
+    /// Returns the working consumer of each partition that has one.
+    fn owners(&self, group: &str) -> SortedMap<TopicPartition, HostId> {
+        let name = self.split_name(group).1;
+        let working = self.consumers().filter(|(host, it)| it.group() == Some(name) && !self.is_paused(*host));
+        working.flat_map(|(host, consumer)| consumer.assigned().into_iter().map(move |tp| (tp, host))).collect()
+    }
+
+    /// Explains why a group has no consumer for a partition. Returns `None` for a group of other applications, such as
+    /// Kafka Streams, whose consumers can't be inspected.
+    fn group_blocker(&self, group: &str) -> Option<Blocker> {
+        let (cluster, name) = self.split_name(group);
+        let consumers = self.hosts().filter_map(|(id, host)| Some((id, host.node.consumer()?)));
+        let consumers: Vec<_> = consumers.filter(|(_, consumer)| consumer.group() == Some(name)).collect();
+        if consumers.is_empty() {
+            return None;
+        }
+        let working: Vec<_> = consumers.iter().filter(|(host, _)| self.is_working(*host)).map(|(_, it)| it).collect();
+        if working.is_empty() {
+            return Some(Blocker::NoConsumers);
+        }
+        let Some(info) = self.group(group).filter(|_| self.has_coordinator(cluster, name)) else {
+            return Some(Blocker::NoCoordinator);
+        };
+        Some(if info.members.len() > working.len() {
+            Blocker::AbsentMember
+        } else if info.state != "Stable" || working.iter().any(|consumer| !consumer.is_settled(self.now())) {
+            Blocker::Rebalance
+        } else {
+            Blocker::Unassigned
+        })
+    }
+
+    fn has_coordinator(&self, cluster: Cluster, group: &str) -> bool {
+        let topic = self.metadata_of(cluster).and_then(|metadata| metadata.topics().by_name("__consumer_offsets"));
+        topic.is_some_and(|topic| {
+            let index = coordinator_partition(group, topic.partitions.len() as i32);
+            let tp = TopicPartition::new(qualified(self.prefix(cluster), &topic.name), index);
+            self.partition_blocker(&tp, true).is_none()
+        })
+    }
+
+    /// Returns what keeps a partition from serving requests or, with `needs_replication`, from committing records.
+    fn partition_blocker(&self, tp: &TopicPartition, needs_replication: bool) -> Option<Blocker> {
+        let partition = self.partition(tp)?;
+        let Some(leader) = partition.leader.and_then(|id| self.host_of_node(id)) else { return Some(Blocker::Offline) };
+        let (replicas, min_isr) = (partition.replicas.len(), partition.min_insync_replicas);
+        let in_sync = || partition.isr.iter().filter_map(|id| self.host_of_node(*id));
+        let blocker = if self.has_failed(leader) || (needs_replication && in_sync().any(|host| self.has_failed(host))) {
+            Blocker::BrokerDown
+        } else if needs_replication && partition.isr.len() < min_isr.min(replicas) {
+            return Some(Blocker::BelowMinIsr { replicas, min_isr });
+        } else if needs_replication && in_sync().any(|follower| self.is_blocked(leader, follower)) {
+            Blocker::SlowFollower
+        } else {
+            return None;
+        };
+        // Both need the controller to change the partition.
+        Some(if self.has_quorum(self.cluster_of(leader)) { blocker } else { Blocker::NoQuorum })
+    }
+
+    /// Returns what keeps a client from using a healthy partition.
+    fn client_blocker(&self, client: HostId, tp: &TopicPartition) -> Option<Blocker> {
+        let leader = self.host_of_node(self.known_partition(tp)?.leader)?;
+        if self.is_paused(client) || self.is_blocked(client, leader) {
+            return Some(Blocker::ClientUnreachable);
+        }
+        let is_silent =
+            |broker: HostId| self.host(broker).powered_off || self.is_paused(broker) || self.is_blocked(client, broker);
+        self.brokers().any(|(broker, _)| is_silent(broker)).then_some(Blocker::HungRequest)
+    }
+
+    /// Returns whether a majority of the controllers, or of the ZooKeeper servers, can talk to each other.
+    fn has_quorum(&self, cluster: Cluster) -> bool {
+        let controllers = self.controllers().into_iter().map(|controller| controller.host);
+        let voters = controllers.chain(self.zookeeper_servers().map(|(host, _)| host));
+        let voters: Vec<HostId> = voters.filter(|host| self.cluster_of(*host) == cluster).collect();
+        let working = || voters.iter().copied().filter(|host| self.is_working(*host));
+        working().any(|one| working().filter(|other| !self.is_blocked(one, *other)).count() * 2 > voters.len())
+    }
+
+    /// Returns whether a broker is down, frozen, or cut off from its clients and from other nodes.
+    fn has_failed(&self, broker: HostId) -> bool {
+        let mut clients = self.producers().map(|(host, _)| host).chain(self.consumers().map(|(host, _)| host));
+        let is_cut_off = |other: HostId| self.is_blocked(broker, other);
+        !self.is_working(broker) || (self.server_ids().any(is_cut_off) && clients.all(is_cut_off))
+    }
+
+    fn is_working(&self, host: HostId) -> bool {
+        self.is_running(host) && !self.is_paused(host)
+    }
+
+    /// Returns whether the link between two hosts is cut, or so slow that it might as well be, in either direction.
+    fn is_blocked(&self, a: HostId, b: HostId) -> bool {
+        let mut links = [(a, b), (b, a)].into_iter().filter_map(|ends| self.links.get(&ends));
+        links.any(|link| link.is_cut() || link.limits.latency.is_some_and(|latency| latency >= STUCK))
+    }
+}

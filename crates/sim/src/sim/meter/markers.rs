@@ -1,0 +1,127 @@
+//! Marks faults on the charts, from the command that caused each one until the command that undid it.
+
+use crate::base::reports::FaultMarker;
+use crate::base::{HostId, SimDuration, SimTime, Vector};
+use crate::sim::{Fault, World};
+use crate::storage::DiskFault;
+
+const MAX_MARKERS: usize = 200;
+
+/// A link that adds no more than this to the network's latency isn't slow.
+const NEGLIGIBLE_LATENCY: SimDuration = SimDuration::from_millis(1);
+
+/// Something that stays wrong until a command undoes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Condition {
+    Down(HostId),
+    Paused(HostId),
+    /// The lower ID is first.
+    Cut([HostId; 2]),
+    SlowLink([HostId; 2]),
+    SlowDisk(HostId),
+    SlowCpu(HostId),
+    Skewed(HostId),
+    BadDisk(HostId),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::sim) struct Markers {
+    /// Each marker, and the conditions that keep it open.
+    all: Vector<(FaultMarker, Vec<Condition>)>,
+    /// The first words of the current command, unless it already has a marker.
+    label: Option<String>,
+}
+
+impl Markers {
+    pub(super) fn list(&self) -> Vec<FaultMarker> {
+        self.all.iter().map(|(marker, _)| marker.clone()).collect()
+    }
+
+    pub(super) fn commanded(&mut self, line: &str) {
+        let words: Vec<&str> = line.split_whitespace().take(3).take_while(|word| !word.starts_with("--")).collect();
+        self.label = Some(words.join(" "));
+    }
+
+    /// Gives the current command a marker, unless it has one.
+    pub(in crate::sim) fn add(&mut self, at: SimTime, until: Option<SimTime>) {
+        let Some(command) = self.label.take() else { return };
+        if self.all.len() == MAX_MARKERS {
+            self.all.pop_front();
+        }
+        self.all.push_back((FaultMarker { at, until, command }, Vec::new()));
+    }
+
+    /// Adds one marker for all the consumers that start at the same time.
+    pub(super) fn add_consumer(&mut self, now: SimTime) {
+        if self.all.last().is_none_or(|(last, _)| last.at < now) {
+            self.label = Some("add consumers".into());
+            self.add(now, Some(now));
+        }
+    }
+
+    /// Records that the current command caused a condition, or undid it. Either ends its earlier marker.
+    fn set(&mut self, now: SimTime, condition: Condition, is_active: bool) {
+        self.end(now, |other| other == condition);
+        if is_active {
+            self.add(now, None);
+            if let Some((marker, conditions)) = self.all.back_mut() {
+                marker.until = None;
+                conditions.push(condition);
+            }
+        }
+    }
+
+    pub(super) fn started(&mut self, now: SimTime, host: HostId) {
+        self.end(now, |condition| condition == Condition::Down(host) || condition == Condition::Paused(host));
+    }
+
+    fn end(&mut self, now: SimTime, is_over: impl Fn(Condition) -> bool) {
+        for (marker, conditions) in self.all.iter_mut().filter(|(marker, _)| marker.until.is_none()) {
+            conditions.retain(|condition| !is_over(*condition));
+            if conditions.is_empty() {
+                marker.until = Some(now);
+            }
+        }
+    }
+}
+
+impl World {
+    /// Updates the markers for a fault that is about to be applied.
+    pub(in crate::sim) fn mark_fault(&mut self, fault: &Fault) {
+        let now = self.now();
+        let pair = |a: HostId, b: HostId| [a.min(b), a.max(b)];
+        let (condition, is_active) = match *fault {
+            Fault::Crash(host) | Fault::PowerLoss(host) | Fault::Stop(host) => (Condition::Down(host), true),
+            Fault::Restart(host) => (Condition::Down(host), self.is_running(host)),
+            Fault::Pause(host) => (Condition::Paused(host), true),
+            Fault::Resume(host) => (Condition::Paused(host), false),
+            Fault::Cut { from, to, .. } => (Condition::Cut(pair(from, to)), true),
+            Fault::LimitLink { from, to, limits } => {
+                let before = self.links.get(&(from, to)).map(|link| link.limits).unwrap_or_default();
+                let normal = &self.spec().network;
+                let latency = limits.latency.or(before.latency);
+                let bandwidth = limits.bandwidth_bytes_per_s.or(before.bandwidth_bytes_per_s);
+                let is_slow = latency.is_some_and(|it| it > normal.latency + normal.jitter + NEGLIGIBLE_LATENCY)
+                    || bandwidth.is_some_and(|it| it < normal.bandwidth_bytes_per_s.unwrap_or(u64::MAX))
+                    || limits.loss_per_million.or(before.loss_per_million).is_some_and(|loss| loss > 0);
+                (Condition::SlowLink(pair(from, to)), is_slow)
+            }
+            Fault::SlowDisk(host, factor) => (Condition::SlowDisk(host), factor > 1),
+            Fault::SlowCpu(host, factor) => (Condition::SlowCpu(host), factor > 1),
+            Fault::Skew(host, micros) => (Condition::Skewed(host), micros != 0),
+            Fault::Disk(host, _, fault) => {
+                (Condition::BadDisk(host), !matches!(fault, DiskFault::Repair | DiskFault::Replace))
+            }
+            Fault::Heal(hosts) => {
+                return self.meter.markers.end(now, |condition| match condition {
+                    Condition::Cut(link) | Condition::SlowLink(link) => hosts.is_none_or(|(a, b)| pair(a, b) == link),
+                    _ => false,
+                });
+            }
+            Fault::Reset(..) | Fault::Delay(..) | Fault::Drop(_) => return self.meter.markers.add(now, Some(now)),
+            // A process ends its marker when it starts, and `SlowLink` is applied as `LimitLink`.
+            Fault::Start(_) | Fault::StartAll | Fault::SlowLink { .. } => return,
+        };
+        self.meter.markers.set(now, condition, is_active);
+    }
+}

@@ -1,0 +1,247 @@
+//! Tests the advice that the built-in questions give, against three oracles: a run without the fault has no winner,
+//! small changes don't change the winner, and the findings agree with what is known about Kafka.
+
+use kafka_terrarium::base::reports::{Measure, QUESTIONS};
+use kafka_terrarium::explore::experiment::{plan, question, read};
+use terrarium_model::experiment::Results;
+use terrarium_sim::explore::experiment::run;
+
+/// Runs an experiment. In `settings`, `a=1` sets a parameter, and `a=1,2` varies it instead of the usual ones.
+fn ask(script: &str, settings: &str) -> Results {
+    let mut experiment = read(script).unwrap();
+    if settings.contains(',') {
+        experiment.vary.clear();
+    }
+    for (name, value) in settings.split_whitespace().map(|setting| setting.split_once('=').unwrap()) {
+        experiment.vary.retain(|(varied, _)| varied != name);
+        if value.contains(',') {
+            experiment.vary.push((name.into(), value.split(',').map(str::to_owned).collect()));
+        } else {
+            experiment.parameters.iter_mut().find(|parameter| parameter.name == name).unwrap().value = value.into();
+        }
+    }
+    let mut results = Results::new(plan(&experiment.written()).unwrap());
+    for nth in 0..results.runs.len() {
+        let (variant, seed) = results.experiment.run(nth);
+        results.runs[nth] = Some(run(&results.experiment.variant_script(variant), seed).unwrap());
+    }
+    assert_eq!(results.failures(), [""; 0]);
+    assert!((2..=3).contains(&results.finding().len()), "{:?}", results.finding());
+    results
+}
+
+/// Checks a finding's winners, and that it has these phrases in this order.
+#[track_caller]
+fn check(results: &Results, winners: &[&str], phrases: &[&str]) {
+    let finding = results.plain_finding().join("\n");
+    let values: Vec<_> = results.experiment.parameters.iter().map(|it| format!("{}={}", it.name, it.value)).collect();
+    let context = format!("{}\n{}\n{finding}", results.experiment.title, values.join(" "));
+    let name =
+        |winner| results.experiment.settings(winner).iter().map(|(_, value)| *value).collect::<Vec<_>>().join(" ");
+    assert_eq!(results.winners().into_iter().map(name).collect::<Vec<_>>(), winners, "{context}");
+    let mut rest = &*finding;
+    for phrase in phrases {
+        rest = rest.split_once(phrase).unwrap_or_else(|| panic!("missing `{phrase}` in {context}")).1;
+    }
+}
+
+/// A built-in question, and the advice that it should give.
+struct Question {
+    name: &'static str,
+    /// Settings that make its runs cheaper without changing the answer.
+    small: &'static str,
+    /// Replacements that remove its fault from the script.
+    without_fault: &'static [(&'static str, &'static str)],
+    /// Small changes to the timing and to the sizes.
+    nudges: [&'static str; 2],
+    winners: &'static [&'static str],
+    claims: &'static [&'static str],
+}
+
+const ADVICE: [Question; QUESTIONS.len()] = [
+    Question {
+        name: "rolling-deploy",
+        small: "consumers=4 partitions=16 rate=30 shutdown=killed",
+        without_fault: &[("roll group", "run 20s #")],
+        nudges: ["restart=11 gap=8.5 warm-up=450", "consumers=5 partitions=20 work=6"],
+        winners: &["static"],
+        claims: &["Static membership has the lowest peak lag", "waiting for a missing consumer"],
+    },
+    Question {
+        name: "consumer-timeouts",
+        small: "rate=5 session.timeout.ms=10000,20000,45000 max.poll.interval.ms=30000,60000",
+        without_fault: &[("\npause", "\n#"), ("\nresume", "\n#"), ("\nbusy", "\n#"), ("\ncrash", "\n#")],
+        nudges: ["gc-pause=14 slow-batch=44", "consumers=5 partitions=15"],
+        winners: &["20000 60000"],
+        claims: &["no avoidable rebalances", "The cost is a longer time without an owner"],
+    },
+    Question {
+        name: "zone-outage",
+        small: "rate=10 request.timeout.ms=30000,5000",
+        without_fault: &[("${failure} rack a", ""), ("\nheal", ""), ("start all", "")],
+        nudges: ["outage=53", "brokers=7 partitions=21"],
+        winners: &["5000"],
+        claims: &["the shortest write delays", "requests to a failed broker hung"],
+    },
+    Question {
+        name: "producer-durability",
+        small: "rate=10",
+        without_fault: &[("\ncut", "\n#"), ("\npower-loss", "\n#"), ("\nheal", ""), ("\nstart", "\n#")],
+        nudges: ["isolation=65 outage=27", "partitions=7 isolation=55"],
+        winners: &["all 2"],
+        claims: &["Only acks=all with min.insync.replicas=2 lost no", "more write downtime", "the ISR fell below"],
+    },
+    Question {
+        name: "broker-roll",
+        small: "rate=10 bandwidth=2",
+        without_fault: &[("roll brokers", "run 20s #")],
+        nudges: ["restart=33 gap=2.5", "partitions=9 size=9000"],
+        winners: &["isr"],
+        claims: &["Waiting for the ISR has the shortest", "With no waiting", "below min.insync.replicas=2"],
+    },
+    Question {
+        name: "scale-out",
+        small: "rate=25 work=160 max.poll.records=12 added=3,9 partitions=3,12",
+        without_fault: &[
+            ("--work ${work}ms", "--work 5ms"),
+            ("\nconsumer extra --count ${added}", "\nconsumer extra --count 0"),
+        ],
+        nudges: ["delay=43 warm-up=220", "max.poll.records=15 rate=24"],
+        winners: &["9 12"],
+        claims: &["With partitions = 3, the group is overloaded", "no partition to read", "shortest catch-up time"],
+    },
+    Question {
+        name: "share-scale-out",
+        small: "rate=25 work=160 max.poll.records=12 added=3,9 group=consumer,share",
+        without_fault: &[("--work ${work}ms", "--work 5ms")],
+        nudges: ["delay=43", "max.poll.records=15 rate=24"],
+        winners: &["9 share"],
+        claims: &[
+            "Consumer group: The group is overloaded",
+            "no partition to read",
+            "Share group: Added consumers = 9",
+        ],
+    },
+];
+
+#[test]
+fn without_its_fault_no_question_names_a_winner() {
+    for (advice, (name, _)) in ADVICE.iter().zip(QUESTIONS) {
+        assert_eq!(advice.name, name);
+        let script =
+            advice.without_fault.iter().fold(question(name).unwrap().to_owned(), |script, (fault, instead)| {
+                assert!(script.contains(fault), "{name}: {fault}");
+                script.replace(fault, instead)
+            });
+        let results = ask(&script, advice.small);
+        check(&results, &[], &["The variants tie"]);
+        let finding = results.finding().concat();
+        assert!(!finding.contains("because") && !finding.contains(" has the "), "{name}: {finding}");
+    }
+}
+
+fn check_advice(nudge: Option<usize>) {
+    for advice in ADVICE {
+        let settings = format!("{} {}", advice.small, nudge.map_or("", |nth| advice.nudges[nth]));
+        check(&ask(question(advice.name).unwrap(), &settings), advice.winners, advice.claims);
+    }
+}
+
+#[test]
+fn every_question_gives_its_advice() {
+    check_advice(None);
+}
+
+#[test]
+fn the_advice_survives_small_changes_to_the_timing() {
+    check_advice(Some(0));
+}
+
+#[test]
+fn the_advice_survives_small_changes_to_the_sizes() {
+    check_advice(Some(1));
+}
+
+/// Declares a test for each thing that is known about Kafka: a question, its settings, the winners, and the claims.
+macro_rules! known {
+    ($($fact:ident: $name:literal $settings:literal => $winners:expr, $claims:expr;)*) => {$(
+        #[test]
+        fn $fact() {
+            check(&ask(question($name).unwrap(), $settings), &$winners, &$claims);
+        }
+    )*};
+}
+
+known! {
+    acks_all_is_not_safe_with_a_min_isr_of_one:
+        "producer-durability" "rate=10 min.insync.replicas=1 acks=1,all isolation=55,70"
+        => [], ["None of the variants is safe"];
+    min_isr_does_not_protect_writes_with_acks_one:
+        "producer-durability" "rate=10 acks=1"
+        => [], ["None of the variants is safe"];
+    two_replicas_with_a_min_isr_of_two_block_writes_in_a_zone_outage:
+        "zone-outage" "rate=5 brokers=3 partitions=6 replication=2 request.timeout.ms=30000,5000"
+        => [], ["The variants tie", "two replicas with min.insync.replicas=2"];
+    two_replicas_with_a_min_isr_of_two_block_writes_in_every_restart:
+        "broker-roll" "rate=5 replication=2 wait=isr"
+        => [], ["Slowest write: 3", "two replicas with min.insync.replicas=2"];
+    two_zones_cannot_keep_a_quorum:
+        "zone-outage" "zones=2 brokers=4 replication=4 partitions=1 rate=5 outage=130 failure=crash min.insync.replicas=3,2"
+        => [], ["The variants tie", "some failed", "the controller quorum was lost"];
+    the_request_timeout_has_no_effect_when_connections_close:
+        "zone-outage" "rate=5 brokers=3 partitions=6 failure=crash request.timeout.ms=30000,20000"
+        => [], ["The variants tie"];
+    a_graceful_shutdown_hands_over_leadership_faster_than_a_kill:
+        "broker-roll" "rate=5 shutdown=graceful,killed"
+        => ["graceful"], ["With killed", "a broker had failed"];
+    the_session_timeout_has_no_effect_on_graceful_restarts:
+        "rolling-deploy" "consumers=3 rate=10 session.timeout.ms=20000,45000"
+        => [], ["The variants tie"];
+    incremental_rebalances_cause_less_lag_than_eager_ones:
+        "rolling-deploy" "rate=40 strategy=eager,cooperative,kip-848"
+        => ["cooperative", "kip-848"], ["tie for the lowest peak lag"];
+    no_strategy_saves_an_overloaded_group:
+        "rolling-deploy" "consumers=2 partitions=4 rate=20 work=125 strategy=eager,static"
+        => [], ["The group is overloaded. It can process 16 records per second and gets 20.", "no winner"];
+    a_consumer_with_an_extra_partition_is_overloaded_first:
+        "scale-out" "rate=20 work=180 added=1 partitions=5 max.poll.records=10"
+        => [], ["The busiest consumer is overloaded"];
+    consumers_beyond_the_partition_count_do_not_help:
+        "scale-out" "rate=25 work=140 max.poll.records=12 partitions=6 added=3,9"
+        => [], ["The variants tie"];
+    a_session_timeout_needs_a_heartbeat_of_headroom_over_the_longest_pause:
+        "consumer-timeouts" "rate=5 gc-pause=19 session.timeout.ms=10000,20000,30000"
+        => ["30000"], ["The lowest setting with no avoidable rebalances is session.timeout.ms = 30 s"];
+    heartbeats_do_not_keep_a_slow_consumer_in_its_group:
+        "consumer-timeouts" "rate=5 max.poll.interval.ms=30000 session.timeout.ms=30000,60000"
+        => [], ["The variants tie on avoidable rebalances, at 1"];
+}
+
+#[test]
+fn a_variant_that_never_writes_again_is_reported_first_and_cannot_win() {
+    let script = "param min-isr 3
+experiment --vary min-isr=3,2 --report produce-max
+cluster --brokers 3 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic orders --replica-assignment 1:2:3 --config min.insync.replicas=${min-isr}
+producer shop --topic orders --rate 5/s
+run 5s
+crash broker 1
+reset metrics
+run 40s";
+    check(&ask(script, ""), &["2"], &["writes never recovered", "three replicas with min.insync.replicas=3", "Only"]);
+}
+
+#[test]
+fn acks_zero_does_not_win_because_its_losses_go_uncounted() {
+    let script =
+        question("producer-durability").unwrap().replace("choice acks 1", "choice acks 0 acks=0 0\nchoice acks 1");
+    check(&ask(&script, "rate=5 acks=0,1,all"), &["all"], &["With acks=0", "aren’t counted"]);
+}
+
+#[test]
+fn a_large_group_has_settled_before_its_deploy() {
+    let script = question("rolling-deploy").unwrap().replace("roll group", "run 40s #");
+    let results = ask(&script, "consumers=24 partitions=96 rate=20 work=100 strategy=kip-848 shutdown=graceful");
+    let most = |measure| results.spread(0, measure).unwrap().max;
+    assert!(most(Measure::UnownedMax) == 0 && most(Measure::PeakLag) < 10, "{:?}", results.finding());
+}
