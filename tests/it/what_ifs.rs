@@ -187,3 +187,18 @@ fn a_setting_without_an_effect_is_a_tie_that_mentions_the_shared_outage() {
         "stopped for",
     );
 }
+
+#[test]
+fn a_longer_outage_is_blamed_on_what_only_that_side_has() {
+    assert_says(
+        &set(scenario("rack-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "3"),
+        "writes stopped for 8..12 s with `min.insync.replicas=2` and stopped for 14..19 s with `min.insync.replicas=3`.",
+        "`orders` had 2 in-sync replicas but needed 3",
+    );
+}
+
+#[test]
+fn a_cluster_without_clients_gets_no_verdict() {
+    let comparison = run(scenario("one-broker", ""), "crash broker 1");
+    assert_says(&comparison, "no clients were running to notice a difference.", "Add a producer");
+}

@@ -14,7 +14,6 @@ pub(super) fn of_blocked_write(scene: &Scene, producer: &ProducerView) -> Option
         return Some(format!("`{name}` {state}"));
     }
     let Some((tp, _)) = &producer.oldest else { return Some(format!("`{name}` was waiting for metadata")) };
-    let replication = || of_held_watermark(scene, tp).map(|cause| format!("{cause}, which blocks `acks=all` writes"));
     let stale_leader = || {
         let (_, leaders) = scene.clients.get(&producer.host)?.leaders.iter().find(|(topic, _)| *topic == tp.topic)?;
         let cached = *leaders.get(usize::try_from(tp.partition).ok()?)?;
@@ -23,7 +22,7 @@ pub(super) fn of_blocked_write(scene: &Scene, producer: &ProducerView) -> Option
     };
     of_missing_leader(scene, tp)
         .or_else(|| of_bad_link(scene, producer.host, tp))
-        .or_else(|| replication().filter(|_| producer.acks == -1))
+        .or_else(|| of_blocked_replication(scene, tp).filter(|_| producer.acks == -1))
         .or_else(stale_leader)
 }
 
@@ -82,6 +81,11 @@ pub(super) fn of_held_watermark(scene: &Scene, tp: &TopicPartition) -> Option<St
         return Some(format!("`{}` had {replicas} but needed {}", tp.topic, scene.min_isr(tp)));
     }
     isr.iter().find_map(|id| Some(format!("{} but still in the ISR", of_lagging_replica(scene, tp, *id)?)))
+}
+
+/// Explains why a partition's leader can't acknowledge `acks=all` writes.
+pub(super) fn of_blocked_replication(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+    of_held_watermark(scene, tp).map(|cause| format!("{cause}, which blocks `acks=all` writes"))
 }
 
 /// Explains why a replica can't keep up with its leader.

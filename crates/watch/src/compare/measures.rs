@@ -148,7 +148,6 @@ impl<'a> Measure<'a> {
         match self {
             Self::Blocked(name) => Vec::from_iter(run.survey.writes.get(name)),
             Self::Stalled(name) => Vec::from_iter(run.survey.reads.get(name)),
-            Self::Outage => Vec::from_iter(run.longest_outage().and_then(|(tp, ..)| run.survey.outages.get(tp))),
             Self::Failed | Self::WriteLatency => run.survey.writes.values().collect(),
             Self::Lag | Self::EndToEndLatency => run.survey.reads.values().collect(),
             _ => Vec::new(),
@@ -279,7 +278,15 @@ impl<'a> Measure<'a> {
             Self::WriteLatency | Self::EndToEndLatency => {
                 cause_of_latency(run, other?).or_else(|| self.cause_of_stalls(run, other))
             }
-            Self::Outage | Self::Blocked(_) | Self::Stalled(_) | Self::Lag => self.cause_of_stalls(run, other),
+            Self::Outage => {
+                // The other side's longest outage may be in a different partition.
+                let (tp, ..) = run.longest_outage()?;
+                let causes_of = |run: Run<'_>| -> Vec<_> {
+                    run.survey.outages.get(tp).into_iter().flat_map(|stall| stall.causes.clone()).collect()
+                };
+                main_cause(causes_of(run), other.map(causes_of))
+            }
+            Self::Blocked(_) | Self::Stalled(_) | Self::Lag => self.cause_of_stalls(run, other),
         }
     }
 

@@ -59,6 +59,13 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
             (format!("{loss} both {} and {}.", names[0], names[1]), cause, second)
         }
         (None, Some(risk)) => (summary.lucky_headline(risk), summary.luck(risk), warning),
+        (None, None) if runs.iter().all(|run| run.scene().producers.is_empty() && run.scene().consumers.is_empty()) => {
+            (
+                "no clients were running to notice a difference.".into(),
+                None,
+                Some("Add a producer and a consumer, and try again.".into()),
+            )
+        }
         (None, None) => {
             let headline = format!("clients got about the same results {} as {}.", names[0], names[1]);
             (headline, summary.shared_problem(), None)

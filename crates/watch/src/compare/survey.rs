@@ -82,7 +82,7 @@ pub(super) struct Survey {
     pub(super) writes: SortedMap<Arc<str>, Stall>,
     /// How long each group or standalone consumer didn't read a partition that had records for it.
     pub(super) reads: SortedMap<Arc<str>, Stall>,
-    /// How long each partition had no leader that could respond, or kept a producer waiting.
+    /// How long each partition couldn't acknowledge writes, or kept a producer waiting.
     pub(super) outages: SortedMap<TopicPartition, Stall>,
     /// The history check. It runs only if a retry may have duplicated records.
     pub(super) history: Option<Judgement>,
@@ -136,7 +136,9 @@ impl Survey {
         let (scene, world) = (self.track.watch.scene(), self.track.watch.session().world());
         let previous = SimTime(now.0.saturating_sub(self.step.0));
         for tp in partitions(scene) {
-            if let Some(cause) = causes::of_missing_leader(scene, tp) {
+            let needs_replicas = scene.producers.values().any(|it| it.acks == -1 && it.topic == tp.topic);
+            let replication = || causes::of_blocked_replication(scene, tp).filter(|_| needs_replicas);
+            if let Some(cause) = causes::of_missing_leader(scene, tp).or_else(replication) {
                 self.outages.entry(tp.clone()).or_default().extend(previous, now, || Some(cause));
             }
         }
