@@ -87,6 +87,43 @@ expect error \"expected one of a, b, c\""
 }
 
 #[test]
+fn a_third_site_can_have_only_a_member_of_the_quorum() {
+    for (setup, third) in [
+        ("--brokers 4 --controllers 3 --racks a,b,c\nbroker 3 --rack a\nbroker 4 --rack b", "controller 103"),
+        ("--brokers 2 --controllers 3 --racks a,b,c", "controller 103"),
+        ("--brokers 2 --zookeeper 3 --racks a,b,c", "zookeeper 3"),
+        ("--brokers 2 --controllers 3 --racks a,b\ncontroller 101 --set broker.rack=c", "controller 101"),
+    ] {
+        ran(&format!(
+            "cluster --network datacenter {setup}
+kafka-topics.sh --create --topic orders --replica-assignment 1:2
+crash rack a
+expect state({third}) != crashed
+run until leader(orders-0) = 2 within 60s
+crash rack c
+expect state({third}) = crashed and state(broker 2) = running"
+        ));
+    }
+    let error = Script::parse("cluster --brokers 2 --controllers 1 --racks a,b,c").unwrap_err();
+    assert!(error.message.starts_with("cannot use rack c: it would be empty"), "{error}");
+}
+
+#[test]
+fn each_cluster_spreads_its_controllers_over_its_own_racks() {
+    ran("cluster --brokers 1 --controllers 3 --racks a
+cluster --name B --brokers 1 --controllers 1 --racks b
+crash rack b
+expect state(controller 111) != running and state(broker 11) != running and state(controller 102) = running");
+}
+
+#[test]
+fn setting_broker_rack_puts_a_broker_in_that_rack() {
+    let runner = ran("cluster --brokers 2 --controllers 1\nbroker 1 --rack a\nbroker 2 --set broker.rack=b\nrun 1s");
+    let racks: Vec<_> = runner.world().brokers().map(|(_, server)| server.broker().unwrap().rack()).collect();
+    assert_eq!(racks, [Some("a"), Some("b")]);
+}
+
+#[test]
 fn limited_links_delay_writes() {
     let latency = |flags: &str, measure| {
         let limits: String = (1..=3).map(|id| format!("slow link producer p broker {id} {flags}\n")).collect();

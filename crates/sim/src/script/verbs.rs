@@ -166,7 +166,7 @@ pub const VERBS: &[Verb] = &[
             ("--controllers", "the number of dedicated controllers, or combined to run them in the brokers"),
             ("--zookeeper", "runs in ZooKeeper mode, with this many ZooKeeper servers"),
             ("--quorum", "whether voters can be added and removed: static or dynamic"),
-            ("--racks", "the racks to spread the brokers over, such as a,b,c"),
+            ("--racks", "the racks to spread the brokers and controllers over, such as a,b,c"),
             ("--network", "teaching, datacenter, wan, or settings such as latency=5ms,jitter=1ms,bandwidth=1Gbit"),
             ("--date", "the date and time at which the simulation starts"),
             ("--first-id", "the first broker's ID"),

@@ -178,11 +178,12 @@ pub(super) fn node_setups(spec: &ClusterSpec, seed: u64) -> Vec<ServerSetup> {
 }
 
 fn broker_setup(spec: &ClusterSpec, seed: u64, broker: &BrokerSpec) -> ServerSetup {
+    let node = node_setup(spec, seed, broker.id, &broker.configs);
     ServerSetup {
-        rack: broker.rack.clone(),
+        rack: broker.rack.clone().or_else(|| node.file.get("broker.rack").cloned()),
         broker: Some(broker.listener.clone()),
         listeners: broker.listeners.clone(),
-        ..node_setup(spec, seed, broker.id, &broker.configs)
+        ..node
     }
 }
 

@@ -43,6 +43,9 @@ const MAX_BROKERS: i64 = 1_000;
 #[derive(Default)]
 pub(super) struct SetUp {
     spec: Option<ClusterSpec>,
+    /// Each cluster's `--racks`, which can include a rack that ends up without a broker.
+    racks: Vec<Arc<str>>,
+    second_racks: Vec<Arc<str>>,
     stated: ExplicitSettings,
     /// Set by the first non-setup command, at which point the simulation is running.
     pub(super) over: bool,
@@ -93,6 +96,10 @@ impl SetUp {
         for broker in &mut spec.brokers {
             listeners::settle(broker, self.stated.hosts.contains(&broker.id) || self.stated.ports.contains(&broker.id));
         }
+        spec.spread_quorum(&self.racks);
+        if let Some(second) = &mut spec.second {
+            second.spread_quorum(&self.second_racks);
+        }
         (spec, self.stated)
     }
 
@@ -102,6 +109,7 @@ impl SetUp {
             given.take(flag, cursor)?;
         }
         (self.stated.network, self.stated.date) = (given.network.is_some(), given.start_ms.is_some());
+        self.racks = given.rack_names();
         self.spec = Some(given.spec()?);
         Ok(())
     }
@@ -126,6 +134,7 @@ impl SetUp {
         let highest = first.brokers.iter().map(|broker| broker.id).max().unwrap_or(0);
         given.first_id.get_or_insert(highest.min(1_000_000) / 10 * 10 + 11);
         given.network.get_or_insert(NetworkProfile::WAN);
+        self.second_racks = given.rack_names();
         let mut second = given.spec()?;
         if second.brokers.is_empty() {
             return Err(verb.error("expected at least one broker in the second cluster"));
@@ -316,6 +325,10 @@ impl ClusterFlags {
         }
     }
 
+    fn rack_names(&self) -> Vec<Arc<str>> {
+        self.racks.as_ref().map_or_else(Vec::new, |(_, names)| names.clone())
+    }
+
     fn spec(self) -> Result<ClusterSpec, Error> {
         let mut spec = ClusterSpec::new(self.brokers.as_ref().map_or(DEFAULT_BROKERS, |(_, count)| *count));
         spec.controllers = self.controllers.unwrap_or(spec.controllers);
@@ -343,9 +356,10 @@ impl ClusterFlags {
             if racks.iter().any(|rack| rack.is_empty()) {
                 return Err(word.error(format!("invalid racks `{}`: expected comma-separated rack names", word.text)));
             }
-            if racks.len() > spec.brokers.len() {
-                let message = format!("cannot use more racks ({}) than brokers ({})", racks.len(), spec.brokers.len());
-                return Err(word.error(message));
+            if let Some(empty) = racks.get(spec.brokers.len().max(spec.dedicated_quorum_size())) {
+                return Err(word.error(format!(
+                    "cannot use rack {empty}: it would be empty, because there are more racks than brokers or controllers"
+                )));
             }
         }
         spec.network = self.network.unwrap_or(NetworkProfile::TEACHING);
