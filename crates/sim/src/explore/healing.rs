@@ -5,6 +5,7 @@
 
 use super::{Explorer, client_hosts, has_disk, node_hosts, patience, shares};
 use crate::base::{HostId, SimDuration, Sort, SortedMap, SortedSet, TopicPartition};
+use crate::broker::group::GroupShard;
 use crate::broker::{Broker, BrokerProcess};
 use crate::check::newest_committed;
 use crate::client::{Consumer, Producer};
@@ -13,6 +14,7 @@ use crate::sim::{PartitionInfo, TraceEvent, TraceKind, World};
 use crate::storage::Log;
 use crate::wire::ErrorCode;
 use crate::wire::quota::CLIENT_ID;
+use crate::wire::share::SHARE_STATE_TOPIC;
 
 /// The interval between health checks.
 const LOOK_EVERY: SimDuration = SimDuration::from_millis(500);
@@ -93,6 +95,7 @@ fn wait_until(explorer: &mut Explorer<'_>, looks: u64, is_well: impl Fn(&World) 
             abort_hanging_transactions(explorer, &mut open, look);
             restart_copiers_without_a_coordinator(explorer);
             restart_copiers_of_deleted_partitions(explorer);
+            restart_coordinators_of_members_without_sessions(explorer);
         }
         if look % 2 == 0 && is_well(explorer.world()) {
             return true;
@@ -195,6 +198,22 @@ fn abort_hanging_transactions(
                 "kafka-transactions.sh abort --topic {topic} --partition {partition} --start-offset {start}"
             ));
         }
+    }
+}
+
+/// Restarts, as an operator would, any coordinator with a member that can never expire. When a classic member joins a
+/// group that uses the consumer protocol, its session only starts once the write is committed. If the write times out and
+/// the member never retries, it keeps its partitions until the group is loaded again. Kafka 4.1.1 does this too.
+fn restart_coordinators_of_members_without_sessions(explorer: &mut Explorer<'_>) {
+    let is_stuck = |shard: &GroupShard| {
+        shard.consumer_groups().any(|group| {
+            group.members().any(|it| it.is_classic() && shard.session(group.group_id(), &it.member_id).is_none())
+        })
+    };
+    let brokers = explorer.world().brokers().filter_map(|(_, server)| server.broker());
+    let stuck: Vec<i32> = brokers.filter(|broker| broker.group_shards().any(is_stuck)).map(Broker::id).collect();
+    for id in stuck {
+        explorer.act(&format!("restart broker {id}"));
     }
 }
 
@@ -394,9 +413,12 @@ fn replicas(world: &World) -> Vec<String> {
         // A replica may have compacted a record away in favor of a newer one that was later lost. Kafka never repairs
         // this.
         let may_differ = leaders.config().compaction.is_some() && world.law_state().may_have_lost(&tp.topic);
+        // A follower never lowers its log start offset, so it stays ahead of a leader that missed a pruning, or crashed
+        // before checkpointing it. Kafka does the same, and the pruned records are redundant.
+        let pruned_to = |log: &Log| if &*tp.topic == SHARE_STATE_TOPIC { log.log_start_offset() } else { 0 };
         let differs = |log: &Log| match may_differ {
             true => log.log_end_offset() != leaders.log_end_offset(),
-            false => content(log) != content(leaders) && !missed_a_tombstone(log, leaders),
+            false => content(log, 0) != content(leaders, pruned_to(log)) && !missed_a_tombstone(log, leaders),
         };
         for replica in info.replicas {
             let log = world.replica(replica, &tp);
@@ -421,8 +443,9 @@ fn missed_a_tombstone(one: &Log, other: &Log) -> bool {
 
 /// Returns the parts of a log that replicas must agree on. This excludes the high watermark: a follower only learns it
 /// along with records or when it advances, so it can stay stale on an idle partition.
-fn content(log: &Log) -> impl PartialEq + use<> {
-    let (end, batches) = (log.log_end_offset(), log.batches_from(log.log_start_offset()));
+/// Batches before `from` are left out.
+fn content(log: &Log, from: i64) -> impl PartialEq + use<> {
+    let (end, batches) = (log.log_end_offset(), log.batches_from(log.log_start_offset().max(from)));
     // Replicas are compacted at different times, so they only agree on the latest record for each key.
     let newest = log.config().compaction.map(|_| newest_committed(log, end));
     let all = batches.filter(|_| newest.is_none()).map(|batch| (batch.base_offset, batch.crc, batch.leader_epoch));
@@ -441,4 +464,107 @@ fn laws(world: &World) -> Vec<String> {
         problems.push(format!("acked-lost was violated at event {}: {}", loss.event.0, loss.what));
     }
     problems
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::script::{Runner, Script};
+    use crate::sim::History;
+
+    fn after(script: &mut String, seed: u64) -> Explorer<'_> {
+        let mut runner = Runner::new(Script::parse(script).unwrap(), seed);
+        runner.finish();
+        assert_eq!(runner.stopped(), None);
+        Explorer { runner, script, history: History::default() }
+    }
+
+    #[test]
+    fn a_follower_can_have_pruned_more_share_state_than_its_leader() {
+        let mut script = String::from(
+            "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1 \
+--set share.coordinator.state.topic.num.partitions=1 --set share.coordinator.state.topic.prune.interval.ms=3000
+kafka-topics.sh --create --topic __share_group_state --replica-assignment 1:2
+kafka-topics.sh --create --topic jobs --replica-assignment 3
+consumer w --topic jobs --group g --share
+producer p --topic jobs --rate 5/s
+run 15s
+close p
+run 1s
+stop broker 2
+run 4s
+crash broker 1
+run 12s
+start broker 1
+start broker 2
+run 10s",
+        );
+        let explorer = after(&mut script, 1);
+        let (world, tp) = (explorer.world(), TopicPartition::new(SHARE_STATE_TOPIC, 0));
+        assert_eq!(leaders_log(world, &tp).unwrap().log_start_offset(), 0);
+        assert!(world.replica(2, &tp).unwrap().log_start_offset() > 0);
+        assert_eq!(replicas(world), [""; 0]);
+    }
+
+    #[test]
+    fn a_classic_member_whose_join_timed_out_stays_until_its_coordinator_restarts() {
+        let mut script = String::from(
+            "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic __consumer_offsets --replica-assignment 1:2
+kafka-topics.sh --create --topic t --replica-assignment 1,1
+consumer a --topic t --group g --command-property group.protocol=consumer
+run 3s
+cut broker 1 broker 2
+consumer b --topic t --group g --command-property session.timeout.ms=6000
+run 2s
+crash consumer b
+run 5s
+heal
+run 60s",
+        );
+        let mut explorer = after(&mut script, 1);
+        assert_eq!(groups(explorer.world()), ["t-1 has 0 owners in group g"]);
+        assert_eq!(heal(&mut explorer), [""; 0]);
+        assert_eq!(script.matches("restart broker").count(), 1);
+    }
+
+    #[test]
+    fn an_outdated_assignment_belongs_to_the_epoch_it_was_made_in() {
+        // The cut comes after `a` is told to add the partition of `b`, and blocks the commit that it makes first.
+        const SCRIPT: &str =
+            "cluster --brokers 2 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic __consumer_offsets --replica-assignment 1:2
+kafka-topics.sh --create --topic t --replica-assignment 1,1
+producer p --topic t --rate 5/s --keys uniform:20
+consumer a --topic t --group g --command-property group.protocol=consumer --command-property request.timeout.ms=7000
+consumer b --topic t --group g --command-property group.protocol=consumer
+run 12s
+close b
+run until generation(g) = 3 within 10s
+run until state(g) = Stable within 10s
+run 8ms
+cut broker 1 broker 2
+consumer c --topic t --group g
+run 20s
+pause consumer a
+heal
+run 1s
+resume consumer a
+run 15s";
+        let mut overlaps = 0;
+        for seed in 1..=12 {
+            let mut script = SCRIPT.to_owned();
+            let mut explorer = after(&mut script, seed);
+            let epochs = explorer.take_trace().into_iter().filter_map(|event| match event.kind {
+                TraceKind::Fact(Fact::PartitionsAssigned { generation, added, .. }) if !added.is_empty() => {
+                    Some(generation)
+                }
+                _ => None,
+            });
+            // Depending on a random backoff, `c` gets the partition in epoch 4 before `a` applies epoch 3.
+            overlaps += usize::from(epochs.collect::<Vec<_>>().ends_with(&[4, 3]));
+            assert_eq!(laws(explorer.world()), [""; 0], "seed {seed}");
+        }
+        assert!(overlaps > 0);
+    }
 }

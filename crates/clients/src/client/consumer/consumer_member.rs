@@ -53,6 +53,8 @@ struct Reconciliation {
     /// The part of the target assignment whose topic names are known.
     to: LocalAssignment,
     partitions: SortedSet<TopicPartition>,
+    /// The member epoch when the reconciliation started.
+    epoch: i32,
     /// The deadline for the commit.
     until: SimTime,
     /// Whether the partitions have changed hands, so that only the rebalance listener has yet to return.
@@ -232,7 +234,8 @@ impl Consumer {
             position.pending_revocation = !partitions.contains(tp);
         }
         let until = ctx.now() + self.config.max_poll_interval;
-        self.consumer_member().reconciliation = Some(Reconciliation { to, partitions, until, is_applied: false });
+        let member = self.consumer_member();
+        member.reconciliation = Some(Reconciliation { to, partitions, epoch: member.epoch, until, is_applied: false });
         self.again = true;
     }
 
@@ -268,7 +271,12 @@ impl Consumer {
         }
         let added = partitions.difference(&owned).cloned().collect();
         self.subscription.assign(&partitions);
-        self.tell_assigned(added, ctx);
+        // Like Java's consumer, this finishes a reconciliation even if a newer target has replaced it. The coordinator
+        // may have given the added partitions to another member in the new epoch.
+        let member = self.consumer_member();
+        let is_replaced = member.target.as_ref().is_some_and(|target| target.count != reconciliation.to.count);
+        let epoch = if is_replaced { reconciliation.epoch } else { member.generation().id };
+        self.tell_assigned(added, epoch, ctx);
         self.commits.auto_due = self.next_auto_commit(ctx.now());
         self.finish_reconciliation(Reconciliation { is_applied: true, ..reconciliation }, ctx);
     }

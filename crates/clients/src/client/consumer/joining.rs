@@ -539,7 +539,8 @@ impl Consumer {
         }
         self.commits.auto_due = self.next_auto_commit(ctx.now());
         self.subscription.assign(&assigned);
-        self.tell_assigned(added, ctx);
+        let generation = self.member().generation().id;
+        self.tell_assigned(added, generation, ctx);
         self.hand_over_step(RebalanceStep::Assigned(user_data));
         self.again = true;
     }

@@ -216,15 +216,15 @@ impl Consumer {
         }
     }
 
-    /// Notifies the application's rebalance listener.
-    pub(super) fn tell_assigned(&mut self, added: Vec<TopicPartition>, ctx: &mut Ctx<'_>) {
+    /// Notifies the application's rebalance listener of an assignment that the coordinator made in `generation`.
+    pub(super) fn tell_assigned(&mut self, added: Vec<TopicPartition>, generation: i32, ctx: &mut Ctx<'_>) {
         self.call_listener(self.config.application.assign_cost * added.len() as u64, ctx);
         let owned = self.subscription.assigned().into_iter().collect();
         if self.is_share() {
             return self.tell_share_assignment(owned, ctx);
         }
         let member = self.member();
-        let (group, generation) = (member.group.clone(), member.generation().id);
+        let group = member.group.clone();
         ctx.fact(Fact::PartitionsAssigned { group, member: member.owner(), generation, added, owned });
     }
 
