@@ -7,6 +7,7 @@ mod config;
 mod connect;
 mod experiments;
 mod explore;
+mod failover;
 mod gateway;
 mod golden;
 mod lab;

@@ -1,17 +1,17 @@
-//! Tests that saves from released versions still load completely.
+//! Tests that saves from released versions still load completely, and that one from this engine replays exactly.
 
 #![expect(clippy::disallowed_methods, reason = "saves are files")]
 
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::script::{CommandResult, Reply};
-use kafka_terrarium::session::Session;
+use kafka_terrarium::session::{Session, Tree, link_in, save_of_link};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// A save and the state it was saved in. The accompanying text file describes the same state.
 struct Released {
     file: &'static str,
-    title: &'static str,
+    title: Option<&'static str>,
     seed: u64,
     /// The typed commands, each with its time in microseconds.
     typed: &'static [(u64, &'static str)],
@@ -22,10 +22,10 @@ struct Released {
     values: &'static [(&'static str, &'static str)],
 }
 
-const ALL: [Released; 4] = [
+const ALL: [Released; 5] = [
     Released {
         file: "first-leader-crash",
-        title: "The leader dies",
+        title: Some("The leader dies"),
         seed: 7,
         typed: &[
             (12_621_420, "crash leader(orders-0)"),
@@ -41,7 +41,7 @@ const ALL: [Released; 4] = [
     },
     Released {
         file: "group-rebalance",
-        title: "Four consumers, three partitions",
+        title: Some("Four consumers, three partitions"),
         seed: 2_413_215_655,
         typed: &[
             (10_376_257, "consumer bill-3 --topic orders --group billing"),
@@ -59,7 +59,7 @@ const ALL: [Released; 4] = [
     },
     Released {
         file: "format-1",
-        title: "One broker, first light",
+        title: Some("One broker, first light"),
         seed: 5,
         typed: &[
             (8_000_000, "kafka-topics.sh --create --topic more --partitions 2"),
@@ -73,7 +73,7 @@ const ALL: [Released; 4] = [
     },
     Released {
         file: "clients-outside",
-        title: "Orders from outside",
+        title: Some("Orders from outside"),
         seed: 11,
         typed: &[
             (7_477_349, "show leader(orders-0)"),
@@ -93,50 +93,140 @@ const ALL: [Released; 4] = [
         trace: 0x3acb_404c_fea0_a217,
         values: &[("leader(orders-0)", "1"), ("epoch(orders-0)", "2"), ("committed(billing, orders-0)", "25")],
     },
+    Released {
+        file: "share-group",
+        title: None,
+        seed: 1,
+        typed: &[(16_035_596, "crash leader(jobs-0)")],
+        nodes: &[1],
+        stands: SimTime(31_045_891),
+        trace: 0xe996_2dee_232c_fa23,
+        values: &[("epoch(jobs-0)", "1"), ("members(workers)", "{w-1,w-2}")],
+    },
 ];
 
-fn open(name: &str) -> Session {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(name).with_extension("save");
-    Session::from_save(&fs::read(path).expect("the save is there")).unwrap_or_else(|error| panic!("{name}: {error}"))
+/// The script of `current.save`. It fixes the replicas' order, so that the values don't depend on the engine's timing.
+const CURRENT_SCRIPT: &str = "cluster --brokers 3 --controllers 3 --set offsets.topic.num.partitions=1 \
+--set share.coordinator.state.topic.num.partitions=1
+kafka-topics.sh --create --topic orders --replica-assignment 2:3:1
+producer checkout --topic orders --rate 5/s
+consumer billing-1 --topic orders --group billing
+consumer worker --topic orders --group workers --share
+";
+
+fn path(file: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(file)
+}
+
+/// Opens a save, and checks what must survive any change to the engine.
+fn open(released: &Released) -> Session {
+    let file = released.file;
+    let save = fs::read(path(&format!("{file}.save"))).unwrap();
+    let session = Session::from_save(&save).unwrap_or_else(|error| panic!("{file}: {error}"));
+    assert_eq!((session.title(), session.seed()), (released.title, released.seed), "{file}");
+    let typed: Vec<(u64, &str)> = session.log().iter().map(|typed| (typed.at.0, typed.line.as_str())).collect();
+    assert_eq!((&typed[..], session.world().now()), (released.typed, released.stands), "{file}");
+    let nodes: Vec<i32> = session.chosen().iter().map(|chosen| chosen.node).collect();
+    assert!(released.nodes.is_empty() || nodes == released.nodes, "{file}: {nodes:?}");
+    session
+}
+
+fn assert_exact(session: &Session, released: &Released) {
+    let file = released.file;
+    assert_eq!(session.world().trace_hash(), released.trace, "{file}");
+    for (expression, value) in released.values {
+        let Ok(Reply::Said(CommandResult::Value(found))) = session.clone().command(&format!("show {expression}"))
+        else {
+            panic!("{file}: {expression} has a value")
+        };
+        assert_eq!(found.to_string(), *value, "{file}: {expression}");
+    }
 }
 
 #[test]
 fn every_released_save_loads_completely() {
     for released in ALL {
-        let session = open(released.file);
-        let file = released.file;
-        assert_eq!((session.title(), session.seed()), (Some(released.title), released.seed), "{file}");
-        let typed: Vec<(SimTime, &str)> = session.log().iter().map(|typed| (typed.at, typed.line.as_str())).collect();
-        let then: Vec<(SimTime, &str)> = released.typed.iter().map(|(at, line)| (SimTime(*at), *line)).collect();
-        assert_eq!((typed, session.world().now()), (then, released.stands), "{file}");
-        let nodes: Vec<i32> = session.chosen().iter().map(|chosen| chosen.node).collect();
-        assert!(released.nodes.is_empty() || nodes == released.nodes, "{file}: {nodes:?}");
+        let session = open(&released);
         match session.difference() {
-            None => assert_eq!(session.world().trace_hash(), released.trace, "{file}"),
+            None => assert_exact(&session, &released),
             Some(difference) => {
-                assert_eq!(difference.refused, [""; 0], "{file}");
+                assert_eq!(difference.refused, [""; 0], "{}", released.file);
                 assert!(
                     difference.to_string().starts_with("The simulation has become more accurate since"),
                     "{difference}"
                 );
-                continue;
             }
         }
-        for (expression, value) in released.values {
-            let Ok(Reply::Said(CommandResult::Value(found))) = session.clone().command(&format!("show {expression}"))
-            else {
-                panic!("{file}: {expression} has a value")
-            };
-            assert_eq!(found.to_string(), *value, "{file}: {expression}");
-        }
     }
+}
+
+#[test]
+fn a_save_from_the_current_engine_replays_exactly() {
+    let (title, seed, end) = (Some("A leader fails over"), 3, SimTime(50_000_000));
+    let typed = &[
+        (12_000_000, "crash leader(orders-0)"),
+        (26_000_000, "start broker 2"),
+        (34_000_000, "consumer billing-2 --topic orders --group billing"),
+    ];
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        let mut session = Session::start(CURRENT_SCRIPT, seed).unwrap();
+        session.rename(title.map(Into::into));
+        for (at, line) in typed {
+            session.advance_to(SimTime(*at));
+            session.command(line).unwrap();
+        }
+        session.advance_to(end);
+        fs::write(path("current.save"), session.to_save()).unwrap();
+        fs::write(path("current.hash"), format!("{:016x}\n", session.world().trace_hash())).unwrap();
+    }
+    let current = Released {
+        file: "current",
+        title,
+        seed,
+        typed,
+        nodes: &[2],
+        stands: end,
+        trace: u64::from_str_radix(fs::read_to_string(path("current.hash")).unwrap().trim(), 16).unwrap(),
+        values: &[
+            ("leader(orders-0)", "3"),
+            ("epoch(orders-0)", "1"),
+            ("under-replicated()", "0"),
+            ("members(billing)", "{billing-1,billing-2}"),
+            ("members(workers)", "{worker}"),
+        ],
+    };
+    let session = open(&current);
+    let hint = "if the engine changed on purpose, run `UPDATE_GOLDEN=1 cargo test --test it released::`";
+    assert_eq!(session.difference().map(ToString::to_string), None, "{hint}");
+    assert_exact(&session, &current);
+}
+
+#[test]
+fn a_released_link_opens_both_of_its_branches() {
+    let url = fs::read_to_string(path("branches.link")).unwrap();
+    let save = save_of_link(link_in(url.trim()).unwrap()).unwrap();
+    let tree = Tree::of(&save).unwrap();
+    let [(_, Some(first)), (_, None)] = &tree.branches[..] else { panic!("expected the second of two to be open") };
+    let sessions = [first, &save].map(|save| Session::from_save(save).unwrap());
+    assert_eq!(sessions[1].world().now(), SimTime(24_000_000));
+    for session in sessions {
+        assert_eq!((session.seed(), session.stopped()), (21, None));
+        assert!(session.difference().is_none_or(|difference| difference.refused.is_empty()));
+    }
+}
+
+#[test]
+fn a_released_results_file_is_read() {
+    let results = terrarium_course::Results::read(&fs::read(path("results-1.txt")).unwrap()).unwrap();
+    let lessons: Vec<_> = results.lessons.iter().map(|lesson| (&*lesson.id, lesson.answer, lesson.held)).collect();
+    assert_eq!((&*results.name, lessons), ("student 1", vec![("3.1", Some(0), false), ("6.1", Some(0), false)]));
 }
 
 #[test]
 fn a_recording_shows_its_real_clients_whether_played_or_sought() {
     use kafka_terrarium::session::{Loading, SessionLoader};
     use terrarium_watch::observe::{Observer, TraceDigest};
-    let save = fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/clients-outside.save")).unwrap();
+    let save = fs::read(path("clients-outside.save")).unwrap();
     let mut loader = SessionLoader::new(&save).unwrap();
     let (mut playing, mut digest, mut roles) = (Observer::default(), TraceDigest::default(), Vec::new());
     while let Loading::Fraction(_) = loader.poll(50).unwrap() {

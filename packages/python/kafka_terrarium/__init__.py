@@ -3,7 +3,7 @@
     with start_kafka(brokers=3, topics={"orders": {"partitions": 3}}) as kafka:
         producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
         kafka.command("crash leader(orders-0)")
-        kafka.advance("10s")
+        kafka.advance("15s")
 
 With pytest, use the `kafka` fixture instead.
 """

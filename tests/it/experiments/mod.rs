@@ -31,7 +31,7 @@ roll group g --down 1s --gap 10s ${how}
 ";
 
 /// Runs a script to its end, and requires all of its expectations to be met.
-fn ran(script: &str) -> Runner {
+pub(crate) fn ran(script: &str) -> Runner {
     let mut runner = Runner::new(Script::parse(script).unwrap(), 1);
     runner.finish();
     assert_eq!(runner.stopped(), None);

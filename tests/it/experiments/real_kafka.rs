@@ -62,13 +62,13 @@ fn a_deploy_that_kills_consumers_matches_real_kafka() {
     }
 }
 
-/// Retries aren't compared, because they don't match. `docs/internals/experiments.md` explains why.
+/// Retries after a kill aren't compared, because they're a known difference (`docs/reference/differences.md`).
 #[test]
 fn a_broker_roll_matches_real_kafka() {
     // After a graceful handoff, the producer backs off for up to a second. After a kill, the wait depends on the
     // broker's last heartbeat (every 2 seconds) and the controller's next check for expired sessions (1.125 seconds).
     for (shutdown, slowest_write) in [("graceful", 1.0), ("killed", 2.0 + 1.125)] {
-        let tolerances = [
+        let mut tolerances = vec![
             (Measure::ProduceMax, slowest_write),
             // One heartbeat interval for each of the three brokers.
             (Measure::UnderReplicatedTime, 3.0 * 2.0),
@@ -77,6 +77,10 @@ fn a_broker_roll_matches_real_kafka() {
             (Measure::Rebalances, 0.0),
             (Measure::Duplicates, 0.0),
         ];
+        if shutdown == "graceful" {
+            // Each handoff can catch one record more or fewer in flight.
+            tolerances.push((Measure::Retries, 3.0));
+        }
         compare("broker-roll", BROKER_ROLL, shutdown, "eager", &tolerances);
     }
 }

@@ -2,6 +2,7 @@
 //! server removed. It mixes stdout and stderr. A `>` line is what applications did in between, as a script line.
 
 use super::{Replay, SEED, recorded_form, replaced};
+use crate::experiments::ran;
 use kafka_terrarium::script::{Line, Statement};
 use kafka_terrarium::sim::{ClusterSpec, Controllers, World};
 use kafka_terrarium::tools::{Invocation, ToolOutput};
@@ -99,4 +100,114 @@ fn share_group_tools_print_what_kafkas_do() {
         between.iter().for_each(|line| replay.script_line(line[2..].trim_end()));
     }
     assert!(wrong.is_empty(), "\n{wrong}");
+}
+
+const JOBS: &str = "cluster --brokers 1 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1 \
+--set share.coordinator.state.topic.num.partitions=1
+kafka-topics.sh --create --topic jobs
+kafka-configs.sh --alter --entity-type groups --entity-name workers --add-config share.auto.offset.reset=earliest
+";
+
+fn after(script: &str) -> Replay {
+    Replay { world: ran(&format!("{JOBS}{script}")).world().clone() }
+}
+
+#[test]
+fn the_tutorial_step_that_enables_share_groups_succeeds_and_never_downgrades() {
+    const UPGRADE: &str = "kafka-features upgrade --feature share.version=1";
+    let logged_level = |replay: &Replay| {
+        let mut levels = replay.world.cluster_metadata().unwrap().features().finalized();
+        levels.find(|(name, _)| *name == "share.version").map(|(_, level)| level)
+    };
+    let mut replay = after("");
+    let output = replay.tool(UPGRADE);
+    assert_eq!(output.stdout, "Share groups are already enabled, so share.version stays at 2.\n");
+    assert_eq!((output.exit, logged_level(&replay)), (0, Some(2)));
+    assert_eq!(replay.tool(&format!("{UPGRADE} --feature group.version=9")).exit, 1);
+    replay.tool("kafka-features disable --feature share.version");
+    assert_eq!(logged_level(&replay), None);
+    assert_eq!(replay.tool(UPGRADE).stdout, "share.version was upgraded to 1.\n");
+    assert_eq!(logged_level(&replay), Some(1));
+}
+
+/// The expected text comes from Kafka 4.4.0, which prints no line breaks.
+#[test]
+fn the_state_formatter_prints_a_json_object_for_each_record() {
+    let mut replay = after(
+        "consumer w --topic jobs --group workers --share
+producer p --topic jobs
+send p value=no-key
+send p key=alice value=unknown-type
+send p key=a value=too-short
+run 15s
+close w
+run 2s
+kafka-share-groups.sh --delete --group workers",
+    );
+    let mut read = |topic: &str| {
+        replay.tool(&format!(
+            "kafka-console-consumer --topic {topic} --from-beginning --timeout-ms 8000 \
+             --formatter org.apache.kafka.tools.consumer.group.share.ShareGroupStateMessageFormatter"
+        ))
+    };
+    let printed = read("__share_group_state").stdout;
+    assert!(printed.starts_with(r#"{"key":{"type":0,"data":{"groupId":"workers","topicId":""#), "{printed}");
+    for part in [
+        r#""partition":0}},"value":{"version":0,"data":{"snapshotEpoch":0,"stateEpoch":"#,
+        r#""startOffset":-1,"createTimestamp":"#,
+        r#""stateBatches":[]}}}{"key":{"type":1,"#,
+        r#""startOffset":0,"deliveryCompleteCount":3,"stateBatches":[{"firstOffset":0,"lastOffset":2,"deliveryState":2,"#,
+    ] {
+        assert!(printed.contains(part), "{part}: {printed}");
+    }
+    assert!(printed.ends_with(r#""partition":0}},"value":null}"#), "{printed}");
+    let other = read("jobs");
+    assert_eq!((other.exit, other.stdout.as_str()), (1, ""));
+    assert!(other.stderr.contains("RuntimeException: Could not read record at offset 2 due to"), "{}", other.stderr);
+}
+
+/// With the same records and quota, Kafka 4.4.0 delivered offsets 0 to 14 immediately, 20 to 24 after a throttled fetch,
+/// and 15 to 19 when their locks expired, as second deliveries.
+#[test]
+fn a_throttled_share_fetch_keeps_its_records_locked() {
+    let sends = format!("send p value={}\nrun 20ms\n", "x".repeat(1_000)).repeat(60);
+    after(&format!(
+        "kafka-configs.sh --alter --entity-type clients --entity-name w --add-config consumer_byte_rate=2000
+producer p --topic jobs --command-property batch.size=1200
+{sends}consumer w --topic jobs --group workers --share --command-property max.poll.records=5
+run until worked(w) > 0 within 20s
+run 300ms
+expect worked(w) = 15 and accepted(workers) = 15 and acquired(workers) = 5
+run 25s
+expect start-offset(workers, jobs-0) = 15 and worked(w) = 35
+run 6s
+expect deliveries(workers, jobs-0, 15) = 2 and duplicates(workers) = 0"
+    ));
+}
+
+/// Kafka 4.4.0 stalls in the same way.
+#[test]
+fn joining_during_a_deletion_stalls_a_group_until_its_offsets_are_reset() {
+    ran("cluster --brokers 3 --controllers 1 --set offsets.topic.num.partitions=1 \
+--set share.coordinator.state.topic.num.partitions=1 --set share.coordinator.state.topic.min.isr=1
+kafka-topics.sh --create --topic jobs --replica-assignment 1
+kafka-topics.sh --create --topic __consumer_offsets --replica-assignment 1
+kafka-topics.sh --create --topic __share_group_state --replica-assignment 2
+consumer a --topic jobs --group g --share
+producer p --topic jobs --rate 1/s
+run 15s
+close a
+run 2s
+stop broker 2
+run 10s
+at 37s start broker 2
+at 39s consumer b --topic jobs --group g --share
+kafka-share-groups.sh --delete --group g
+run 60s
+expect worked(b) = 0 and members(g) = {b}
+close b
+run 5s
+kafka-share-groups.sh --reset-offsets --group g --topic jobs --to-earliest --execute
+restart consumer b
+run until worked(b) > 60 within 30s");
 }

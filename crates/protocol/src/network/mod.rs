@@ -453,7 +453,10 @@ impl<T: Clone> NetworkClient<T> {
                 }
             };
         }
-        if let Some(wait) = response.body.throttle_time() {
+        // Java's client doesn't back off after a throttled ShareFetch. Its next request waits on the muted connection.
+        if let Some(wait) = response.body.throttle_time()
+            && !matches!(response.body, ResponseKind::ShareFetch(_))
+        {
             // The broker doesn't read in-flight requests while it's throttling, so extend their deadlines.
             node.in_flight.iter_mut().for_each(|request| request.deadline += wait);
             let until = self.throttled.entry(id).or_default();

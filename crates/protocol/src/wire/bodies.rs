@@ -344,4 +344,4 @@ macro_rules! throttled {
     };
 }
 
-throttled! { Produce, Fetch, CreateTopics, CreatePartitions, DeleteTopics }
+throttled! { Produce, Fetch, ShareFetch, CreateTopics, CreatePartitions, DeleteTopics }

@@ -1,12 +1,11 @@
 //! Requests and responses, and their conversion to and from frames.
 
-use super::api::{ApiRange, BROKER_APIS, is_share_api, range_in};
+use super::api::{ApiRange, BROKER_APIS, range_in};
 use super::bodies::{RequestKind, ResponseKind};
 use super::codec::{Reader, Writer};
 use super::controller_requests::ControlMessage;
 use super::http::{HttpRequest, HttpResponse};
 use super::schema::{Direction, REQUEST_HEADER, RESPONSE_HEADER};
-use super::share::SHARE_FEATURE;
 use super::zookeeper::ZkMessage;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use kafka_protocol::messages::{ApiKey, RequestHeader, ResponseHeader};
@@ -214,19 +213,9 @@ impl Message {
         }
     }
 
-    /// Returns the size that determines how long the message takes to arrive.
-    ///
-    /// This leaves out what share groups add to an ApiVersions response (about 100 bytes). Every connection starts with
-    /// one, so counting those bytes would change the timing, and the trace hash, of every run saved before they existed.
+    /// Returns the same value as [`Self::size`].
     pub fn timed_size(&self) -> usize {
-        let Self::Response(response) = self else { return self.size() };
-        let ResponseKind::ApiVersions(body) = &response.body else { return self.size() };
-        let apis = body.api_keys.iter().filter(|it| is_share_api(it.api_key)).count();
-        let has_level = body.finalized_features.iter().any(|it| &*it.name == SHARE_FEATURE);
-        // An API is three 16-bit numbers, and a level is a name and two numbers. Version 3 adds a tag count to each.
         self.size()
-            - apis * (6 + usize::from(response.version >= 3))
-            - usize::from(has_level) * (SHARE_FEATURE.len() + 6)
     }
 
     /// Returns an HTTP message's first line without the protocol, such as `GET /subjects` or `200 OK`.

@@ -521,10 +521,13 @@ impl Broker {
         may_stop
     }
 
-    /// Starts a graceful shutdown. Returns `true` if there's nothing to hand over, so the broker can shut down
-    /// immediately.
+    /// Starts a graceful shutdown. Returns `true` if there's nothing to hand over or the handoff is disabled, so the
+    /// broker can shut down immediately.
     pub fn begin_controlled_shutdown(&mut self, serving: &mut Serving<'_, '_>) -> bool {
         self.polled = None;
+        if !ConfigLayers::file(&self.file).truth("controlled.shutdown.enable") {
+            return true;
+        }
         self.lifecycle.begin_controlled_shutdown(serving.ctx.now());
         self.lifecycle.state() == BrokerProcess::ShuttingDown || self.poll(serving)
     }

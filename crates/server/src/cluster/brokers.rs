@@ -248,7 +248,7 @@ impl Controller {
             let message = "Request features do not contain 'metadata.version'";
             return Err(ApiError::new(ErrorCode::INVALID_REGISTRATION, message));
         }
-        for (name, level) in self.features.finalized().filter(|(name, _)| *name != SHARE_FEATURE) {
+        for (name, level) in self.features.finalized() {
             // A broker that doesn't list a feature only supports level 0 (disabled).
             let (min, max) = range(name).unwrap_or((0, 0));
             if !(min..=max).contains(&level) {
@@ -326,8 +326,6 @@ pub fn supported_features() -> Vec<BrokerFeature> {
     let names = names.into_iter().chain([super::ELR_FEATURE]);
     let feature = |name: &'static str| {
         let (min, max) = FeatureControl::supported(name).expect("the controller supports this feature");
-        // The range goes into the metadata log, whose checksums are part of every saved run's trace hash.
-        let max = if name == SHARE_FEATURE { 0 } else { max };
         BrokerFeature { name: StrBytes::from_static_str(name), min_supported_version: min, max_supported_version: max }
     };
     names.map(feature).collect()

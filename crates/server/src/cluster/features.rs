@@ -28,17 +28,14 @@ pub const GROUP_FEATURE: &str = "group.version";
 /// `kraft.version`. At level 1, the metadata log records the quorum's voters (KIP-853).
 pub const KRAFT_FEATURE: &str = "kraft.version";
 
-/// The level of `share.version` unless the metadata log has another. Kafka 4.4 writes this level to a new cluster's log.
-/// Here it's implied, because another record would change the trace hash of every run saved before share groups existed.
-const SHARE_DEFAULT: i16 = 2;
-
 /// The features that a Kafka 4.1 controller supports, as (name, minimum level, maximum level, level in a new cluster).
+/// `share.version` follows Kafka 4.4.
 const SUPPORTED: [(&str, i16, i16, i16); 6] = [
     (ELR_FEATURE, 0, 1, 1),
     (GROUP_FEATURE, 0, 1, 1),
     (KRAFT_FEATURE, 0, 1, 0),
     (MetadataVersion::FEATURE, MetadataVersion::MINIMUM.0, MetadataVersion::LATEST.0, MetadataVersion::LATEST.0),
-    (SHARE_FEATURE, 0, SHARE_DEFAULT, 0),
+    (SHARE_FEATURE, 0, 2, 2),
     (TRANSACTION_FEATURE, 0, 2, 2),
 ];
 
@@ -78,7 +75,7 @@ impl FeatureControl {
         if name == MetadataVersion::FEATURE {
             self.metadata_version.0
         } else {
-            self.levels.get(name).copied().unwrap_or(if name == SHARE_FEATURE { SHARE_DEFAULT } else { 0 })
+            self.levels.get(name).copied().unwrap_or(0)
         }
     }
 
@@ -110,9 +107,7 @@ impl FeatureControl {
         let supported = told.map(|(name, min, max, _)| {
             SupportedFeatureKey::default().with_name(text(name)).with_min_version(*min).with_max_version(*max)
         });
-        let logged = self.finalized().filter(|(name, _)| *name != SHARE_FEATURE);
-        let share = Some((SHARE_FEATURE, self.level(SHARE_FEATURE))).filter(|(_, level)| *level > 0);
-        let finalized = logged.chain(share).map(|(name, level)| {
+        let finalized = self.finalized().map(|(name, level)| {
             let key = FinalizedFeatureKey::default().with_name(text(name));
             key.with_min_version_level(level).with_max_version_level(level)
         });
@@ -135,7 +130,7 @@ impl FeatureControl {
     pub fn replay(&mut self, record: &FeatureLevelRecord) {
         if &*record.name == MetadataVersion::FEATURE {
             self.metadata_version = MetadataVersion(record.feature_level);
-        } else if record.feature_level == 0 && &*record.name != SHARE_FEATURE {
+        } else if record.feature_level == 0 {
             self.levels.remove(&*record.name);
         } else {
             self.levels.insert(record.name.as_str().into(), record.feature_level);

@@ -5,10 +5,10 @@ use crate::base::SimDuration;
 use crate::wire::VersionedRecord;
 use crate::wire::metadata_records::NoOpRecord;
 
-/// Returns the interval between checks for expired broker sessions, which is 1/16 of the session timeout
-/// (`maybeFenceStaleBrokerPeriodNs`). A real controller measured 562 ms with a 9-second timeout.
+/// Returns the interval between checks for expired broker sessions, which is 1/8 of the session timeout
+/// (`maybeFenceStaleBrokerPeriodNs`). Kafka 4.1.1 logs a period of 1,125 ms with the default 9-second timeout.
 pub(super) fn fence_check_interval(config: &ControllerConfig) -> SimDuration {
-    SimDuration((config.broker_session_timeout.0 / 16).max(1_000))
+    SimDuration((config.broker_session_timeout.0 / 8).max(1_000))
 }
 
 impl QuorumController {

@@ -546,9 +546,9 @@ impl World {
         let (true, Some(to)) = (connection.is_open(side), connection.host(side.other())) else { return };
         let (now, towards, way) = (self.now, side.other(), self.way(from, Some(to)));
         let connection = self.connections.get_mut(conn).expect("the connection exists");
-        let mut arrives = connection.arrival(towards, now, || message.timed_size(), &way);
+        let mut arrives = connection.arrival(towards, now, || message.size(), &way);
         if let Some(loss) = self.links.get(&(from, to)).and_then(|link| link.limits.loss_per_million) {
-            arrives = connection.retransmit(towards, message.timed_size(), loss);
+            arrives = connection.retransmit(towards, message.size(), loss);
         }
         let packet = describe(&message, conn, from, to, arrives);
         self.usage.add_message(&message, self.nodes.len());

@@ -8,6 +8,7 @@ use super::{Program, Refusal, TERSE, future};
 use crate::base::SortedMap;
 use crate::client::admin::{Admin, AdminConfig, FeatureUpdate, Step, Throwable, UpgradeType, caught};
 use crate::cluster::MetadataVersion;
+use crate::wire::share::SHARE_FEATURE;
 use std::sync::Arc;
 
 const CONNECTION: [Argument; 3] = [
@@ -144,8 +145,11 @@ impl Program for Features {
                 self.update("disable", updates, admin, out)?;
             }
             operation => {
-                let updates = self.updates(operation, out)?;
-                self.update(operation, updates, admin, out)?;
+                let mut updates = self.updates(operation, out)?;
+                let skipped = skip_enabling_share_groups(&mut updates, admin, out)?;
+                if !(skipped && updates.is_empty()) {
+                    self.update(operation, updates, admin, out)?;
+                }
             }
         }
         Ok(0)
@@ -167,6 +171,24 @@ fn describe(admin: &mut Admin<'_, '_>, out: &mut Out) -> Step<()> {
         out.line(format_args!("Feature: {name}\t{supported}\tFinalizedVersionLevel: {level}\tEpoch: {epoch}"));
     }
     Ok(())
+}
+
+/// Removes an upgrade to `share.version=1` if the cluster is past that level, and returns whether it did. Tutorials for
+/// Kafka 4.1 start with that upgrade, which the controller would reject as a downgrade.
+fn skip_enabling_share_groups(
+    updates: &mut Vec<FeatureUpdate>,
+    admin: &mut Admin<'_, '_>,
+    out: &mut Out,
+) -> Step<bool> {
+    let enables = |it: &FeatureUpdate| it.feature == SHARE_FEATURE && it.level == 1 && it.kind == UpgradeType::Upgrade;
+    let Some(index) = updates.iter().position(enables) else { return Ok(false) };
+    let level = future(admin.describe_features())?.finalized.get(SHARE_FEATURE).copied().unwrap_or(0);
+    if level <= 1 {
+        return Ok(false);
+    }
+    updates.remove(index);
+    out.line(format_args!("Share groups are already enabled, so {SHARE_FEATURE} stays at {level}."));
+    Ok(true)
 }
 
 /// Formats a feature level. `metadata.version` levels are shown by name.

@@ -12,6 +12,7 @@ use crate::cluster::Resource;
 use crate::machine::Ctx;
 use crate::network::Pending;
 use crate::wire::acl::AclOperation;
+use crate::wire::quota::CONSUMER_BYTE_RATE;
 use crate::wire::share::{
     AcknowledgeType, AcknowledgementBatch, CLOSE_SESSION, LeaderIdAndEpoch, NodeEndpoint, OPEN_SESSION, PartitionData,
     RECORD_LIMIT, ShareFetchRequest, ShareFetchResponse, TopicResponse,
@@ -316,7 +317,10 @@ impl Broker {
     /// Acquires records if at least `min_bytes` are there. Returns `true` if the fetch has no reason to keep waiting.
     fn try_share_fetch(&mut self, fetch: &mut ParkedFetch, is_late: bool, serving: &mut Serving<'_, '_>) -> bool {
         let (body, rules) = (body_of(&fetch.request), self.share_rules(&fetch.group));
-        let (mut ready, mut bytes, min_bytes) = (Vec::new(), 0, body.min_bytes.max(0) as usize);
+        let quota_limit = self.most_to_fetch(fetch.pending.conn).unwrap_or(usize::MAX);
+        let max_bytes = (body.max_bytes.max(0) as usize).min(quota_limit);
+        let min_bytes = (body.min_bytes.max(0) as usize).min(max_bytes);
+        let (mut ready, mut bytes) = (Vec::new(), 0);
         for (place, part) in fetch.parts.iter_mut().enumerate().filter(|(_, part)| part.is_fetched) {
             if let Err(error) = self.led_partition(&part.tp) {
                 part.fail(plain(error));
@@ -335,7 +339,7 @@ impl Broker {
             member: &fetch.member,
             rules: &rules,
             max_records: body.max_records.into(),
-            max_bytes: body.max_bytes.max(0) as usize / ready.len().max(1),
+            max_bytes: max_bytes / ready.len().max(1),
             batch_size: (body.share_acquire_mode != RECORD_LIMIT).then_some(body.batch_size.into()),
         };
         for (place, at) in ready.into_iter().filter(|_| is_late || bytes >= min_bytes) {
@@ -382,8 +386,42 @@ impl Broker {
         if let Some(at) = self.shares.sessions.iter().position(is_own).filter(|_| epoch == CLOSE_SESSION) {
             self.close_share_session(at, ctx);
         }
-        let body = response_to(&pending, body);
+        let mut body = response_to(&pending, body);
+        self.throttle_share_fetch(pending.conn, &request, &mut body, ctx);
         self.shares.responses.push((pending, body));
+    }
+
+    /// If a ShareFetch response would put its consumer over its quota, leaves only a throttle time and the results of the
+    /// acknowledgments. As in Kafka, the records stay acquired, so no consumer gets them until their locks expire.
+    fn throttle_share_fetch(
+        &mut self,
+        conn: ConnId,
+        request: &Request,
+        response: &mut ResponseKind,
+        ctx: &mut Ctx<'_>,
+    ) {
+        let Some(quota) = self.quota(CONSUMER_BYTE_RATE, conn) else { return };
+        // Kafka counts the body and the length prefix.
+        let bytes = response.size(request.version) + 4;
+        let ResponseKind::ShareFetch(body) = response else { return };
+        let Some(wait) = self.throttle(&quota, bytes, ctx) else { return };
+        body.throttle_time_ms = wait.as_millis() as i32;
+        body.node_endpoints.clear();
+        for topic in &mut body.responses {
+            let asked = body_of(request).topics.iter().filter(|it| it.topic_id == topic.topic_id);
+            let acknowledged = asked.flat_map(|it| &it.partitions).filter(|it| !it.acknowledgement_batches.is_empty());
+            let acknowledged: Vec<i32> = acknowledged.map(|it| it.partition_index).collect();
+            topic.partitions.retain(|data| acknowledged.contains(&data.partition_index));
+            for data in &mut topic.partitions {
+                *data = PartitionData {
+                    partition_index: data.partition_index,
+                    acknowledge_error_code: data.acknowledge_error_code,
+                    acknowledge_error_message: data.acknowledge_error_message.take(),
+                    ..PartitionData::default()
+                };
+            }
+        }
+        body.responses.retain(|topic| !topic.partitions.is_empty());
     }
 
     /// Ends the sessions whose connections have dropped.

@@ -27,6 +27,7 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("compression.zstd.level", "The level leaders use when they compress batches with zstd."),
     ("connection.failed.authentication.delay.ms", "How long a broker waits to tell a client that its login failed."),
     ("connections.max.idle.ms", "A connection that's idle for this long is closed."),
+    ("controlled.shutdown.enable", "A stopping broker hands over its leaderships before it exits."),
     (
         "controller.quorum.append.linger.ms",
         "How long the active controller batches metadata records before writing them.",

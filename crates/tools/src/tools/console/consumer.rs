@@ -9,6 +9,7 @@ use crate::client::admin::Throwable;
 use crate::client::{Consumer, ConsumerRecord, Reads, SeekTo, compile_pattern};
 use crate::machine::Ctx;
 use crate::tools::consuming::{Plan, Reader};
+use crate::tools::dump_log::offsets::format_share_state;
 use crate::tools::files::Files;
 use crate::tools::options::{BOOTSTRAP_SERVER, HELP, Options, Spec, VERSION, switch, valued};
 use crate::tools::out::Out;
@@ -27,7 +28,8 @@ const ENABLE_SYSTEST_EVENTS: Spec = switch("enable-systest-events", "Print a mes
 const FORMATTER: Spec = valued(
     "formatter",
     "<String: class>",
-    "Class that prints records: the default formatter, NoOpMessageFormatter, or a MirrorMaker formatter.",
+    "Class that prints records: the default formatter, NoOpMessageFormatter, ShareGroupStateMessageFormatter, or a \
+     MirrorMaker formatter.",
 );
 const FORMATTER_CONFIG: Spec = valued(
     "formatter-config",
@@ -114,6 +116,7 @@ const SHARE_LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleShareConsumer
 const ABOUT: &str = "This tool helps to read data from Kafka topics and outputs it to standard output.";
 const LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 const FORMATTERS: &str = "org.apache.kafka.tools.consumer.";
+const SHARE_STATE_FORMATTER: &str = "group.share.ShareGroupStateMessageFormatter";
 
 #[derive(Clone, Debug)]
 struct ConsoleConsumer {
@@ -217,13 +220,28 @@ fn check_formatter(options: &Options, args: &[String]) -> Result<(), Refusal> {
     let Some(class) = options.all("formatter").next() else { return Ok(()) };
     match class.strip_prefix(FORMATTERS) {
         None if mirror_records::formatter(class).is_some() => Ok(()),
-        Some("DefaultMessageFormatter" | "LoggingMessageFormatter" | "NoOpMessageFormatter") => Ok(()),
-        Some("OffsetsMessageFormatter" | "GroupMetadataMessageFormatter" | "TransactionLogMessageFormatter") => {
+        Some(
+            "DefaultMessageFormatter" | "LoggingMessageFormatter" | "NoOpMessageFormatter" | SHARE_STATE_FORMATTER,
+        ) => Ok(()),
+        Some(
+            "OffsetsMessageFormatter"
+            | "GroupMetadataMessageFormatter"
+            | "ShareGroupMessageFormatter"
+            | "TransactionLogMessageFormatter",
+        ) => {
             let argument = args.iter().position(|arg| arg.ends_with(class));
             Err(Refusal::NotBuilt(NotBuilt { argument, what: format!("`{class}`") }))
         }
         _ => Err(options.usage(class).into()),
     }
+}
+
+fn print_share_state(read: &ConsumerRecord, out: &mut Out) -> Result<(), Throwable> {
+    let text = format_share_state(&read.record).map_err(|error| {
+        Throwable::new(Throwable::RUNTIME, format!("Could not read record at offset {} due to: {error}", read.offset))
+    })?;
+    out.print(text);
+    Ok(())
 }
 
 /// Sets `group.id`. It can be given in several places, and they must all agree.
@@ -370,6 +388,7 @@ impl Reader for ConsoleConsumer {
         let is_silent = self.options.all("formatter").any(|class| class.ends_with(".NoOpMessageFormatter"));
         let formatter =
             self.formatter.take().unwrap_or_else(|| Formatter::new(&self.printing, ctx.wall_clock_ms(), out));
+        let is_share_state = self.options.all("formatter").any(|class| class.ends_with(SHARE_STATE_FORMATTER));
         let of_mirror = self.options.all("formatter").find_map(mirror_records::formatter);
         let print = |record: &ConsumerRecord, delivery, out: &mut Out| match of_mirror.map(|text| text(&record.record))
         {
@@ -378,6 +397,7 @@ impl Reader for ConsoleConsumer {
                 Ok(())
             }
             Some(None) => Err(Throwable::bare("org.apache.kafka.common.protocol.types.SchemaException")),
+            None if is_share_state => print_share_state(record, out),
             None => formatter.print(record, delivery, out),
         };
         let mut result = Ok(());

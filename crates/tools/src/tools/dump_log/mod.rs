@@ -3,7 +3,7 @@
 //! This tool has no client. It runs on a broker's host and reads the disk, so the simulation passes it the files named
 //! in its arguments.
 
-mod offsets;
+pub(super) mod offsets;
 
 use super::console::died;
 use super::options::{HELP, OptionParseError, Options, Spec, VERSION, optional, switch, valued};

@@ -1,5 +1,5 @@
-//! Implements `--offsets-decoder` and `--share-group-state-decoder`, which print the records of `__consumer_offsets` and
-//! `__share_group_state` as JSON (`OffsetsMessageParser`).
+//! Prints the records of `__consumer_offsets` and `__share_group_state` as JSON, for `--offsets-decoder`,
+//! `--share-group-state-decoder`, and the console consumer's `ShareGroupStateMessageFormatter`.
 
 use crate::base::{TopicPartition, uuid_text};
 use crate::tools::java::Json;
@@ -20,15 +20,10 @@ pub(super) fn decoded(offset: i64, record: &Record, is_share_state: bool) -> (Op
     let Some(key) = &record.key else { return (None, None) };
     // Both topics number their record types from 0, so the schema adds a constant to the share coordinator's.
     let shift = if is_share_state { SHARE_STATE_TYPES } else { 0 };
-    let mut key = key.to_vec();
-    if let Some(kind) = key.first_chunk_mut() {
-        *kind = i16::from_be_bytes(*kind).wrapping_add(shift).to_be_bytes();
-    }
-    let key = &Bytes::from(key);
-    match coordinator_key(key).and_then(|(kind, fields)| Ok((kind, fields, value(kind, record.value.as_ref())?))) {
-        Ok((kind, fields, value)) => {
-            let key = wrapped("type", kind - shift, object(&fields, key));
-            (Some(key), Some(value.unwrap_or_else(|| "<DELETE>".into())))
+    match decode(key, record.value.as_ref(), shift) {
+        Ok((key, value)) => {
+            let value = value.map_or_else(|| "<DELETE>".into(), |value| wrapped("version", value));
+            (Some(wrapped("type", key)), Some(value))
         }
         Err(FrameError::UnknownApi(kind)) => {
             let kind = kind.wrapping_sub(shift);
@@ -38,18 +33,49 @@ pub(super) fn decoded(offset: i64, record: &Record, is_share_state: bool) -> (Op
     }
 }
 
-fn value(kind: i16, bytes: Option<&Bytes>) -> Result<Option<String>, FrameError> {
-    let Some(bytes) = bytes else { return Ok(None) };
-    let (version, fields) = coordinator_value(bytes, kind)?;
-    let mut json = object(&fields, bytes);
+/// Returns what `ShareGroupStateMessageFormatter` prints for a record: a JSON object without a line break, or nothing if
+/// the record has no key or an unknown type.
+pub(in crate::tools) fn format_share_state(record: &Record) -> Result<String, FrameError> {
+    let Some(key) = &record.key else { return Ok(String::new()) };
+    let (key, value) = match decode(key, record.value.as_ref(), SHARE_STATE_TYPES) {
+        Err(FrameError::UnknownApi(_)) => return Ok(String::new()),
+        decoded => decoded?,
+    };
+    let part = |label: &str, (number, data): Numbered| {
+        Json::Object(vec![(label.into(), Json::Number(number.into())), ("data".into(), data)])
+    };
+    let value = value.map_or(Json::Null, |value| part("version", value));
+    Ok(Json::Object(vec![("key".into(), part("type", key)), ("value".into(), value)]).to_string())
+}
+
+/// A key's fields with its record type, or a value's fields with its version.
+type Numbered = (i16, Json);
+
+/// Decodes a key and its value. `shift` is what the schema adds to the topic's record types.
+fn decode(key: &Bytes, value: Option<&Bytes>, shift: i16) -> Result<(Numbered, Option<Numbered>), FrameError> {
+    let mut key = key.to_vec();
+    if let Some(kind) = key.first_chunk_mut() {
+        *kind = i16::from_be_bytes(*kind).wrapping_add(shift).to_be_bytes();
+    }
+    let key = &Bytes::from(key);
+    let (kind, fields) = coordinator_key(key)?;
+    let key = (kind - shift, object(&fields, key));
+    let Some(value) = value else { return Ok((key, None)) };
+    let (version, mut fields) = coordinator_value(value, kind)?;
+    // This tagged field comes last in the record, but Kafka prints it where the schema declares it.
+    let position = |name: &str| fields.iter().position(|field| field.name == name);
+    if let (Some(start), Some(count)) = (position("StartOffset"), position("DeliveryCompleteCount")) {
+        fields[start + 1..=count].rotate_right(1);
+    }
+    let mut json = object(&fields, value);
     if kind == GROUP_METADATA {
         read_members(&mut json);
     }
-    Ok(Some(wrapped("version", version, json)))
+    Ok((key, Some((version, json))))
 }
 
-fn wrapped(what: &str, number: i16, data: Json) -> String {
-    Json::Object(vec![(what.into(), Json::Text(number.to_string())), ("data".into(), data)]).to_string()
+fn wrapped(label: &str, (number, data): Numbered) -> String {
+    Json::Object(vec![(label.into(), Json::Text(number.to_string())), ("data".into(), data)]).to_string()
 }
 
 fn object(fields: &[Field], bytes: &[u8]) -> Json {
