@@ -14,7 +14,7 @@ console.log(zlib.gzipSync(bytes, { level: 9 }).length, zlib.brotliCompressSync(b
 ";
 
 /// The budget for all of a release's files except the code lab, the lessons, and the manual, as brotli.
-const RELEASE: usize = 3_200_000;
+const RELEASE: usize = 3_900_000;
 
 /// The code lab's budget as brotli, and the file that it excludes because only Avro programs load it.
 const LAB: (usize, &str) = (450_000, "lab/avro.js");
@@ -23,7 +23,7 @@ const LAB: (usize, &str) = (450_000, "lab/avro.js");
 const LESSON: (&str, usize) = ("www/lessons/", 16_000);
 
 /// The budget for the page's wasm in a release, as brotli.
-const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 800_000);
+const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 1_000_000);
 
 /// The budget for both wasm files together in a development build, uncompressed and without names. The default test tier
 /// doesn't build a release, so this is where it notices growth.

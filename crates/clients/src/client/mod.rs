@@ -18,6 +18,7 @@ mod network;
 pub mod process;
 mod producer;
 pub mod registry;
+pub(crate) mod storage_topics;
 
 pub use application::{ApplicationKind, ApplicationProcess, ProcessReport, TaskHealth, TaskReport};
 pub use avro::{AVRO_DESERIALIZER, AvroConfig};

@@ -5,6 +5,7 @@ use super::config::{Properties, WorkerConfig};
 use super::protocol::JobId;
 use super::stores::{Change, Stores};
 use crate::base::{Endpoint, Json, SimDuration, SimTime, TopicPartition, earlier};
+use crate::client::storage_topics::check_compacted;
 use crate::client::{
     Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerConfig, ProducerRecord, Reads, process,
 };
@@ -211,7 +212,7 @@ impl Logs {
             Some(1) => "offset",
             _ => "status",
         };
-        super::check_compacted(kind, topic, policy).map_err(|why| format!("{EXITS}{why}"))
+        check_compacted(kind, topic, policy).map_err(|why| format!("{EXITS}{why}"))
     }
 
     /// Continues creating the topics or reading to their end, and returns whether it made progress. Fails if the topics

@@ -40,7 +40,6 @@ mod systems;
 mod transforms;
 mod worker;
 
-pub(crate) use admin::{check_compacted, cleanup_policy};
 pub use config::WorkerConfig;
 pub use sql::Sql;
 pub use systems::{Feed, FeedTarget, Systems};

@@ -4,10 +4,10 @@ use super::config::Replicas;
 use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, TopicPartition, earlier};
 use crate::client::admin::{Admin, AdminClient, AdminConfig, NewTopic, Step, Stop};
 use crate::client::process::{self, Client};
+use crate::client::storage_topics::{check_compacted, cleanup_policy};
 use crate::client::{
     Call, Consumer, ConsumerConfig, ConsumerRecord, Producer, ProducerConfig, ProducerRecord, Reads, SeekTo,
 };
-use crate::connect::{check_compacted, cleanup_policy};
 use crate::machine::{Ctx, Input, qualified, qualified_partition};
 use crate::wire::records::Record;
 use std::sync::Arc;

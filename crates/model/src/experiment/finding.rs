@@ -131,7 +131,7 @@ impl Results {
                 problems.extract_if(.., |(_, problem)| is_alike(*problem)).map(|(variant, _)| variant).collect();
             let is_overload = matches!(first, Problem::Overloaded(_));
             let mut text =
-                if is_overload && has_rates { "it’s overloaded too".into() } else { wording::problem(first) };
+                if is_overload && has_rates { "consumers are overloaded too".into() } else { wording::problem(first) };
             has_rates |= is_overload;
             let mut runs = variants.iter().flat_map(|variant| self.diagnoses_of(*variant));
             if runs.any(|diagnosis| diagnosis.problem.is_none()) {
@@ -188,7 +188,7 @@ impl Results {
         (!is_mentioned).then_some((blocker, bullet))
     }
 
-    /// Stands in for the verdict when there's nothing to compare.
+    /// Replaces the verdict when there's nothing to compare.
     fn summary_bullet(&self, all: &[usize]) -> String {
         match all {
             [only] => self.value_bullet(*only, self.experiment.report[0]),
@@ -218,13 +218,17 @@ impl Results {
 
     fn verdict_text(&self, verdict: &Verdict, case: &[usize], measure: Measure) -> String {
         let name = |variants: &[usize]| format!("*{}*", self.describe(variants, case));
+        let only = |variants: &[usize]| match name(variants) {
+            name if name.starts_with("*every ") => name,
+            name => format!("only {name}"),
+        };
         let (healthy, what) = (self.healthy(case), noun(measure));
         let compared = if healthy.len() < case.len() { "the other variants" } else { "the variants" };
         let up_to = if matches!(measure, Measure::ProduceMax | Measure::UnownedMax) { "up to " } else { "" };
         match verdict {
             Verdict::AllUnhealthy => "there’s *no winner*".into(),
             Verdict::OnlyHealthy(winners) => {
-                format!("only {} avoided that ({what}: {})", name(winners), self.medians(winners, measure))
+                format!("{} avoided that ({what}: {})", only(winners), self.medians(winners, measure))
             }
             Verdict::Tie if is_data_loss(measure) => {
                 format!("{compared} *tie*, with no {what} in these runs. That doesn’t prove that they’re safe")
@@ -267,14 +271,13 @@ impl Results {
                     more(*undone)
                 )
             }
-            Verdict::Safe(safe) if safe.is_empty() && is_data_loss(measure) => {
+            Verdict::Safe(safe) if safe.is_empty() => {
                 format!("*none of {compared} is safe*. The number of {what} depends on timing, so fewer isn’t safer")
             }
-            Verdict::Safe(safe) if safe.is_empty() => format!("*all of {compared} have {what}*, so try larger values"),
             Verdict::Safe(safe) if measure == Measure::Lost => {
-                format!("only {} lost no acknowledged records in these runs", name(safe))
+                format!("{} lost no acknowledged records in these runs", only(safe))
             }
-            Verdict::Safe(safe) => format!("only {} had no {what} in these runs", name(safe)),
+            Verdict::Safe(safe) => format!("{} had no {what} in these runs", only(safe)),
             Verdict::Smallest(variant) => format!("the lowest setting with no {what} is {}", name(&[*variant])),
         }
     }
@@ -333,7 +336,7 @@ impl Results {
                 format!("That has *no clear cost* in {}.", listed(&nouns, "or"))
             }
             _ if !zeros.is_empty() => format!("No run had any {}.", listed(&zeros, "or")),
-            _ => "Every run ended healthy, and no writes or reads were blocked.".into(),
+            _ => "Every run ended healthy, and no writes or reads were blocked for two seconds or more.".into(),
         }
     }
 }

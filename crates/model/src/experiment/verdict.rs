@@ -166,12 +166,13 @@ impl Results {
         }
         // Longer timeouts always avoid more evictions, so the question is how short they can be.
         let varies_timeouts = self.experiment.settings(0).iter().all(|(parameter, _)| parameter.name.ends_with(".ms"));
-        if measure == Measure::Evictions && varies_timeouts && !others.is_empty() {
-            return match self.smallest(&zeros) {
-                Some(_) if others.iter().all(|variant| range(variant).min == 0) => Verdict::Overlap,
-                Some(variant) => Verdict::Smallest(variant),
-                None => Verdict::Safe(zeros),
-            };
+        if measure == Measure::Evictions
+            && varies_timeouts
+            && !others.is_empty()
+            && let Some(variant) = self.smallest(&zeros)
+        {
+            let is_clear = others.iter().any(|other| range(other).min > 0);
+            return if is_clear { Verdict::Smallest(variant) } else { Verdict::Overlap };
         }
         let mut ranked = variants.to_vec();
         ranked.order_by_key(|variant| range(variant).median);

@@ -97,7 +97,9 @@ pub(super) fn because(blocker: Blocker) -> String {
             "*a broker had failed*, and the controller only notices that when the broker’s session expires"
         }
         Blocker::HungRequest => "*requests to a failed broker hung* until they timed out (request.timeout.ms)",
-        Blocker::SlowFollower => "*a follower stopped replicating*, and the leader waits until it leaves the ISR",
+        Blocker::SlowFollower => {
+            "*a follower stopped replicating*, and the leader had to wait for it while it was in the ISR"
+        }
         Blocker::NoCoordinator => "*the group coordinator was unavailable*",
         Blocker::AbsentMember => {
             "the group was *waiting for a missing consumer* to return or time out (session.timeout.ms)"

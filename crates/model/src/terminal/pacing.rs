@@ -29,6 +29,9 @@ impl Pacing {
             }
             ["run", "until", ..] => Some(Self::Until(text.split_once("until")?.1.trim().into())),
             ["run", span] if source.stdin.is_none() => span.parse().ok().map(Self::Run),
+            ["sleep", span] if source.stdin.is_none() => {
+                span.parse().or_else(|_| format!("{span}s").parse()).ok().map(Self::Run)
+            }
             _ => None,
         }
     }

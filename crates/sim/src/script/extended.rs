@@ -1,4 +1,4 @@
-//! Expression functions that have no variant of their own in `Query`.
+//! Expression functions that have no variant in `Query`.
 //!
 //! `Query` is a released enum, so it can't grow. The payload of `Query::Streams` isn't exported, so new functions go here.
 

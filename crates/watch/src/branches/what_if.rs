@@ -8,7 +8,7 @@ use crate::session::{ChangedSetting, Fork, TypedCommand};
 use std::collections::VecDeque;
 use terrarium_model::compare::WhatIf;
 
-/// Stands in for the old value of a setting that had none.
+/// The placeholder for the old value of a setting that had none.
 pub(crate) const UNSET: &str = "no value";
 
 /// Returns the minimum time to simulate after a change. By default, Kafka detects a dead broker after 9 s and a dead

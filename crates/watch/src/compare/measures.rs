@@ -47,11 +47,13 @@ impl<'a> Run<'a> {
         kinds.filter(|kind| kind.name == "duplicate").map(|kind| kind.count as u64).sum()
     }
 
-    /// Returns a latency's median over the intervals after the fork, or 0 if it was never measured.
-    fn typical(self, series: Series) -> u64 {
+    /// Returns a latency's median over the intervals after the fork in which records finished, or 0 if none did. Waits
+    /// during an outage are measured separately.
+    fn typical(self, series: Series, finished: Series) -> u64 {
         let metrics = self.world().metrics();
         let after_fork = metrics.samples.iter().skip(self.survey.fork.0.div_ceil(metrics.step.0.max(1)) as usize);
-        let mut values: Vec<u64> = after_fork.map(|sample| sample[series as usize]).filter(|it| *it > 0).collect();
+        let mut values: Vec<u64> =
+            after_fork.filter(|sample| sample[finished as usize] > 0).map(|sample| sample[series as usize]).collect();
         values.order();
         values.get(values.len() / 2).copied().unwrap_or(0)
     }
@@ -136,8 +138,8 @@ impl<'a> Measure<'a> {
             Self::Readable => readable(scene).saturating_sub(run.survey.readable_at_fork),
             Self::Lag => world.metrics().samples.last().map_or(0, |sample| sample[Series::Lag as usize]),
             Self::UnderReplicated => run.out_of_sync().count() as u64,
-            Self::WriteLatency => run.typical(Series::Produce),
-            Self::EndToEndLatency => run.typical(Series::EndToEnd),
+            Self::WriteLatency => run.typical(Series::Produce, Series::Acknowledged),
+            Self::EndToEndLatency => run.typical(Series::EndToEnd, Series::Processed),
             Self::Rebalances => run.marks(&[MarkKind::Assigned]).count() as u64,
             Self::Elections => run.marks(&[MarkKind::Election, MarkKind::UncleanElection]).count() as u64,
         }

@@ -53,7 +53,7 @@ impl Interruptions {
         }
     }
 
-    /// Returns the main blocker, and the total time. Waiting for a failover ends by itself, so a blocker that doesn't
+    /// Returns the main blocker, and the total time. Waiting for a failover ends on its own, so a blocker that doesn't
     /// comes first.
     fn main(&self) -> Option<(Blocker, SimDuration)> {
         let notable = self.totals.iter().filter(|(_, span)| **span >= NOTABLE);

@@ -32,6 +32,8 @@ const MAX_MEGABYTES: u64 = 500;
 /// Roughly how much CPU time the engine needs, in microseconds, for one record and for each host's simulated second.
 const COST: (u64, u64) = (60, 150);
 
+const TYPICAL_SETTLE: SimDuration = SimDuration::from_secs(15);
+
 /// Returns the script of a built-in question.
 pub fn question(name: &str) -> Option<&'static str> {
     QUESTIONS.iter().position(|(known, _)| *known == name).map(|nth| SCRIPTS[nth])
@@ -186,6 +188,7 @@ impl Size {
                     now += *span;
                     least += *span;
                 }
+                kind if kind.is_settle() => now += TYPICAL_SETTLE,
                 Statement::At { time, .. } => end = end.max(*time),
                 Statement::Roll(roll) => {
                     now += (roll.down + roll.gap) * roll.group.as_ref().map_or(brokers, |_| consumers)

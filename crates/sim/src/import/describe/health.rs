@@ -83,8 +83,7 @@ pub(super) fn commands(topics: &Topics, brokers: &[i32], report: &mut Report) ->
             let is_offline = |id: &i32| state.offline.contains(id) || suspects.contains(id) && !state.is_in_sync(*id);
             state.offline = state.replicas.iter().copied().filter(is_offline).collect();
             if let Some(row) = row.filter(|_| !state.elr.is_empty() && state.isr.len() >= min_isr(topic)) {
-                let reason =
-                    "It means that the ISR is below min.insync.replicas, but the output doesn't show such a config.";
+                let reason = "An ELR means that the ISR is below min.insync.replicas, but the output doesn't show a value that high.";
                 report.not_understood(row.line, &format!("The Elr field of {name}"), reason);
                 state.elr.clear();
             }

@@ -230,7 +230,7 @@ fn is_command(text: &str) -> bool {
 fn is_script_command(text: &str) -> bool {
     let text = pasted::without_prompt(text);
     let first = text.split_whitespace().next().unwrap_or_default();
-    // These lines don't parse by themselves.
+    // These lines don't parse on their own.
     let needs_context = matches!(first, "expect" | "param" | "choice")
         || ["${", "<<", " --", " \\"].iter().any(|part| text.contains(part));
     VERBS.iter().any(|verb| verb.name == first) && (needs_context || Line::parse(text).is_ok())

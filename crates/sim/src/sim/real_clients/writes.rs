@@ -8,7 +8,7 @@ use crate::sim::World;
 use crate::wire::messages::{ProduceRequest, ProduceResponse};
 use crate::wire::{ErrorCode, records};
 
-/// Brokers aren't told how long a client waits for a response. We assume that it allows for at least this long, plus
+/// Brokers don't know how long a client waits for a response. We assume that it allows for at least this long, plus
 /// [`HEALTHY_HOPS`].
 const SHORTEST_TIMEOUT: SimDuration = SimDuration::from_millis(100);
 

@@ -1,0 +1,27 @@
+//! Checks the topics in which Connect and MirrorMaker store their state.
+
+use super::admin::{Admin, ConfigResource, Step};
+
+/// Returns `None` if the topic can't be described, in which case Kafka skips its check.
+pub(crate) fn cleanup_policy(topic: &str, admin: &mut Admin<'_, '_>) -> Step<Option<String>> {
+    let described = admin.describe_configs(&[ConfigResource::new(ConfigResource::TOPIC, topic)], false, None)?;
+    let mut entries = described.into_iter().flatten().flatten();
+    Ok(entries.find(|entry| entry.name == "cleanup.policy").and_then(|entry| entry.value))
+}
+
+/// Checks the `cleanup.policy` of a worker's `config`, `offset`, or `status` topic, and fails with Kafka's message.
+pub(crate) fn check_compacted(kind: &str, topic: &str, policy: &str) -> Result<(), String> {
+    if policy.split(',').all(|part| part.trim() == "compact") {
+        return Ok(());
+    }
+    let purpose = match kind {
+        "config" => "connector configurations",
+        "offset" => "source connector offsets",
+        _ => "connector and task statuses",
+    };
+    Err(format!(
+        "Topic '{topic}' supplied via the '{kind}.storage.topic' property is required to have 'cleanup.policy=compact' \
+         to guarantee consistency and durability of {purpose}, but found the topic currently has \
+         'cleanup.policy={policy}'."
+    ))
+}
