@@ -95,7 +95,8 @@ fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results,
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(runs);
     let seconds = experiment.cost_ms / 1_000 / threads as u64;
     if seconds > LONG {
-        console.err(&format!("Running {runs} simulations, which will take roughly {seconds} seconds.\n"));
+        let runs = terrarium_model::text::count(runs as i64, "simulation");
+        console.err(&format!("Running {runs}, which will take roughly {seconds} seconds.\n"));
     }
     let mut results = Results::new(experiment.clone());
     std::thread::scope(|scope| {

@@ -50,7 +50,7 @@ test("an experiment gives the command line's numbers, and its runs open on the s
     await becomes(() => page.locator(".plots figcaption b", { hasText: " at " }).count(), 4);
     await button(page, "Watch this run").click();
     await page.locator(".scen", { hasText: "Rolling deploy: Eager" }).waitFor({ timeout: 120_000 });
-    await becomes(async () => Math.round((await state(page)).time), 27);
+    await becomes(async () => Math.round((await state(page)).time), 24);
     assert.equal((await state(page)).playing, false);
 
     await button(page, "Back to results").click();

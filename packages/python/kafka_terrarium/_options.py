@@ -17,7 +17,7 @@ Config = Mapping[str, Union[str, int, float, bool]]
 # Kafka waits three seconds for more members before a new group's first rebalance, which would slow every test.
 _DEFAULT_CONFIG = {"group.initial.rebalance.delay.ms": 0}
 
-# Kafka's default of three replicas needs three brokers. With fewer, each broker gets one, so coordinators can fail over.
+# Kafka's default of three replicas needs three brokers. With fewer, each gets one, so coordinators can fail over.
 _REPLICATION_FACTORS = [
     "offsets.topic.replication.factor",
     "transaction.state.log.replication.factor",

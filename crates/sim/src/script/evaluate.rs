@@ -603,7 +603,11 @@ fn broker_ids(world: &World) -> Vec<String> {
 }
 
 fn no_partition(world: &World, tp: &TopicPartition) -> String {
-    let topics: Vec<_> = world.topics().iter().map(|t| format!("{} ({} partitions)", t.name, t.partitions)).collect();
+    let topics: Vec<_> = world
+        .topics()
+        .iter()
+        .map(|t| format!("{} ({} partition{})", t.name, t.partitions, if t.partitions == 1 { "" } else { "s" }))
+        .collect();
     match topics.is_empty() {
         true => format!("there is no partition {tp} (no topics exist)"),
         false => format!("there is no partition {tp} among these topics: {}", topics.join(", ")),
