@@ -15,8 +15,9 @@ use std::any::Any;
 
 pub(crate) const MEGABYTE: u64 = 1_000_000;
 
-/// The memory limit without a `limit memory` line. It lets a process fit in 2 GB.
-pub const DEFAULT_MEMORY_LIMIT: u64 = 1_000 * MEGABYTE;
+/// The memory limit without a `limit memory` line. It lets a process fit in 2 GB of address space, where the
+/// allocator can reserve twice the size of a large record.
+pub const DEFAULT_MEMORY_LIMIT: u64 = 750 * MEGABYTE;
 
 /// The work for one step or trace event. Work is in bytes, and is a generous guess at what was allocated.
 pub(crate) const EVENT: u64 = 1_000;
