@@ -95,11 +95,15 @@ fullTier("a scenario is chosen by its thumbnail and starts just before the actio
     await page.getByRole("button", { name: "New cluster" }).click();
     const dialog = page.getByRole("dialog", { name: "New cluster" });
     await dialog.locator(".thumbnail svg").nth(16).waitFor();
+    // The scenario plays as soon as it opens, so read its state in the page at that moment.
+    await page.evaluate(() => void window.terrarium.on("opened", () => (window.firstState = window.terrarium.state())));
     await dialog.getByRole("button", { name: /The wrong replica comes back first/ }).click();
     await page.getByRole("button", { name: "The wrong replica comes back first" }).waitFor();
-    const { time, end, scene } = await state(page);
+    const { time, scene } = await page.evaluate(() => window.firstState);
+    await page.waitForFunction((start) => window.terrarium.state().end > start, time);
+    const { end } = await state(page);
     assert.ok(time > 3 && time < 6 && end > 40, `it begins at ${time} s of ${end}`);
-    assert.ok(scene.brokers.every((broker) => broker.process === "running"), "and nothing has happened yet");
+    assert.deepEqual(scene.brokers.map((broker) => broker.process), ["running", "running", "running"], "and nothing has happened yet");
   }));
 
 fullTier("a URL can point to a specific time", () =>
