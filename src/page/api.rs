@@ -41,7 +41,7 @@
 //!   Kafka's names, and is `Unknown` while no broker has the group loaded.
 
 use crate::base::{SimTime, TopicPartition};
-use crate::desk::{Desk, Event};
+use crate::session::{Event, Session};
 use js_sys::{Error, Function, Object, Promise, Reflect};
 use serde::Serialize;
 use std::rc::Rc;
@@ -164,9 +164,9 @@ struct LawState {
     holds: bool,
 }
 
-fn state(desk: &Desk, player: &Player) -> State {
+fn state(session: &Session, player: &Player) -> State {
     let position = player.position();
-    let list = desk.branches();
+    let list = session.branches();
     let name = |id| list.get(id).map(|branch| branch.name.clone());
     let branch = |BranchView { branch, end }: &BranchView| BranchState {
         name: branch.name.clone(),
@@ -183,7 +183,7 @@ fn state(desk: &Desk, player: &Player) -> State {
         auto_tempo: player.auto_tempo(),
         marks: player.chronicle().marks().len(),
         in_flight: player.flights().len(),
-        seed: desk.seed().to_string(),
+        seed: session.seed().to_string(),
         steps: position.steps,
         events: position.events,
         trace_hash: format!("{:016x}", position.hash),
@@ -272,12 +272,12 @@ fn partition(scene: &Scene, tp: &TopicPartition) -> PartitionState {
 }
 
 /// Installs the API as `window.terrarium`.
-pub(super) fn install(desk: &Rc<Desk>) {
+pub(super) fn install(session: &Rc<Session>) {
     let api = Object::new();
-    looking(&api, desk);
-    acting(&api, desk);
-    travelling(&api, desk);
-    listening(&api, desk);
+    looking(&api, session);
+    acting(&api, session);
+    travelling(&api, session);
+    listening(&api, session);
     set(&gloo::utils::window(), "terrarium", &api);
 }
 
@@ -291,8 +291,8 @@ fn function(api: &Object, name: &str, f: impl Fn() -> JsValue + 'static) {
     set(api, name, &Closure::<dyn Fn() -> JsValue>::new(f).into_js_value());
 }
 
-fn looking(api: &Object, desk: &Rc<Desk>) {
-    let at = desk.clone();
+fn looking(api: &Object, session: &Rc<Session>) {
+    let at = session.clone();
     function(api, "state", move || {
         // An API caller counts as a viewer, so the session runs even while the page is showing the course.
         at.watch(true);
@@ -302,37 +302,37 @@ fn looking(api: &Object, desk: &Rc<Desk>) {
     });
 }
 
-fn acting(api: &Object, desk: &Rc<Desk>) {
+fn acting(api: &Object, session: &Rc<Session>) {
     for (name, play) in [("play", true), ("pause", false)] {
-        let at = desk.clone();
+        let at = session.clone();
         function(api, name, move || {
             at.play(play);
             JsValue::UNDEFINED
         });
     }
-    let at = desk.clone();
+    let at = session.clone();
     let restart = move |script: Option<String>, seed: Option<f64>| at.begin(script, seed.map(|seed| seed as u64));
     set(api, "restart", &Closure::<dyn Fn(Option<String>, Option<f64>)>::new(restart).into_js_value());
-    let at = desk.clone();
+    let at = session.clone();
     function(api, "step", move || {
         at.step();
         until_done(&at)
     });
-    let at = desk.clone();
+    let at = session.clone();
     function(api, "save", move || {
         let id = at.save();
         promise(&at, id)
     });
-    let at = desk.clone();
+    let at = session.clone();
     let advance = move |seconds: f64| {
         at.advance(seconds);
         until_done(&at)
     };
     set(api, "advance", &Closure::<dyn Fn(f64) -> JsValue>::new(advance).into_js_value());
-    let at = desk.clone();
+    let at = session.clone();
     let command = move |line: String, anew: JsValue| promise(&at, at.run_awaited(&line, anew.is_truthy()));
     set(api, "command", &Closure::<dyn Fn(String, JsValue) -> JsValue>::new(command).into_js_value());
-    let at = desk.clone();
+    let at = session.clone();
     let speed = move |factor: f64| match Speed::of(factor) {
         Some(speed) => at.set_speed(speed),
         None => {
@@ -343,26 +343,26 @@ fn acting(api: &Object, desk: &Rc<Desk>) {
 }
 
 /// Adds the functions that move through time.
-fn travelling(api: &Object, desk: &Rc<Desk>) {
-    let at = desk.clone();
+fn travelling(api: &Object, session: &Rc<Session>) {
+    let at = session.clone();
     function(api, "stepBack", move || {
         at.step_back();
         until_done(&at)
     });
     for (name, goal) in [("undo", Goal::Undo), ("redo", Goal::Redo)] {
-        let at = desk.clone();
+        let at = session.clone();
         function(api, name, move || {
             at.seek(goal);
             until_done(&at)
         });
     }
-    let at = desk.clone();
+    let at = session.clone();
     let seek = move |seconds: f64| {
         at.seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64)));
         until_done(&at)
     };
     set(api, "seek", &Closure::<dyn Fn(f64) -> JsValue>::new(seek).into_js_value());
-    let at = desk.clone();
+    let at = session.clone();
     let open = move |name: String| {
         let found = at.branches().all.into_iter().find(|view| view.branch.name == name);
         let found = found.ok_or_else(|| Error::new(&format!("unknown branch `{name}`")))?;
@@ -370,27 +370,27 @@ fn travelling(api: &Object, desk: &Rc<Desk>) {
         Ok(until_done(&at))
     };
     set(api, "openBranch", &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open).into_js_value());
-    let at = desk.clone();
+    let at = session.clone();
     let mark = move |next: JsValue| {
         at.seek_mark(next != JsValue::FALSE);
         until_done(&at)
     };
     set(api, "seekMark", &Closure::<dyn Fn(JsValue) -> JsValue>::new(mark).into_js_value());
-    let at = desk.clone();
+    let at = session.clone();
     let tempo = move |on: bool| at.set_auto_tempo(on);
     set(api, "autoTempo", &Closure::<dyn Fn(bool)>::new(tempo).into_js_value());
 }
 
-fn until_done(desk: &Rc<Desk>) -> JsValue {
-    Promise::new(&mut |done, refused| desk.promise_done(done, refused)).into()
+fn until_done(session: &Rc<Session>) -> JsValue {
+    Promise::new(&mut |done, refused| session.promise_done(done, refused)).into()
 }
 
-fn promise(desk: &Rc<Desk>, id: u32) -> JsValue {
-    Promise::new(&mut |done, refused| desk.promise(id, done, refused)).into()
+fn promise(session: &Rc<Session>, id: u32) -> JsValue {
+    Promise::new(&mut |done, refused| session.promise(id, done, refused)).into()
 }
 
-fn listening(api: &Object, desk: &Rc<Desk>) {
-    let at = desk.clone();
+fn listening(api: &Object, session: &Rc<Session>) {
+    let at = session.clone();
     let on = move |name: String, listener: Function| {
         at.listen(move |event| {
             let said = match event {

@@ -14,27 +14,35 @@ pub(crate) mod preferences;
 pub(crate) mod topbar;
 mod wiring;
 
+use crate::api;
 use crate::base::TopicPartition;
+use crate::course;
 use crate::course::lesson::{Learner, LearnerAction};
 use crate::course::maker::{Maker, MakerAction};
 use crate::course::own::OwnLessonAction;
 use crate::course::{exam, handout, home, lesson, maker, own, playlist, summary, teach};
-use crate::desk::time::PlaybackAction;
-use crate::desk::{Desk, SessionOptions};
-use crate::dialog::script::Source;
-use crate::dialog::sessions;
 use crate::experiments::{ExperimentAction, Experiments, experiments};
-use crate::panels::{bottom, groups};
+use crate::lab;
+use crate::present;
 use crate::present::speaker::Speaker;
-use crate::stage::canvas::Canvas;
-use crate::stage::choice::{Choice, SelectAction};
-use crate::stage::export::{Export, Exporter};
-use crate::stage::screen::Screen;
-use crate::stage::{breakpoints, caption, menu, sandbox, speech, tooltip};
-use crate::terminal::TerminalAction;
-use crate::terminal::prompt::Prompt;
-use crate::terms::Terms;
-use crate::{api, compare, course, dialog, lab, present, stage, terminal, terms};
+use crate::session::actions::PlaybackAction;
+use crate::session::{Session, SessionOptions};
+use crate::widgets::compare;
+use crate::widgets::dialog;
+use crate::widgets::dialog::script::Source;
+use crate::widgets::dialog::sessions;
+use crate::widgets::panels::{bottom, groups};
+use crate::widgets::stage;
+use crate::widgets::stage::canvas::Canvas;
+use crate::widgets::stage::choice::{Choice, SelectAction};
+use crate::widgets::stage::export::{Export, Exporter};
+use crate::widgets::stage::screen::Screen;
+use crate::widgets::stage::{breakpoints, caption, menu, sandbox, speech, tooltip};
+use crate::widgets::terminal;
+use crate::widgets::terminal::TerminalAction;
+use crate::widgets::terminal::prompt::Prompt;
+use crate::widgets::terms;
+use crate::widgets::terms::Terms;
 use embedding::EmbeddingPage;
 use frame::FrameLoop;
 use gloo::events::EventListener;
@@ -61,11 +69,11 @@ use yew::prelude::*;
 /// The root component.
 pub(super) struct App {
     /// The session on screen.
-    pub(crate) desk: Rc<Desk>,
+    pub(crate) session: Rc<Session>,
     /// The session that isn't on screen. The sandbox and lessons each have their own.
-    other: Option<Rc<Desk>>,
+    other: Option<Rc<Session>>,
     /// The sandbox's session, while a playlist's scenario is on screen in its place.
-    parked: Option<Rc<Desk>>,
+    parked: Option<Rc<Session>>,
     /// What's open. The page's URL mirrors this.
     pub(crate) address: Address,
     navigation: Navigation,
@@ -137,17 +145,17 @@ impl Component for App {
             alone: address.scenario.is_some() || (address.embed && is_lesson(&address.view)),
             is_aside: false,
         };
-        let (desk, canvas) = (Desk::new(!preferences.still, wanted), Canvas::default());
-        api::install(&desk);
-        let frames = frames(ctx, &desk, &canvas);
-        listen(ctx, &desk);
+        let (session, canvas) = (Session::new(!preferences.still, wanted), Canvas::default());
+        api::install(&session);
+        let frames = frames(ctx, &session, &canvas);
+        listen(ctx, &session);
         // A lesson has its own session, so the sandbox's worker can start later.
         if !is_lesson(&address.view) {
-            desk.start();
+            session.start();
         }
         let mut app = Self {
-            _listeners: listeners(ctx, &desk, &preferences.keys).into_iter().chain(files::listeners(ctx)).collect(),
-            desk,
+            _listeners: listeners(ctx, &session, &preferences.keys).into_iter().chain(files::listeners(ctx)).collect(),
+            session,
             terms: Terms::new(ctx, &canvas),
             around: EmbeddingPage::new(ctx, address.embed),
             address,
@@ -193,24 +201,24 @@ impl Component for App {
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         if matches!(msg, Msg::Refresh) {
             // During playback, the parts re-render in turns. When paused, they all have to be up to date.
-            let playing = self.desk.playing();
+            let playing = self.session.playing();
             if playing {
                 self.held.next()
             } else {
                 self.held.all()
             }
             let link = ctx.link().clone();
-            self.speech.hear(&self.desk, move || link.send_message(Msg::Refresh));
+            self.speech.hear(&self.session, move || link.send_message(Msg::Refresh));
             self.ask_again();
             if is_lesson(&self.address.view) {
                 let before = self.learner.step;
-                self.learner.look(&self.desk);
+                self.learner.look(&self.session);
                 if self.learner.step != before {
                     self.held.all();
                 }
                 self.keep_place();
                 self.navigation.follow(&self.address);
-            } else if self.preferences.greets && self.desk.has_commands() {
+            } else if self.preferences.greets && self.session.has_commands() {
                 self.preferences.end_greeting();
             }
             self.speech.announce(caption::current(self));
@@ -289,7 +297,7 @@ impl Component for App {
 
     fn rendered(&mut self, _: &Context<Self>, _first: bool) {
         self.canvas.settle();
-        let measures = !self.desk.playing() || self.held.is_turn_of(Part::Stage);
+        let measures = !self.session.playing() || self.held.is_turn_of(Part::Stage);
         let look = self.look();
         if let Some(selected) = look.selected.as_ref().filter(|selected| self.revealed.as_ref() != Some(selected)) {
             self.canvas.reveal(selected);
@@ -332,7 +340,7 @@ impl App {
                 self.resume_experiments(ctx);
             }
             Msg::StartOver => {
-                self.desk.start_over();
+                self.session.start_over();
                 self.follow_link();
                 self.resume_experiments(ctx);
             }
@@ -350,31 +358,34 @@ impl App {
                     self.address = Address::of_session(&self.address);
                 }
             }
-            Msg::Time(PlaybackAction::Slide(true)) if self.desk.is_for_lessons() && self.learner.step == Step::Run => {
-                self.learner.update(LearnerAction::Next, &self.desk);
+            Msg::Time(PlaybackAction::Slide(true))
+                if self.session.is_for_lessons() && self.learner.step == Step::Run =>
+            {
+                self.learner.update(LearnerAction::Next, &self.session);
             }
-            Msg::Time(wish) => {
+            Msg::Time(action) => {
                 self.choice.pointed = None;
-                wish.pass(&self.desk, self.preferences.still);
+                action.pass(&self.session, self.preferences.still);
             }
-            Msg::Choose(wish) => self.choose(wish),
-            Msg::Typing(wish) => {
-                match wish {
+            Msg::Choose(action) => self.choose(action),
+            Msg::Typing(action) => {
+                match action {
                     TerminalAction::Begin => self.open_tab(Tab::Terminal),
                     TerminalAction::Leave => self.leave_terminal(),
                     _ => {}
                 }
-                let is_move =
-                    wish == TerminalAction::Submit && self.desk.is_for_lessons() && self.learner.step == Step::Task;
-                self.prompt.update(wish, &self.desk);
+                let is_move = action == TerminalAction::Submit
+                    && self.session.is_for_lessons()
+                    && self.learner.step == Step::Task;
+                self.prompt.update(action, &self.session);
                 // A challenge is paused between moves, and a typed command needs time to have an effect.
-                if is_move && self.desk.typed().last().is_some_and(|typed| !typed.line.contains("kafka-")) {
-                    self.desk.play_on();
+                if is_move && self.session.typed().last().is_some_and(|typed| !typed.line.contains("kafka-")) {
+                    self.session.play_on();
                 }
             }
-            Msg::Preference(wish) => {
+            Msg::Preference(action) => {
                 let was_expert = self.preferences.detail == Detail::Expert;
-                self.preferences.update(wish);
+                self.preferences.update(action);
                 if was_expert != (self.preferences.detail == Detail::Expert) {
                     self.panels = Panels::of(self.preferences.detail);
                 }
@@ -392,7 +403,7 @@ impl App {
                     self.show_cluster(ctx);
                 }
                 self.dialogs.has_stepped = self.step.replace(step).is_none();
-                self.address.dialog = Some(step.begin(&self.desk));
+                self.address.dialog = Some(step.begin(&self.session));
             }
             Msg::Close => self.address.dialog = None,
             Msg::Leave => {
@@ -400,7 +411,7 @@ impl App {
                     self.address.present = false;
                 }
             }
-            Msg::Explain(wish) => self.explain(wish),
+            Msg::Explain(action) => self.explain(action),
             Msg::Tab(tab) => self.show(tab),
             Msg::TabNumber(n) => {
                 if let Some(tab) = n.checked_sub(1).and_then(|n| bottom::offered(self).get(n).copied()) {
@@ -426,22 +437,22 @@ impl App {
                 self.address = self.learner.exams.next(kind);
             }
             Msg::Learn(action) => {
-                self.learner.update(action, &self.desk);
+                self.learner.update(action, &self.session);
                 if let (View::Lesson(id), Some(kind)) = (&self.address.view, self.learner.exam)
                     && self.learner.has_answered(id)
                 {
                     self.address = self.learner.exams.next(kind);
                 }
             }
-            Msg::Make(wish) => {
-                if let (MakerAction::Retake, Some(sandbox)) = (&wish, &self.other) {
+            Msg::Make(action) => {
+                if let (MakerAction::Retake, Some(sandbox)) = (&action, &self.other) {
                     sandbox.about_saves(&ToWorker::Record);
                 }
                 let link = ctx.link().clone();
-                self.maker.update(wish, &self.desk, move || link.send_message(Msg::Make(MakerAction::Run)));
+                self.maker.update(action, &self.session, move || link.send_message(Msg::Make(MakerAction::Run)));
             }
             Msg::Own(OwnLessonAction::Remove(name)) => own::remove(&name),
-            Msg::Own(OwnLessonAction::Read(file)) => self.reading = Some(own::read(ctx, self.desk.clone(), file)),
+            Msg::Own(OwnLessonAction::Read(file)) => self.reading = Some(own::read(ctx, self.session.clone(), file)),
             Msg::Own(OwnLessonAction::Make(text)) if std::mem::take(&mut self.maker.retakes) => {
                 self.take(ctx, Msg::Make(MakerAction::Commands(text)));
             }
@@ -466,21 +477,21 @@ impl App {
                 // The audience needs to see the action's effect.
                 match self.choice.menu.take() {
                     Some(_) if self.address.present => self.run_and_play(&line),
-                    _ => self.desk.command(&line),
+                    _ => self.session.command(&line),
                 }
             }
-            Msg::Ask(question) => self.desk.question(question),
+            Msg::Ask(question) => self.session.question(question),
             Msg::Branched => compare::after_what_if(self),
             Msg::Begin(scenario) => {
                 self.show_cluster(ctx);
                 self.address.dialog = None;
-                self.desk.begin(Some(scenario.script.into()), scenario.seed());
+                self.session.begin(Some(scenario.script.into()), scenario.seed());
             }
-            Msg::Wish(wish) => {
-                if matches!(wish, ToWorker::OpenKept { .. }) {
+            Msg::Saves(action) => {
+                if matches!(action, ToWorker::OpenKept { .. }) {
                     self.address.dialog = None;
                 }
-                self.desk.about_saves(&wish);
+                self.session.about_saves(&action);
             }
             Msg::Read(file) => self.reading = Some(sessions::read(ctx, file)),
             Msg::Script(source) => self.check_script(ctx, source, |source, parsed| {
@@ -497,30 +508,31 @@ impl App {
                 self.show_cluster(ctx);
                 self.address.dialog = None;
                 let seed = source.seed();
-                self.desk.open_script(source.text, seed, source.name);
+                self.session.open_script(source.text, seed, source.name);
             }
             Msg::EditScript(source) => {
                 self.show_cluster(ctx);
                 self.script = source;
                 self.take(ctx, Msg::Step(dialog::Step::Script));
             }
-            Msg::Asked(wish) => self.grant(ctx, wish),
+            Msg::Asked(action) => self.grant(ctx, action),
             Msg::Experiment(action) => self.experiment(ctx, action),
             Msg::CompareRuns => {
-                let values = self.desk.with(|player| terrarium_model::experiment::ClusterNumbers::of(player.scene()));
+                let values =
+                    self.session.with(|player| terrarium_model::experiment::ClusterNumbers::of(player.scene()));
                 self.experiment(ctx, ExperimentAction::Prefill(values.flatten()));
                 self.take(ctx, Msg::Go(View::Experiments(String::new())));
             }
             Msg::Code(action) => self.student.update(ctx, action),
             Msg::ShowCode => {
                 self.shows_code = !self.shows_code && !present::class::is_on_cover(&self.address);
-                self.desk.play(false);
+                self.session.play(false);
             }
         }
     }
 
-    fn choose(&mut self, wish: SelectAction) {
-        match wish {
+    fn choose(&mut self, action: SelectAction) {
+        match action {
             SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) if !self.can_act() => return,
             // A click on the background clears the selection, unless an open panel is using it.
             SelectAction::Press { .. }
@@ -531,7 +543,7 @@ impl App {
             SelectAction::Record(Some(_)) if !self.panels.inspector => self.set_panel(Panel::Inspector, true),
             _ => {}
         }
-        self.choice.update(wish, &self.desk, &self.canvas);
+        self.choice.update(action, &self.session, &self.canvas);
     }
 
     /// Goes back to the stage. A terminal that covers it is closed.
@@ -561,7 +573,7 @@ impl App {
     /// Has the worker parse a script, and handles the message that `then` returns for the result.
     fn check_script(&self, ctx: &Context<Self>, source: Source, then: fn(Source, ScriptCheck) -> Option<Msg>) {
         let link = ctx.link().clone();
-        self.desk.parse(Parse::Script(source.text.clone()), move |parsed| {
+        self.session.parse(Parse::Script(source.text.clone()), move |parsed| {
             if let Parsed::Script(result) = parsed {
                 link.send_message_batch(Vec::from_iter(then(source, result)));
             }
@@ -585,47 +597,47 @@ impl App {
             View::Lesson(id) | View::Make(id) if is_lesson(&self.address.view) => Some(id.clone()),
             _ => None,
         };
-        if id.is_some() != self.desk.is_for_lessons() {
+        if id.is_some() != self.session.is_for_lessons() {
             let other = self.other.take().unwrap_or_else(|| {
-                let desk = Desk::for_lessons();
-                listen(ctx, &desk);
-                desk
+                let session = Session::for_lessons();
+                listen(ctx, &session);
+                session
             });
-            self.other = Some(self.show_desk(ctx, other));
+            self.other = Some(self.show_session(ctx, other));
         }
         if let Some(scenario) = playlist::scenario(&self.address.view) {
             let wanted = SessionOptions { scenario: Some(scenario), alone: true, is_aside: true, seed: None };
-            let desk = Desk::new(false, wanted);
-            listen(ctx, &desk);
-            self.parked = Some(self.show_desk(ctx, desk));
+            let session = Session::new(false, wanted);
+            listen(ctx, &session);
+            self.parked = Some(self.show_session(ctx, session));
         }
         self.choice.leave();
         match id {
             Some(name) if matches!(self.address.view, View::Make(_)) => {
                 self.learner.make();
-                self.maker.open(&name, &self.desk);
+                self.maker.open(&name, &self.session);
             }
             Some(id) => {
                 self.speech = speech::Speech::new();
-                self.learner.begin(&id, &self.address, &self.desk);
+                self.learner.begin(&id, &self.address, &self.session);
             }
-            None => self.desk.start_once(),
+            None => self.session.start_once(),
         }
-        self.desk.watch(self.address.view.has_stage());
+        self.session.watch(self.address.view.has_stage());
         self.enter_experiments(ctx);
     }
 
     /// Puts another session on screen, and returns the one that was there.
-    fn show_desk(&mut self, ctx: &Context<Self>, desk: Rc<Desk>) -> Rc<Desk> {
-        self.frames = frames(ctx, &desk, &self.canvas);
+    fn show_session(&mut self, ctx: &Context<Self>, session: Rc<Session>) -> Rc<Session> {
+        self.frames = frames(ctx, &session, &self.canvas);
         self.forget_session();
-        std::mem::replace(&mut self.desk, desk)
+        std::mem::replace(&mut self.session, session)
     }
 
     /// Closes a playlist's scenario, and redirects the views that a playlist or a link can't open as they are.
     fn enter_playlist(&mut self, ctx: &Context<Self>) {
         if let Some(sandbox) = self.parked.take() {
-            self.show_desk(ctx, sandbox);
+            self.show_session(ctx, sandbox);
         }
         self.shows_code = false;
         if matches!(playlist::read(&self.address), Some(Err(_))) {
@@ -641,19 +653,19 @@ impl App {
 
     /// Stores the learner's place in the open lesson, and puts its step in the URL.
     fn keep_place(&mut self) {
-        if matches!(self.address.view, View::Lesson(_)) && self.desk.is_for_lessons() {
-            self.address.step = self.learner.keep_place(self.desk.lesson().as_deref(), self.address.present);
+        if matches!(self.address.view, View::Lesson(_)) && self.session.is_for_lessons() {
+            self.address.step = self.learner.keep_place(self.session.lesson().as_deref(), self.address.present);
         }
     }
 
     /// Returns whether the learner is still diagnosing a problem, so the page must not reveal the cause.
     pub(crate) fn hides_causes(&self) -> bool {
-        self.desk.lesson().is_some_and(|told| self.learner.hides_causes(&told))
+        self.session.lesson().is_some_and(|lesson| self.learner.hides_causes(&lesson))
     }
 
     /// Opens the session in the page's URL, if there is one.
     fn follow_link(&self) {
-        navigation::link().into_iter().for_each(|link| self.desk.follow(link));
+        navigation::link().into_iter().for_each(|link| self.session.follow(link));
     }
 
     fn open(&mut self, dialog: Dialog) {
@@ -663,7 +675,7 @@ impl App {
         }
         self.choice.menu = None;
         self.step = None;
-        self.maker.run_now(&self.desk);
+        self.maker.run_now(&self.session);
         dialog::ask(&dialog, self);
         self.address.dialog = Some(dialog);
     }
@@ -677,10 +689,10 @@ impl App {
     /// Requests what the open tab shows.
     fn ask_for_tab(&self) {
         if self.address.tab == Tab::Metrics {
-            self.desk.question(Question::Metrics);
+            self.session.question(Question::Metrics);
         }
         if let Some(group) = groups::chosen(self).filter(|_| self.address.tab == Tab::Groups) {
-            self.desk.question(Question::Rebalances(group));
+            self.session.question(Question::Rebalances(group));
         }
     }
 
@@ -693,19 +705,21 @@ impl App {
     /// Repeats the open queries, because their results may have changed.
     fn ask_again(&mut self) {
         self.refreshed += 1;
-        let version = self.desk.with(Player::version);
+        let version = self.session.with(Player::version);
         let is_first = self.asked.is_none();
-        if matches!(self.address.view, View::Lab(_)) && (!self.desk.playing() || self.refreshed.is_multiple_of(PARTS)) {
-            self.desk.ask_of_programs();
+        if matches!(self.address.view, View::Lab(_))
+            && (!self.session.playing() || self.refreshed.is_multiple_of(PARTS))
+        {
+            self.session.ask_of_programs();
         }
-        if version == self.asked || !is_first && self.desk.playing() && !self.refreshed.is_multiple_of(6 * PARTS) {
+        if version == self.asked || !is_first && self.session.playing() && !self.refreshed.is_multiple_of(6 * PARTS) {
             return;
         }
         self.asked = version;
         if let Some(at) = self.address.moment.take().filter(|_| is_first) {
             // In a lesson, the step determines the time.
-            if !self.desk.is_for_lessons() {
-                self.desk.seek(Goal::Time(at));
+            if !self.session.is_for_lessons() {
+                self.session.seek(Goal::Time(at));
             }
         }
         if is_first && let Some(dialog) = &self.address.dialog {
@@ -713,25 +727,25 @@ impl App {
             dialog::ask(dialog, self);
         }
         if self.address.tab == Tab::Records {
-            self.desk.browse_again();
+            self.session.browse_again();
         }
         if let Some(Dialog::Configs(owner)) = &self.address.dialog {
-            self.desk.question(Question::Settings(owner.clone()));
+            self.session.question(Question::Settings(owner.clone()));
         }
         if let Some((tp, offset)) = &self.choice.record {
-            self.desk.question(Question::Record(tp.clone(), *offset));
+            self.session.question(Question::Record(tp.clone(), *offset));
         }
         self.ask_for_tab();
         self.ask_for_setting();
     }
 
     pub(crate) fn selected(&self) -> Option<Selection> {
-        self.choice.selected(&self.desk)
+        self.choice.selected(&self.session)
     }
 
     /// Returns the selected partition, or the one related to the selection, or else the first one.
     pub(crate) fn partition(&self) -> Option<TopicPartition> {
-        self.choice.partition(&self.desk)
+        self.choice.partition(&self.session)
     }
 
     /// Returns a part of the page, re-rendering it only if it's due.
@@ -746,12 +760,12 @@ impl App {
 
     fn add(&mut self, addition: Addition) {
         let topic = self.partition().map(|tp| tp.topic.to_string());
-        let Some(draft) = self.desk.with(|p| Draft::new(addition, p.scene(), topic.as_deref())) else { return };
+        let Some(draft) = self.session.with(|p| Draft::new(addition, p.scene(), topic.as_deref())) else { return };
         self.choice.hint = match draft.as_ref().map(|draft| (draft.line(), draft.mistake())) {
             None => Some(format!("{}: there’s no topic yet. Add one first.", addition.label())),
             Some((_, Some((_, wrong)))) => Some(wrong),
             Some((line, None)) => {
-                self.desk.command(&line);
+                self.session.command(&line);
                 None
             }
         };

@@ -96,7 +96,7 @@ fn print_button(label: &'static str) -> Html {
 
 pub(super) fn experiments_button(app: &App, ctx: &Context<App>) -> Html {
     let onclick = go(ctx, View::Experiments(String::new()));
-    if app.address.view == View::Sandbox && app.experiments.has_run(&app.desk.title()) {
+    if app.address.view == View::Sandbox && app.experiments.has_run(&app.session.title()) {
         return html! { <button class="btn line to-results" {onclick} aria-label="Back to results">{ "← Results" }</button> };
     }
     html! { <button class="btn to-experiments" {onclick} title="Compare settings over many runs">{ icon("pulse", 18) }<span>{ "Experiments" }</span></button> }

@@ -11,7 +11,7 @@ use crate::base::link::{packed, part_of, unpacked};
 use crate::base::reports::{Experiment, Measure, QUESTIONS};
 use crate::browser::{clipboard, download};
 use crate::course::top;
-use crate::stage::export;
+use crate::widgets::stage::export;
 use pool::Pool;
 use terrarium_model::address::{Address, View};
 use terrarium_model::experiment::{ClusterNumbers, Results};
@@ -200,7 +200,8 @@ impl App {
 
     fn load_experiment(&self, ctx: &Context<Self>, text: String, is_linked: bool) {
         let send = send(ctx);
-        self.desk.parse(Parse::Experiment(text), move |parsed| send.emit(ExperimentAction::Loaded(parsed, is_linked)));
+        self.session
+            .parse(Parse::Experiment(text), move |parsed| send.emit(ExperimentAction::Loaded(parsed, is_linked)));
     }
 
     pub(crate) fn experiment(&mut self, ctx: &Context<Self>, action: ExperimentAction) {
@@ -269,7 +270,7 @@ impl App {
                 let title = format!("{}: {}", results.experiment.title, results.name(variant));
                 let from = run.faults.first().map_or(run.end, |fault| fault.at);
                 state.watched.clone_from(&title);
-                self.desk.open_paused(results.experiment.variant_script(variant), seed, title, from);
+                self.session.open_paused(results.experiment.variant_script(variant), seed, title, from);
                 self.address = Address { view: View::Sandbox, embed: self.address.embed, ..Address::default() };
             }
             ExperimentAction::Edit(editor) => {
@@ -280,7 +281,7 @@ impl App {
             ExperimentAction::Type(text) => state.editor.iter_mut().for_each(|(_, typed)| typed.clone_from(&text)),
             ExperimentAction::Apply => match state.editor.clone() {
                 Some((Editor::Script, text)) => self.load_experiment(ctx, text, false),
-                Some((Editor::Cluster, text)) => self.desk.parse(Parse::Cluster(text), move |parsed| match parsed {
+                Some((Editor::Cluster, text)) => self.session.parse(Parse::Cluster(text), move |parsed| match parsed {
                     Parsed::Cluster(Ok(numbers)) => send.emit(ExperimentAction::Prefill(Some(numbers))),
                     Parsed::Cluster(Err(message)) => send.emit(ExperimentAction::Say(message)),
                     _ => {}
@@ -326,6 +327,6 @@ impl App {
         state.draft.iter_mut().for_each(change);
         state.edits += 1;
         let (Some(script), edit, send) = (state.script(), state.edits, send(ctx)) else { return };
-        self.desk.parse(Parse::Experiment(script), move |parsed| send.emit(ExperimentAction::Checked(edit, parsed)));
+        self.session.parse(Parse::Experiment(script), move |parsed| send.emit(ExperimentAction::Checked(edit, parsed)));
     }
 }

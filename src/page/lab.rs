@@ -6,9 +6,9 @@
 
 use crate::app::held::Part;
 use crate::app::{App, topbar};
-use crate::desk::{Desk, host};
-use crate::stage::sandbox;
-use crate::terminal;
+use crate::session::{Session, host};
+use crate::widgets::stage::sandbox;
+use crate::widgets::terminal;
 use gloo::utils::document;
 use js_sys::{Object, Promise, Reflect};
 use std::rc::Rc;
@@ -23,13 +23,13 @@ pub(super) fn lab(app: &App, ctx: &Context<App>, example: &str) -> Html {
         Some(Selection::Client(host)) => Some(host),
         _ => None,
     };
-    let (desk, instances) = (app.desk.clone(), app.desk.instances());
+    let (session, instances) = (app.session.clone(), app.session.instances());
     html! {
         <div key="lab" class={classes!(sandbox::frame_classes(app), "with-code")}>
             { app.part(Part::Top, || topbar::topbar(app, ctx)) }
             <section class="code" aria-label="Code lab">
                 if is_built() {
-                    <Panel {desk} {instances} {selected} example={example.to_owned()} />
+                    <Panel {session} {instances} {selected} example={example.to_owned()} />
                 } else {
                     { missing() }
                 }
@@ -60,7 +60,7 @@ fn missing() -> Html {
 
 #[derive(Properties)]
 struct Props {
-    desk: Rc<Desk>,
+    session: Rc<Session>,
     instances: Rc<Vec<Instance>>,
     /// The host that is selected on the stage.
     selected: Option<u32>,
@@ -95,7 +95,7 @@ impl Component for Panel {
     fn rendered(&mut self, ctx: &Context<Self>, first: bool) {
         let Some(element) = self.element.get() else { return };
         if first {
-            set(&element, "page", &page(&ctx.props().desk));
+            set(&element, "page", &page(&ctx.props().session));
         }
         set(&element, "instances", &serde_wasm_bindgen::to_value(&*ctx.props().instances).unwrap_or_default());
     }
@@ -113,17 +113,17 @@ fn load_script() -> Result<(), JsValue> {
 }
 
 /// Builds the object that the editor uses to call the page.
-fn page(desk: &Rc<Desk>) -> Object {
-    let asks = |ask: fn(&Desk, &str) -> u32| {
-        let desk = desk.clone();
+fn page(session: &Rc<Session>) -> Object {
+    let asks = |ask: fn(&Session, &str) -> u32| {
+        let session = session.clone();
         let call =
-            move |text: String| Promise::new(&mut |done, refused| desk.promise(ask(&desk, &text), done, refused));
+            move |text: String| Promise::new(&mut |done, refused| session.promise(ask(&session, &text), done, refused));
         Closure::<dyn Fn(String) -> Promise>::new(call).into_js_value()
     };
     let page = Object::new();
-    set(&page, "allow", &asks(Desk::allow));
-    set(&page, "command", &asks(|desk, line| desk.run_awaited(line, true)));
-    let (plays, looks) = (desk.clone(), desk.clone());
+    set(&page, "allow", &asks(Session::allow));
+    set(&page, "command", &asks(|session, line| session.run_awaited(line, true)));
+    let (plays, looks) = (session.clone(), session.clone());
     set(&page, "play", &Closure::<dyn Fn()>::new(move || plays.play(true)).into_js_value());
     let has_registry = move || looks.with(|player| player.scene().registry.is_some()).unwrap_or(false);
     set(&page, "hasRegistry", &Closure::<dyn Fn() -> bool>::new(has_registry).into_js_value());

@@ -6,18 +6,13 @@
 pub mod api;
 mod app;
 mod browser;
-mod compare;
 mod course;
-mod desk;
-mod dialog;
 mod experiments;
 mod lab;
 mod live;
-mod panels;
 mod present;
-mod stage;
-mod terminal;
-mod terms;
+mod session;
+mod widgets;
 
 use app::navigation;
 use present::notes;

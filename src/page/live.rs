@@ -12,9 +12,9 @@ use crate::app::{App, Msg, topbar};
 use crate::base::SimTime;
 use crate::browser::clipboard;
 use crate::browser::icons::icon;
-use crate::stage::canvas::Canvas;
-use crate::stage::menu::{self, Menu};
-use crate::stage::screen::Screen;
+use crate::widgets::stage::canvas::Canvas;
+use crate::widgets::stage::menu::{self, Menu};
+use crate::widgets::stage::screen::Screen;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use panels::Tab;
 use socket::Socket;
@@ -223,7 +223,7 @@ impl Component for Live {
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
         self.canvas.settle();
         if self.menu.is_some() != std::mem::replace(&mut self.is_menu_focused, self.menu.is_some()) {
-            if self.is_menu_focused { menu::focus_first() } else { crate::stage::focus(&self.canvas.node) }
+            if self.is_menu_focused { menu::focus_first() } else { crate::widgets::stage::focus(&self.canvas.node) }
         }
     }
 }

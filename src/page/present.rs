@@ -8,10 +8,10 @@ use crate::app::held::Part;
 use crate::app::{App, Msg, notices};
 use crate::browser::icons::icon;
 use crate::course::lesson;
-use crate::desk::Phase;
-use crate::stage::caption::{self, sentence};
-use crate::stage::playbar::playbar;
-use crate::stage::{self, suggestions, tools};
+use crate::session::Phase;
+use crate::widgets::stage::caption::{self, sentence};
+use crate::widgets::stage::playbar::playbar;
+use crate::widgets::stage::{self, suggestions, tools};
 use terrarium_model::lesson::Step;
 use yew::prelude::*;
 
@@ -20,11 +20,11 @@ pub(super) fn hall(app: &App, ctx: &Context<App>) -> Html {
     if class::is_on_cover(&app.address) {
         return html! { <main key="cover" class="hall">{ class::cover(app, ctx) }{ blank(app) }</main> };
     }
-    let has_slides = app.desk.is_for_lessons() && app.learner.step != Step::Task;
+    let has_slides = app.session.is_for_lessons() && app.learner.step != Step::Task;
     let buttons = || {
         html! {
             <>
-                if !has_slides && !app.desk.is_for_lessons() { { suggestions::for_teacher(app, ctx) } }
+                if !has_slides && !app.session.is_for_lessons() { { suggestions::for_teacher(app, ctx) } }
                 if has_slides { { lesson::hall::buttons(app, ctx) } }
                 <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ShowCode)} onmousedown={lesson::hall::keep_focus()} title="Show the QR code (Q)">{ "QR" }</button>
                 { speaker::button(app) }{ exit_button(ctx) }
@@ -33,7 +33,7 @@ pub(super) fn hall(app: &App, ctx: &Context<App>) -> Html {
     };
     html! {
         <main key="hall" class="hall">
-            { if app.desk.phase() == Phase::Open { notices::crash(app, ctx) } else { app.news(ctx) } }
+            { if app.session.phase() == Phase::Open { notices::crash(app, ctx) } else { app.news(ctx) } }
             { app.part(Part::Top, || if has_slides { lesson::slide(app, ctx) } else { headline(app) }) }
             { app.part(Part::Stage, || html! { <>{ stage::stage(app, ctx) }{ tools::hint(app) }{ trouble(app) }</> }) }
             { app.part(Part::Bottom, || playbar(app, ctx, buttons())) }
@@ -65,10 +65,11 @@ pub(crate) fn headline(app: &App) -> Html {
 
 /// A guarantee that is broken, or the reason why a what-if couldn't run.
 fn trouble(app: &App) -> Html {
-    if app.desk.is_for_lessons() && app.learner.step != Step::Task {
+    if app.session.is_for_lessons() && app.learner.step != Step::Task {
         return Html::default();
     }
-    let broken = app.desk.with(|player| player.scene().laws.iter().find(|law| !law.holds).map(|law| law.title.clone()));
-    let text = broken.flatten().map(|law| format!("Broken guarantee: {law}")).or(app.desk.branches().refused);
+    let broken =
+        app.session.with(|player| player.scene().laws.iter().find(|law| !law.holds).map(|law| law.title.clone()));
+    let text = broken.flatten().map(|law| format!("Broken guarantee: {law}")).or(app.session.branches().refused);
     html! { if let Some(text) = text { <p class="broken" role="status">{ icon("x", 20) }{ text }</p> } }
 }

@@ -4,7 +4,7 @@
 //! docs/teach/embedding.md lists the messages.
 
 use super::{App, Msg};
-use crate::desk::Phase;
+use crate::session::Phase;
 use gloo::events::EventListener;
 use gloo::utils::{document, window};
 use js_sys::{Object, Reflect};
@@ -51,7 +51,7 @@ struct ReportedState {
 pub(crate) struct EmbeddingPage {
     frame: Window,
     known: ReportedState,
-    _wishes: EventListener,
+    _requests: EventListener,
 }
 
 impl EmbeddingPage {
@@ -59,63 +59,63 @@ impl EmbeddingPage {
     pub(crate) fn new(app: &Context<App>, embedded: bool) -> Option<Self> {
         let frame = window().parent().ok().flatten().filter(|frame| embedded && *frame != window())?;
         let (link, parent) = (app.link().clone(), JsValue::from(frame.clone()));
-        let _wishes = EventListener::new(&window(), "message", move |event| {
+        let _requests = EventListener::new(&window(), "message", move |event| {
             let event = event.dyn_ref::<MessageEvent>().filter(|event| get(event, "source") == parent);
-            if let Some(wish) = event.and_then(|event| wish(&event.data())) {
-                link.send_message(Msg::Asked(wish));
+            if let Some(action) = event.and_then(|event| action(&event.data())) {
+                link.send_message(Msg::Asked(action));
             }
         });
-        Some(Self { frame, known: ReportedState::default(), _wishes })
+        Some(Self { frame, known: ReportedState::default(), _requests })
     }
 
     /// Reports what has changed since the last call. `measures` is set if the page is measuring its layout anyway.
     pub(crate) fn tell(&mut self, app: &App, measures: bool) {
-        if app.desk.phase() != Phase::Open {
+        if app.session.phase() != Phase::Open {
             return;
         }
-        let told = app.desk.lesson();
-        let lesson = told.as_ref().map(|told| told.id.clone());
+        let lesson = app.session.lesson();
+        let id = lesson.as_ref().map(|lesson| lesson.id.clone());
         let before = std::mem::take(&mut self.known);
-        let is_new = before.ready.as_ref() != Some(&lesson);
-        let height = match &told {
+        let is_new = before.ready.as_ref() != Some(&id);
+        let height = match &lesson {
             // During playback only the stage changes, so the height stays the same.
-            Some(_) if is_new || !app.desk.playing() || before.step != Some(app.learner.step) => height_of_lesson(),
+            Some(_) if is_new || !app.session.playing() || before.step != Some(app.learner.step) => height_of_lesson(),
             None if measures => height_of_stage(),
             _ => before.height,
         };
         self.known = ReportedState {
-            step: told.as_ref().map(|_| app.learner.step),
-            bet: app.learner.decided.filter(|_| told.is_some()),
-            solved: told.is_some() && app.learner.solved,
+            step: lesson.as_ref().map(|_| app.learner.step),
+            bet: app.learner.decided.filter(|_| lesson.is_some()),
+            solved: lesson.is_some() && app.learner.solved,
             height,
-            ready: Some(lesson),
+            ready: Some(id),
         };
-        self.tell_since(if is_new { ReportedState::default() } else { before }, told.as_deref());
+        self.tell_since(if is_new { ReportedState::default() } else { before }, lesson.as_deref());
     }
 
-    fn tell_since(&self, before: ReportedState, told: Option<&ResolvedLesson>) {
+    fn tell_since(&self, before: ReportedState, lesson: Option<&ResolvedLesson>) {
         let now = &self.known;
         if before.ready.is_none() {
-            self.say("ready", told, &[]);
+            self.say("ready", lesson, &[]);
         }
         if let Some(step) = now.step.filter(|_| now.step != before.step) {
-            self.say("step", told, &[("step", step.word().into())]);
+            self.say("step", lesson, &[("step", step.word().into())]);
         }
         if let Some((answer, held)) = now.bet.filter(|_| now.bet != before.bet) {
-            self.say("bet", told, &[("answer", letter(answer).to_string().into()), ("held", held.into())]);
+            self.say("bet", lesson, &[("answer", letter(answer).to_string().into()), ("held", held.into())]);
         }
         if now.solved && !before.solved {
-            self.say("solved", told, &[]);
+            self.say("solved", lesson, &[]);
         }
         if let Some(height) = now.height.filter(|_| now.height != before.height) {
-            self.say("height", told, &[("height", height.into())]);
+            self.say("height", lesson, &[("height", height.into())]);
         }
     }
 
-    fn say(&self, event: &str, told: Option<&ResolvedLesson>, more: &[(&str, JsValue)]) {
+    fn say(&self, event: &str, lesson: Option<&ResolvedLesson>, more: &[(&str, JsValue)]) {
         let message = Object::new();
         let first = [("name", NAME.into()), ("version", VERSION.into()), ("event", event.into())];
-        let lesson = told.map(|told| ("lesson", told.id.as_str().into()));
+        let lesson = lesson.map(|lesson| ("lesson", lesson.id.as_str().into()));
         for (name, value) in first.iter().chain(&lesson).chain(more) {
             // This fails only for frozen objects, and this one isn't.
             let _ = Reflect::set(&message, &(*name).into(), value);
@@ -130,7 +130,7 @@ fn get(of: &JsValue, name: &str) -> JsValue {
 }
 
 /// Parses a request. Returns `None` if the message isn't a valid one.
-fn wish(message: &JsValue) -> Option<EmbedRequest> {
+fn action(message: &JsValue) -> Option<EmbedRequest> {
     let text = |name| message.is_object().then(|| get(message, name).as_string()).flatten();
     if text("name")? != NAME {
         return None;
@@ -150,13 +150,13 @@ fn wish(message: &JsValue) -> Option<EmbedRequest> {
 
 impl App {
     /// Handles a request from the embedding page.
-    pub(crate) fn grant(&mut self, ctx: &Context<Self>, wish: EmbedRequest) {
-        match wish {
+    pub(crate) fn grant(&mut self, ctx: &Context<Self>, action: EmbedRequest) {
+        match action {
             EmbedRequest::Lesson(id) => ctx.link().send_message(Msg::Go(View::Lesson(id))),
             EmbedRequest::Scenario(scenario) => {
                 ctx.link().send_message_batch(vec![Msg::Go(View::Sandbox), Msg::Begin(scenario)]);
             }
-            EmbedRequest::Play(on) => self.desk.play(on),
+            EmbedRequest::Play(on) => self.session.play(on),
             EmbedRequest::Present(on) => self.address.present = on,
         }
     }

@@ -4,9 +4,9 @@
 //! part at a time.
 
 use super::held::PARTS;
-use crate::desk::{Desk, Event};
-use crate::stage::canvas::SharedScreen;
-use crate::stage::screen::{Look, Screen};
+use crate::session::{Event, Session};
+use crate::widgets::stage::canvas::SharedScreen;
+use crate::widgets::stage::screen::{Look, Screen};
 use gloo::render::{AnimationFrame, request_animation_frame};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -16,7 +16,7 @@ use yew::Callback;
 const REFRESH_MS: f64 = 100.0 / PARTS as f64;
 
 struct Inner {
-    desk: Rc<Desk>,
+    session: Rc<Session>,
     screen: SharedScreen,
     look: Rc<RefCell<Look>>,
     refresh: Callback<()>,
@@ -37,9 +37,14 @@ impl Drop for FrameLoop {
 }
 
 impl FrameLoop {
-    pub(crate) fn start(desk: Rc<Desk>, screen: SharedScreen, look: Rc<RefCell<Look>>, refresh: Callback<()>) -> Self {
+    pub(crate) fn start(
+        session: Rc<Session>,
+        screen: SharedScreen,
+        look: Rc<RefCell<Look>>,
+        refresh: Callback<()>,
+    ) -> Self {
         let inner = Rc::new(Inner {
-            desk: desk.clone(),
+            session: session.clone(),
             screen,
             look,
             refresh,
@@ -49,7 +54,7 @@ impl FrameLoop {
             next: RefCell::new(None),
         });
         let weak = Rc::downgrade(&inner);
-        desk.listen(move |event| {
+        session.listen(move |event| {
             if let (Event::Changed, Some(inner)) = (event, weak.upgrade()) {
                 inner.behind.set(PARTS);
                 inner.screen.with(Screen::invalidate);
@@ -69,11 +74,11 @@ impl Inner {
 
     fn frame(self: Rc<Self>, now: f64) {
         let ms = (now - self.last.replace(now)).clamp(0.0, 1_000.0);
-        self.desk.tick(ms);
-        let playing = self.desk.playing();
+        self.session.tick(ms);
+        let playing = self.session.playing();
         self.screen.with(|screen| {
             let arrangements = screen.arrangements;
-            self.desk.with(|player| screen.show(player, &self.look.borrow(), playing));
+            self.session.with(|player| screen.show(player, &self.look.borrow(), playing));
             // The list for screen readers has to match the new layout.
             if screen.arrangements != arrangements {
                 self.behind.set(PARTS);

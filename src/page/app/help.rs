@@ -2,7 +2,7 @@
 
 use super::{App, Msg};
 use crate::browser::icons::icon;
-use crate::dialog;
+use crate::widgets::dialog;
 use terrarium_model::stage::Tool;
 use yew::prelude::*;
 

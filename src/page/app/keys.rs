@@ -4,12 +4,12 @@
 
 use super::{App, Msg, is_lesson};
 use crate::course::lesson::LearnerAction;
-use crate::desk::time::PlaybackAction;
-use crate::stage::choice::SelectAction;
-use crate::stage::zoom::Zoom;
-use crate::terminal;
-use crate::terminal::TerminalAction;
-use crate::terms::CardAction;
+use crate::session::actions::PlaybackAction;
+use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::stage::zoom::Zoom;
+use crate::widgets::terminal;
+use crate::widgets::terminal::TerminalAction;
+use crate::widgets::terms::CardAction;
 use std::cell::Cell;
 use terrarium_model::address::{Dialog, View};
 use terrarium_model::forms::Addition;
@@ -190,10 +190,10 @@ impl App {
     pub(super) fn learn(&self) {
         let (keys, is_lesson_text) = (&self.preferences.keys, !self.can_act());
         // A presented lesson has its own slides. With the drawer open, the arrows move by single events.
-        let has_steps = self.desk.has_tour() && !(is_lesson_text && self.address.present);
+        let has_steps = self.session.has_tour() && !(is_lesson_text && self.address.present);
         let shows_stage = self.address.view.has_stage() || self.address.present;
         let pages = has_steps && shows_stage && (!is_lesson_text || self.learner.step == Step::Run);
-        let arrows = is_lesson_text || self.desk.is_in_tour() && !(self.has_panels() && self.has_drawer());
+        let arrows = is_lesson_text || self.session.is_in_tour() && !(self.has_panels() && self.has_drawer());
         keys.pages_step.set(pages);
         keys.arrows_step.set(has_steps && shows_stage && arrows);
         keys.scope.set(match (&self.address.view, &self.address.dialog) {

@@ -7,17 +7,17 @@ use crate::course::lesson::LearnerAction;
 use crate::course::maker::MakerAction;
 use crate::course::own::OwnLessonAction;
 use crate::course::playlist::CodeAction;
-use crate::desk::time::PlaybackAction;
-use crate::dialog;
-use crate::dialog::script::Source;
 use crate::experiments::ExperimentAction;
 use crate::present::notes::line::NotesMessage;
-use crate::stage::choice::SelectAction;
-use crate::stage::export::Export;
-use crate::stage::suggestions::Suggestion;
-use crate::stage::zoom::Zoom;
-use crate::terminal::TerminalAction;
-use crate::terms::CardAction;
+use crate::session::actions::PlaybackAction;
+use crate::widgets::dialog;
+use crate::widgets::dialog::script::Source;
+use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::stage::export::Export;
+use crate::widgets::stage::suggestions::Suggestion;
+use crate::widgets::stage::zoom::Zoom;
+use crate::widgets::terminal::TerminalAction;
+use crate::widgets::terms::CardAction;
 use std::sync::Arc;
 use terrarium_course::ExamKind;
 use terrarium_model::address::{Address, Dialog, Tab, View};
@@ -108,7 +108,7 @@ pub(crate) enum Msg {
     /// Start a new session with this scenario.
     Begin(&'static Scenario),
     /// Send the worker a request about saved sessions.
-    Wish(ToWorker),
+    Saves(ToWorker),
     /// Import a save file.
     Read(gloo::file::File),
     /// Open a script as a new session, or show what is wrong with it.
@@ -132,13 +132,13 @@ pub(crate) enum Msg {
 }
 
 impl From<PlaybackAction> for Msg {
-    fn from(wish: PlaybackAction) -> Self {
-        Self::Time(wish)
+    fn from(action: PlaybackAction) -> Self {
+        Self::Time(action)
     }
 }
 
 impl From<SelectAction> for Msg {
-    fn from(wish: SelectAction) -> Self {
-        Self::Choose(wish)
+    fn from(action: SelectAction) -> Self {
+        Self::Choose(action)
     }
 }

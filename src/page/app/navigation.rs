@@ -140,7 +140,7 @@ pub(crate) fn address_of(link: &str) -> String {
 pub(crate) fn address_of_step(id: &str, step: Step) -> String {
     let step = (step != Step::SetUp).then(|| step.word().to_owned());
     // A build for hosting has a static page for each lesson, which gives the link a preview.
-    if step.is_none() && terrarium_course::lesson(id).is_some() && !crate::desk::host::version().is_empty() {
+    if step.is_none() && terrarium_course::lesson(id).is_some() && !crate::session::host::version().is_empty() {
         return format!("{}/lesson-{id}.html", page().rsplit_once('/').map_or("", |(folder, _)| folder));
     }
     page_at(&Address { view: View::Lesson(id.to_owned()), step, ..Address::default() })

@@ -2,8 +2,8 @@
 
 use super::{App, Msg};
 use crate::browser::icons::icon;
-use crate::desk::Phase;
-use crate::desk::host::release;
+use crate::session::Phase;
+use crate::session::host::release;
 use terrarium_model::link::Notice;
 use yew::prelude::*;
 
@@ -75,13 +75,13 @@ fn topic(notice: &Notice) -> Option<&'static str> {
 
 /// Renders the notices that haven't been dismissed.
 pub(crate) fn notices(app: &App) -> Html {
-    let all = app.desk.notices();
+    let all = app.session.notices();
     let is_last_word =
         |n: usize| topic(&all[n]).is_none_or(|word| all[n + 1..].iter().all(|later| topic(later) != Some(word)));
     let is_outdated = |n: usize| {
-        matches!((&all[n], app.desk.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_last_word(n)
+        matches!((&all[n], app.session.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_last_word(n)
     };
-    let shown = (0..all.len()).filter(|n| !app.desk.is_dismissed(*n) && !is_outdated(*n));
+    let shown = (0..all.len()).filter(|n| !app.session.is_dismissed(*n) && !is_outdated(*n));
     shown.map(|n| one(app, n, &all[n])).collect()
 }
 
@@ -90,20 +90,20 @@ pub(crate) fn progress(app: &App, ctx: &Context<App>) -> Html {
     let start_over = || {
         let (onclick, title) =
             (ctx.link().callback(|_| Msg::StartOver), "The saved session stays available under Sessions");
-        html! { if app.desk.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
+        html! { if app.session.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
     };
-    let text = match app.desk.phase() {
-        Phase::Open if app.desk.is_switching_slowly() => {
-            let desk = app.desk.clone();
+    let text = match app.session.phase() {
+        Phase::Open if app.session.is_switching_slowly() => {
+            let session = app.session.clone();
             return html! {
                 <div class="notice" role="status">
                     <p>{ "Running the new session’s script…" }</p>
-                    <button class="btn line" onclick={move |_| desk.cancel_switch()}>{ "Cancel" }</button>
+                    <button class="btn line" onclick={move |_| session.cancel_switch()}>{ "Cancel" }</button>
                 </div>
             };
         }
         Phase::Open => return Html::default(),
-        Phase::Starting if let Some(permille) = app.desk.download() => {
+        Phase::Starting if let Some(permille) = app.session.download() => {
             return html! {
                 <div class="notice download">
                     <p role="status">{ "Downloading the simulator…" }</p>
@@ -126,12 +126,12 @@ pub(crate) fn progress(app: &App, ctx: &Context<App>) -> Html {
 
 /// Renders only the news of a crash, for a view that doesn't show the session's other notices.
 pub(crate) fn crash(app: &App, ctx: &Context<App>) -> Html {
-    if matches!(app.desk.phase(), Phase::Failed(_)) {
+    if matches!(app.session.phase(), Phase::Failed(_)) {
         return progress(app, ctx);
     }
-    let all = app.desk.notices();
+    let all = app.session.notices();
     let last = all.iter().rposition(|notice| matches!(notice, Notice::Recovered { .. }));
-    last.filter(|n| !app.desk.is_dismissed(*n)).map(|n| one(app, n, &all[n])).unwrap_or_default()
+    last.filter(|n| !app.session.is_dismissed(*n)).map(|n| one(app, n, &all[n])).unwrap_or_default()
 }
 
 /// Renders the button that follows a failure.
@@ -144,18 +144,18 @@ pub(crate) fn reload_button(class: &'static str) -> Html {
 }
 
 fn one(app: &App, n: usize, notice: &Notice) -> Html {
-    let desk = app.desk.clone();
-    let away = Callback::from(move |_| desk.dismiss(n));
-    let desk = app.desk.clone();
+    let session = app.session.clone();
+    let away = Callback::from(move |_| session.dismiss(n));
+    let session = app.session.clone();
     let act = match notice {
         Notice::SetAside { key, .. } | Notice::HistoryDiffers { key, .. } => {
             let key = key.clone();
-            let get = Callback::from(move |_| desk.export(&key));
+            let get = Callback::from(move |_| session.export(&key));
             let what = if matches!(notice, Notice::SetAside { .. }) { "Download it" } else { "Export the original" };
             html! { <button class="btn line" onclick={get}>{ what }</button> }
         }
         Notice::NewVersion => {
-            let load = Callback::from(move |_| release::load(&desk));
+            let load = Callback::from(move |_| release::load(&session));
             html! { <button class="btn line" onclick={load}>{ "Reload to update" }</button> }
         }
         _ => Html::default(),

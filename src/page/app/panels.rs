@@ -48,7 +48,7 @@ impl App {
 
     /// Whether the current view has panels at all.
     pub(crate) fn has_panels(&self) -> bool {
-        !self.desk.is_for_lessons() && !self.address.embed && !self.address.present
+        !self.session.is_for_lessons() && !self.address.embed && !self.address.present
     }
 
     /// Opens or closes a panel.

@@ -51,8 +51,8 @@ impl Preferences {
     }
 
     /// Applies a change and stores it.
-    pub(crate) fn update(&mut self, wish: Preference) {
-        match wish {
+    pub(crate) fn update(&mut self, action: Preference) {
+        match action {
             Preference::Letters => {
                 self.keys.letters.set(!self.keys.letters.get());
                 keep::set(LETTERS, self.keys.letters.get());

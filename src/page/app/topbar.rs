@@ -4,7 +4,7 @@ use super::panels::Panel;
 use super::preferences::Preference;
 use super::{App, Msg};
 use crate::browser::icons::icon;
-use crate::stage::laws;
+use crate::widgets::stage::guarantees;
 use terrarium_model::address::{Dialog, View};
 use terrarium_model::link::SaveStatus;
 use terrarium_model::picture::Detail;
@@ -31,12 +31,12 @@ pub(crate) fn topbar(app: &App, ctx: &Context<App>) -> Html {
         <header class="topbar crowded">
             <h1 class="brand">{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></h1>
             <span class="sep"></span>
-            <button class="btn scen" onclick={sessions} aria-haspopup="dialog" title="Saved sessions (S)"><b>{ app.desk.title() }</b>{ icon("down", 14) }</button>
+            <button class="btn scen" onclick={sessions} aria-haspopup="dialog" title="Saved sessions (S)"><b>{ app.session.title() }</b>{ icon("down", 14) }</button>
             if !matches!(app.address.view, View::Lab(_)) {
                 <button class="btn line add" onclick={add} aria-expanded={has_toolbox.to_string()} title="Open or close the toolbox">{ "+ Add" }</button>
             }
             { saved(app) }
-            { laws::chip(app, ctx) }
+            { guarantees::chip(app, ctx) }
             <span class="grow"></span>
             { levels(app.preferences.detail, &send) }
             <More open={app.panels.more} {send}>
@@ -98,7 +98,7 @@ pub(crate) fn more(props: &MoreProps) -> Html {
 }
 
 fn saved(app: &App) -> Html {
-    let (name, text) = match app.desk.save_status() {
+    let (name, text) = match app.session.save_status() {
         Some(SaveStatus::Saved) => {
             ("check", html! { <>{ "Saved" }<span class="long">{ " in this browser" }</span></> })
         }

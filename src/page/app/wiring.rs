@@ -1,11 +1,11 @@
-//! Connects the page to its sources of events: animation frames, the desk, and the browser.
+//! Connects the page to its sources of events: animation frames, the session, and the browser.
 
 use super::frame::FrameLoop;
 use super::keys::Keys;
 use super::{App, Msg};
 use crate::course::own::OwnLessonAction;
-use crate::desk::{Desk, Event};
-use crate::stage::canvas::Canvas;
+use crate::session::{Event, Session};
+use crate::widgets::stage::canvas::Canvas;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::utils::{document, window};
 use std::rc::Rc;
@@ -13,16 +13,16 @@ use wasm_bindgen::JsCast;
 use web_sys::KeyboardEvent;
 use yew::Context;
 
-/// Starts the frame loop for a desk.
-pub(super) fn frames(ctx: &Context<App>, desk: &Rc<Desk>, canvas: &Canvas) -> FrameLoop {
+/// Starts the frame loop for a session.
+pub(super) fn frames(ctx: &Context<App>, session: &Rc<Session>, canvas: &Canvas) -> FrameLoop {
     let refresh = ctx.link().callback(|()| Msg::Refresh);
-    FrameLoop::start(desk.clone(), canvas.screen.clone(), canvas.look.clone(), refresh)
+    FrameLoop::start(session.clone(), canvas.screen.clone(), canvas.look.clone(), refresh)
 }
 
-/// Forwards a desk's events to the page.
-pub(super) fn listen(ctx: &Context<App>, desk: &Rc<Desk>) {
+/// Forwards a session's events to the page.
+pub(super) fn listen(ctx: &Context<App>, session: &Rc<Session>) {
     let link = ctx.link().clone();
-    desk.listen(move |event| match event {
+    session.listen(move |event| match event {
         Event::Branched => link.send_message(Msg::Branched),
         Event::Recorded(Ok(text)) => link.send_message(Msg::Own(OwnLessonAction::Make(text.clone()))),
         Event::Recorded(Err(reason)) => gloo::dialogs::alert(reason),
@@ -34,7 +34,7 @@ pub(super) fn listen(ctx: &Context<App>, desk: &Rc<Desk>) {
 }
 
 /// Listens to the keyboard, the window, and the browser's history.
-pub(super) fn listeners(ctx: &Context<App>, desk: &Rc<Desk>, keys: &Rc<Keys>) -> Vec<EventListener> {
+pub(super) fn listeners(ctx: &Context<App>, session: &Rc<Session>, keys: &Rc<Keys>) -> Vec<EventListener> {
     let (link, keys) = (ctx.link().clone(), keys.clone());
     let pressed = EventListener::new_with_options(
         &document(),
@@ -52,9 +52,9 @@ pub(super) fn listeners(ctx: &Context<App>, desk: &Rc<Desk>, keys: &Rc<Keys>) ->
         EventListener::new(&window(), name, move |_| link.send_message(msg()))
     };
     let save = |target: &web_sys::EventTarget, name: &'static str| {
-        let desk = desk.clone();
+        let session = session.clone();
         EventListener::new(target, name, move |_| {
-            desk.save();
+            session.save();
         })
     };
     vec![

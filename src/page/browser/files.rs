@@ -24,7 +24,7 @@ pub(crate) fn course_file(name: &str, then: impl FnOnce(Result<String, String>) 
 
 /// Like [`course_file`], but for a path in `www`.
 pub(crate) fn static_file(path: &str, then: impl FnOnce(Result<String, String>) + 'static) {
-    download(format!("www/{path}{}", crate::desk::host::version()), Box::new(then));
+    download(format!("www/{path}{}", crate::session::host::version()), Box::new(then));
 }
 
 fn download(url: String, then: Box<dyn FnOnce(Result<String, String>)>) {

@@ -8,9 +8,9 @@ use crate::app::navigation;
 use crate::base::SimTime;
 use crate::browser::icons::icon;
 use crate::browser::qr;
-use crate::desk::{Desk, Event, Phase};
 use crate::present::class::local_warning;
-use crate::stage::screen::{Casting, Look};
+use crate::session::{Event, Phase, Session};
+use crate::widgets::stage::screen::{Casting, Look};
 use gloo::utils::window;
 use std::rc::Rc;
 use terrarium_course::{Playlist, lesson, modules, without_spoilers};
@@ -34,7 +34,7 @@ const PARTS: [(&str, &str); 3] = [("name", "Name line"), ("qr", "QR codes"), ("a
 
 /// A lesson, ready to print.
 struct PrintedLesson {
-    told: Rc<ResolvedLesson>,
+    lesson: Rc<ResolvedLesson>,
     before: Html,
     after: Html,
     deeds: Vec<String>,
@@ -64,7 +64,7 @@ pub(crate) struct Handout {
     /// Whether each of [`PARTS`] is included.
     has: [bool; 3],
     /// Runs the lessons one at a time.
-    desk: Rc<Desk>,
+    session: Rc<Session>,
     /// One entry for each item so far. A scenario has no run, and neither does a lesson that fails.
     ready: Vec<Option<PrintedLesson>>,
     /// The current lesson's "before" picture, kept while it runs to its end.
@@ -83,36 +83,36 @@ impl Component for Handout {
         });
         let list = module.or_else(|| playlist::of(address)).unwrap_or_default();
         let has = PARTS.map(|(part, _)| !address.other("omit").is_some_and(|omitted| omitted.contains(part)));
-        let mut handout = Self { list, has, desk: desk(ctx), ready: Vec::new(), before: None };
+        let mut handout = Self { list, has, session: session(ctx), ready: Vec::new(), before: None };
         handout.begin();
         handout
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
-        let told = self.desk.lesson().filter(|_| self.desk.is_lesson_open());
-        match (msg, told) {
+        let lesson = self.session.lesson().filter(|_| self.session.is_lesson_open());
+        match (msg, lesson) {
             (Msg::Toggle(part), _) => self.has[part] = !self.has[part],
-            _ if matches!(self.desk.phase(), Phase::Failed(_)) => {
-                self.desk = desk(ctx);
+            _ if matches!(self.session.phase(), Phase::Failed(_)) => {
+                self.session = session(ctx);
                 self.ready.push(None);
                 self.begin();
             }
             (_, None) => {}
-            (Msg::Opened, Some(told)) => {
-                self.before = self.desk.with(|player| picture(player, &told, told.asks_why));
-                self.desk.rest_at(told.moments.end);
+            (Msg::Opened, Some(lesson)) => {
+                self.before = self.session.with(|player| picture(player, &lesson, lesson.asks_why));
+                self.session.rest_at(lesson.moments.end);
             }
-            (Msg::Changed, Some(told)) => {
+            (Msg::Changed, Some(lesson)) => {
                 let end = |player: &Player| {
-                    let is_there = SimTime(player.now() as u64) >= told.moments.end;
-                    is_there.then(|| picture(player, &told, false))
+                    let is_there = SimTime(player.now() as u64) >= lesson.moments.end;
+                    is_there.then(|| picture(player, &lesson, false))
                 };
                 if self.before.is_some()
-                    && let Some(after) = self.desk.with(end).flatten()
+                    && let Some(after) = self.session.with(end).flatten()
                     && let Some(before) = self.before.take()
                 {
-                    let deeds = self.desk.lesson_details().commands;
-                    self.ready.push(Some(PrintedLesson { told, before, after, deeds }));
+                    let deeds = self.session.lesson_details().commands;
+                    self.ready.push(Some(PrintedLesson { lesson, before, after, deeds }));
                     self.begin();
                 }
             }
@@ -167,10 +167,10 @@ impl Component for Handout {
     }
 }
 
-fn desk(ctx: &Context<Handout>) -> Rc<Desk> {
-    let (desk, link) = (Desk::for_lessons(), ctx.link().clone());
-    desk.listen(move |event| link.send_message(if *event == Event::Opened { Msg::Opened } else { Msg::Changed }));
-    desk
+fn session(ctx: &Context<Handout>) -> Rc<Session> {
+    let (session, link) = (Session::for_lessons(), ctx.link().clone());
+    session.listen(move |event| link.send_message(if *event == Event::Opened { Msg::Opened } else { Msg::Changed }));
+    session
 }
 
 impl Handout {
@@ -178,7 +178,7 @@ impl Handout {
     fn begin(&mut self) {
         while let Some(id) = self.list.items.get(self.ready.len()) {
             if Scenario::named(id).is_none() {
-                return self.desk.teach(id, SEED, true);
+                return self.session.teach(id, SEED, true);
             }
             self.ready.push(None);
         }
@@ -193,7 +193,7 @@ impl Handout {
         let address = Address { view: View::Lesson(id.to_owned()), seed: it.map(|_| SEED), ..Address::default() };
         let link = Some(playlist::shared_link(&address)).filter(|link| self.has[1] && link.len() <= LONGEST_LINK);
         let code = link.map(|link| qr::code(&link, &format!("QR code for lesson {id}")));
-        let Some(PrintedLesson { told, before, .. }) = it else {
+        let Some(PrintedLesson { lesson, before, .. }) = it else {
             let (title, _) = own::heading(id).unwrap_or_default();
             let says = match Scenario::named(id) {
                 Some(_) => "Watch this scenario. What did you notice?",
@@ -204,13 +204,13 @@ impl Handout {
         let fair = |text: &str| plain_prose(&without_spoilers(id, text, &self.list.items));
         html! {
             <article>
-                { heading(id, &told.title) }
+                { heading(id, &lesson.title) }
                 { before.clone() }
                 <div>
                     { code }
-                    <p>{ fair(&told.text.join(" ")) }</p>
-                    <p><b>{ fair(&told.question) }</b></p>
-                    <ol>{ for told.shown_choices().map(option) }</ol>
+                    <p>{ fair(&lesson.text.join(" ")) }</p>
+                    <p><b>{ fair(&lesson.question) }</b></p>
+                    <ol>{ for lesson.shown_choices().map(option) }</ol>
                     <p class="guess">{ "My reasoning:" }</p>
                 </div>
             </article>
@@ -219,8 +219,8 @@ impl Handout {
 }
 
 /// The stage at the player's current moment.
-pub(super) fn picture(player: &Player, told: &ResolvedLesson, from_outside: bool) -> Html {
-    let look = Look { casting: Casting::Lesson(told.stage.clone()), from_outside, still: true, ..Look::default() };
+pub(super) fn picture(player: &Player, lesson: &ResolvedLesson, from_outside: bool) -> Html {
+    let look = Look { casting: Casting::Lesson(lesson.stage.clone()), from_outside, still: true, ..Look::default() };
     let picture = look.draw(player, PICTURE.0, PICTURE.1);
     let words: Vec<&str> = picture.labels.iter().map(|label| label.text.as_str()).collect();
     html! {
@@ -238,15 +238,15 @@ fn option((n, choice): (usize, &ResolvedChoice)) -> Html {
 
 /// Renders a lesson's result and explanation.
 fn back(it: &PrintedLesson) -> Html {
-    let told = &it.told;
-    let held = told.shown_choices().find(|(_, choice)| choice.holds);
+    let lesson = &it.lesson;
+    let held = lesson.shown_choices().find(|(_, choice)| choice.holds);
     html! {
         <article>
-            { heading(&told.id, &told.result()) }
+            { heading(&lesson.id, &lesson.result()) }
             { it.after.clone() }
             <div>
                 <ol>{ held.map(option) }</ol>
-                { for told.explanation.iter().map(|text| html! { <p>{ plain_prose(text) }</p> }) }
+                { for lesson.explanation.iter().map(|text| html! { <p>{ plain_prose(text) }</p> }) }
                 <pre>{ it.deeds.join("\n") }</pre>
             </div>
         </article>

@@ -4,10 +4,10 @@ use crate::app::frame::FrameLoop;
 use crate::app::notices::reload_button;
 use crate::base::TopicPartition;
 use crate::browser::icons::icon;
-use crate::desk::{Desk, Event, Phase, SessionOptions};
-use crate::stage::canvas::Canvas;
-use crate::stage::caption::sentence;
-use crate::stage::screen::{Casting, Look, Screen, text_size};
+use crate::session::{Event, Phase, Session, SessionOptions};
+use crate::widgets::stage::canvas::Canvas;
+use crate::widgets::stage::caption::sentence;
+use crate::widgets::stage::screen::{Casting, Look, Screen, text_size};
 use std::cell::RefCell;
 use std::rc::Rc;
 use terrarium_model::presentation::Subject;
@@ -57,7 +57,7 @@ enum Failover {
 }
 
 pub(super) struct Hero {
-    desk: Rc<Desk>,
+    session: Rc<Session>,
     canvas: Canvas,
     failover: Failover,
     /// The caption, and whether the leader can be crashed.
@@ -74,18 +74,18 @@ impl Component for Hero {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let desk = Desk::new(
+        let session = Session::new(
             false,
             SessionOptions { seed: Some(STORY_SEED), scenario: Some(&HOME), alone: true, is_aside: true },
         );
         let (canvas, link) = (Canvas::default(), ctx.link().clone());
-        desk.listen(move |event| {
+        session.listen(move |event| {
             link.send_message_batch(Vec::from_iter((*event == Event::Opened).then_some(Msg::Opened)))
         });
-        desk.start();
+        session.start();
         let refresh = ctx.link().callback(|()| Msg::Refresh);
-        let _frames = FrameLoop::start(desk.clone(), canvas.screen.clone(), canvas.look.clone(), refresh);
-        Self { desk, canvas, failover: Failover::None, shown: (calm(1), true), _frames }
+        let _frames = FrameLoop::start(session.clone(), canvas.screen.clone(), canvas.look.clone(), refresh);
+        Self { session, canvas, failover: Failover::None, shown: (calm(1), true), _frames }
     }
 
     fn changed(&mut self, _: &Context<Self>, _: &Props) -> bool {
@@ -95,12 +95,12 @@ impl Component for Hero {
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {
-            Msg::Opened => self.desk.play(!ctx.props().still),
+            Msg::Opened => self.session.play(!ctx.props().still),
             Msg::Crash if self.shown.1 => self.failover = Failover::Wanted,
             Msg::Crash | Msg::Refresh => {}
         }
         self.settle(ctx);
-        if matches!(self.desk.phase(), Phase::Failed(_)) {
+        if matches!(self.session.phase(), Phase::Failed(_)) {
             self.shown.1 = false;
             return true;
         }
@@ -113,18 +113,19 @@ impl Component for Hero {
                 scene.losses.is_empty(),
             ))
         };
-        let Some((leader, in_sync, acked, is_whole)) = self.desk.with(|player| state(player.scene())).flatten() else {
+        let Some((leader, in_sync, acked, is_whole)) = self.session.with(|player| state(player.scene())).flatten()
+        else {
             return matches!(msg, Msg::Crash | Msg::Opened);
         };
         self.failover = match self.failover {
             Failover::Wanted => {
-                self.desk.command(&format!("crash broker {leader}"));
-                self.desk.play(true);
+                self.session.command(&format!("crash broker {leader}"));
+                self.session.play(true);
                 Failover::Crashed(leader)
             }
             Failover::Crashed(old) if leader != old => Failover::Elected(old, acked),
             Failover::Elected(old, before) if acked > before => {
-                self.desk.command(&format!("start broker {old}"));
+                self.session.command(&format!("start broker {old}"));
                 Failover::Resumed
             }
             same => same,
@@ -138,7 +139,7 @@ impl Component for Hero {
         };
         let shown = (caption, in_sync == 3 && matches!(self.failover, Failover::None | Failover::Resumed));
         if shown.1 && !self.shown.1 && ctx.props().still {
-            self.desk.play(false);
+            self.session.play(false);
         }
         std::mem::replace(&mut self.shown, shown) != self.shown || matches!(msg, Msg::Opened)
     }
@@ -155,12 +156,12 @@ impl Component for Hero {
                 <p class="hero-caption tone-plain" role="status">{ sentence(caption) }</p>
                 <div class="hero-stage">
                     <canvas ref={self.canvas.node.clone()} role="img" aria-label="A producer writes to a partition that has a replica on each of three brokers." />
-                    if self.desk.with(|_| ()).is_none() { <div class="first-frame" aria-hidden="true">{ first_frame() }</div> }
+                    if self.session.with(|_| ()).is_none() { <div class="first-frame" aria-hidden="true">{ first_frame() }</div> }
                 </div>
                 <div class="hero-actions">
                     // A button that became `disabled` would lose the focus.
                     <button class="crash" onclick={ctx.link().callback(|_| Msg::Crash)} aria-disabled={(!is_ready).then_some("true")}>{ icon("crash", 24) }{ "Crash the leader" }</button>
-                    if let Phase::Failed(message) = self.desk.phase() { <small role="alert">{ message }{ " " }{ reload_button("link") }</small> }
+                    if let Phase::Failed(message) = self.session.phase() { <small role="alert">{ message }{ " " }{ reload_button("link") }</small> }
                     else if self.failover == Failover::Resumed { <button class="link" onclick={ctx.props().why.clone()}>{ "Find out why" }{ icon("right", 16) }</button> }
                     else if self.failover == Failover::Wanted { <small>{ "Loading the simulator…" }</small> }
                     else { <small>{ "Runs in your browser. No install, no account." }</small> }

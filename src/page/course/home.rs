@@ -7,7 +7,7 @@ use super::own::{self, OwnLessonAction};
 use super::{exam, go, lesson_address, link, playlist, sick, top};
 use crate::app::{App, Msg, files};
 use crate::browser::icons::icon;
-use crate::terms::figure::shape;
+use crate::widgets::terms::figure::shape;
 use gloo::utils::document;
 use terrarium_course::{CORE_PARTS, ExamKind, Module, Outline, Path, lesson, lessons, modules};
 use terrarium_model::address::{Address, View};
@@ -159,7 +159,7 @@ fn yours(ctx: &Context<App>) -> Html {
         }
     };
     let open = files::chooser(ctx, |file| Msg::Own(OwnLessonAction::Read(file)));
-    let make = ctx.link().callback(|_| Msg::Wish(ToWorker::Record));
+    let make = ctx.link().callback(|_| Msg::Saves(ToWorker::Record));
     let all = own::all();
     html! {
         <section class="yours" aria-label="Your lessons">

@@ -15,8 +15,8 @@ mod watch;
 use super::exam::Exams;
 use crate::base::SimTime;
 use crate::browser::keep;
-use crate::desk::Desk;
-use crate::desk::time::PlaybackAction;
+use crate::session::Session;
+use crate::session::actions::PlaybackAction;
 use gloo::utils::{document, window};
 pub(crate) use hall::slide;
 use moves::Moves;
@@ -137,7 +137,7 @@ impl Learner {
     }
 
     /// Starts a lesson, or resumes it where the learner left it.
-    pub(crate) fn begin(&mut self, id: &str, address: &Address, desk: &Desk) {
+    pub(crate) fn begin(&mut self, id: &str, address: &Address, session: &Session) {
         let skips_prediction = self.skips_prediction;
         self.reset();
         let named = |word: &String| place::STEPS.into_iter().find(|step| step.word() == word);
@@ -172,9 +172,9 @@ impl Learner {
         };
         self.progress.open = Some(id.to_owned());
         self.keep();
-        desk.teach(id, seed, self.still || self.wanted > Some(Step::SetUp));
+        session.teach(id, seed, self.still || self.wanted > Some(Step::SetUp));
         if !self.picks.is_empty() {
-            desk.teach_with(&self.picks);
+            session.teach_with(&self.picks);
         }
     }
 
@@ -208,10 +208,10 @@ impl Learner {
     }
 
     /// Stores the learner's place if it has changed, and returns the step for the page's URL.
-    pub(crate) fn keep_place(&mut self, told: Option<&ResolvedLesson>, is_presented: bool) -> Option<String> {
+    pub(crate) fn keep_place(&mut self, lesson: Option<&ResolvedLesson>, is_presented: bool) -> Option<String> {
         let Self { step, reached, bet, seen, sure, furthest, .. } = *self;
-        if let Some(told) = told.filter(|_| self.wanted.is_none() && !is_presented) {
-            let place = Place { id: told.id.clone(), seed: told.seed, step, reached, bet, seen, sure, furthest };
+        if let Some(lesson) = lesson.filter(|_| self.wanted.is_none() && !is_presented) {
+            let place = Place { id: lesson.id.clone(), seed: lesson.seed, step, reached, bet, seen, sure, furthest };
             if place != self.place {
                 place.store();
                 self.place = place;
@@ -222,8 +222,8 @@ impl Learner {
     }
 
     /// Returns whether the learner is still diagnosing the problem, so the page must not reveal the cause.
-    pub(crate) fn hides_causes(&self, told: &ResolvedLesson) -> bool {
-        told.asks_why && (self.reached.min(self.step) < Step::Run || self.exam.is_some())
+    pub(crate) fn hides_causes(&self, lesson: &ResolvedLesson) -> bool {
+        lesson.asks_why && (self.reached.min(self.step) < Step::Run || self.exam.is_some())
     }
 
     /// Whether it's the stage's turn, in a window that shows either the text or the stage.
@@ -264,18 +264,18 @@ impl Learner {
     }
 
     /// Handles a learner's action.
-    pub(crate) fn update(&mut self, action: LearnerAction, desk: &Rc<Desk>) {
-        let Some(told) = desk.lesson().filter(|_| desk.is_lesson_open()) else { return };
+    pub(crate) fn update(&mut self, action: LearnerAction, session: &Rc<Session>) {
+        let Some(lesson) = session.lesson().filter(|_| session.is_lesson_open()) else { return };
         use LearnerAction::{Call, Count, Hands, Space, Turn};
         if !matches!(action, Turn(_) | Call(_) | Space(_) | Hands | Count(..)) {
             self.reading = Reading::default();
         }
         match action {
-            LearnerAction::Next => self.next(&told, desk),
-            LearnerAction::Space(_) if self.step == Step::Run && !self.still && !is_over(&told, desk) => {
-                PlaybackAction::Toggle.pass(desk, false)
+            LearnerAction::Next => self.next(&lesson, session),
+            LearnerAction::Space(_) if self.step == Step::Run && !self.still && !is_over(&lesson, session) => {
+                PlaybackAction::Toggle.pass(session, false)
             }
-            LearnerAction::Space(otherwise) => self.update(*otherwise, desk),
+            LearnerAction::Space(otherwise) => self.update(*otherwise, session),
             LearnerAction::Flip => self.show_stage(!self.shows_stage()),
             LearnerAction::Hands if self.reading.text(self.step) == Step::Bet => {
                 self.is_counting = !self.is_counting;
@@ -285,9 +285,9 @@ impl Learner {
             LearnerAction::Count(n, hands) => self.hands.iter_mut().skip(n).take(1).for_each(|count| *count = hands),
             // The bars come before the run.
             LearnerAction::Turn(true) if self.is_counting => self.is_counting = false,
-            LearnerAction::Turn(next) => self.turn(next, &told, desk),
-            LearnerAction::Call(n) => self.call(n, &told),
-            LearnerAction::Choose(n) => match (self.step, told.order(self.step).get(n).copied()) {
+            LearnerAction::Turn(next) => self.turn(next, &lesson, session),
+            LearnerAction::Call(n) => self.call(n, &lesson),
+            LearnerAction::Choose(n) => match (self.step, lesson.order(self.step).get(n).copied()) {
                 // A prediction can't be changed once the run has started.
                 (Step::Bet, chosen @ Some(_)) if self.reached == Step::Bet => self.bet = chosen,
                 (Step::Look, chosen @ Some(_)) => self.seen = chosen,
@@ -297,101 +297,105 @@ impl Learner {
                 self.picks.resize(self.picks.len().max(field + 1), 0);
                 self.picks[field] = value;
             }
-            LearnerAction::Visit(step) if step <= self.reached && self.exam.is_none() => self.visit(step, &told, desk),
-            LearnerAction::Visit(step) if self.reached == Step::Bet => self.visit(step.min(Step::Bet), &told, desk),
+            LearnerAction::Visit(step) if step <= self.reached && self.exam.is_none() => {
+                self.visit(step, &lesson, session)
+            }
+            LearnerAction::Visit(step) if self.reached == Step::Bet => {
+                self.visit(step.min(Step::Bet), &lesson, session)
+            }
             LearnerAction::Visit(_) => {}
             LearnerAction::Replay(n) => {
-                let Some(tour) = desk.tour().filter(|tour| n < tour.steps.len()) else { return };
+                let Some(tour) = session.tour().filter(|tour| n < tour.steps.len()) else { return };
                 self.show_stage(true);
                 match (tour.steps[n].from, tour.steps[n].key) {
-                    (_, key) if self.still => desk.rest_at(key),
-                    (from, key) => desk.play_steps(from, key),
+                    (_, key) if self.still => session.rest_at(key),
+                    (from, key) => session.play_steps(from, key),
                 }
             }
             LearnerAction::Sure(sure) => self.sure = sure,
             // There's nothing to replay yet.
             LearnerAction::Again if self.step < Step::Look => {}
-            LearnerAction::Again => self.run(&told, desk, true),
+            LearnerAction::Again => self.run(&lesson, session, true),
             LearnerAction::See(moment) => {
                 self.show_stage(true);
-                desk.rest_at(moment);
+                session.rest_at(moment);
             }
-            LearnerAction::Try => self.visit(Step::Task, &told, desk),
+            LearnerAction::Try => self.visit(Step::Task, &lesson, session),
             LearnerAction::Hint => self.hints += 1,
             LearnerAction::Show => {
-                self.visit(Step::Task, &told, desk);
-                self.moves.queue(told.tasks.iter().flat_map(|task| task.solution.clone()));
+                self.visit(Step::Task, &lesson, session);
+                self.moves.queue(lesson.tasks.iter().flat_map(|task| task.solution.clone()));
                 self.show_stage(true);
-                self.moves.advance(&told, desk);
+                self.moves.advance(&lesson, session);
             }
             LearnerAction::Do(text) if self.step == Step::Task => {
                 // Kafka's tools print their results in the terminal. Everything else happens on the stage.
                 self.show_stage(!text.starts_with("kafka-") || text.contains('\n'));
                 self.moves.queue(commands_in(&text));
                 self.moves.latest = text;
-                self.moves.advance(&told, desk);
+                self.moves.advance(&lesson, session);
             }
-            LearnerAction::Do(line) => desk.command(&line),
+            LearnerAction::Do(line) => session.command(&line),
         }
         self.reached = self.reached.max(self.step);
     }
 
     /// Goes straight to a step, and shows the moment that belongs to it.
-    fn visit(&mut self, step: Step, told: &ResolvedLesson, desk: &Rc<Desk>) {
+    fn visit(&mut self, step: Step, lesson: &ResolvedLesson, session: &Rc<Session>) {
         let was_in_task = std::mem::replace(&mut self.step, step) == Step::Task;
         let is_touched = std::mem::take(&mut self.moves).has_started();
         (self.flipped, self.reached) = (None, self.reached.max(step));
         if self.reached >= Step::Run {
-            desk.place_bet();
+            session.place_bet();
         }
-        desk.set_in_task(step == Step::Task);
+        session.set_in_task(step == Step::Task);
         // Playing past the end of the run would repeat the last attempt's commands.
-        if was_in_task && (is_touched || desk.has_commands()) {
+        if was_in_task && (is_touched || session.has_commands()) {
             self.wanted = Some(step);
-            return desk.reopen_lesson();
+            return session.reopen_lesson();
         }
-        self.rest(told, desk);
+        self.rest(lesson, session);
     }
 
     /// Shows the moment that belongs to the current step.
-    fn rest(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>) {
-        let last_seen = || Some(desk.tour()?.steps.get(self.furthest?)?.key);
+    fn rest(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
+        let last_seen = || Some(session.tour()?.steps.get(self.furthest?)?.key);
         match self.step {
-            Step::SetUp | Step::Bet => desk.rest_at(told.moments.bet),
+            Step::SetUp | Step::Bet => session.rest_at(lesson.moments.bet),
             Step::Run => match last_seen().filter(|_| self.reached == Step::Run) {
-                Some(key) => desk.rest_at(key),
-                None => self.run(told, desk, false),
+                Some(key) => session.rest_at(key),
+                None => self.run(lesson, session, false),
             },
             // Format 1 has no pauses in its moves, so its cluster keeps running.
-            Step::Task if told.format == 1 && !self.still => desk.play_from(told.moments.end),
-            Step::Look | Step::Why | Step::Task => desk.rest_at(told.moments.end),
+            Step::Task if lesson.format == 1 && !self.still => session.play_from(lesson.moments.end),
+            Step::Look | Step::Why | Step::Task => session.rest_at(lesson.moments.end),
         }
     }
 
     /// Continues once the current question has an answer.
-    fn next(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>) {
+    fn next(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
         match self.step {
-            Step::Bet | Step::Task if self.exam.is_some() => return self.submit(told, desk),
+            Step::Bet | Step::Task if self.exam.is_some() => return self.submit(lesson, session),
             Step::Run => self.flipped = None,
             Step::Bet if self.bet.is_none() && self.reached == Step::Bet => return,
             Step::Look if self.seen.is_none() => return,
             Step::Look => {
-                let bet = self.bet.and_then(|bet| Some((bet, told.choices.get(bet)?)));
+                let bet = self.bet.and_then(|bet| Some((bet, lesson.choices.get(bet)?)));
                 if let Some((bet, choice)) = bet.filter(|_| self.reached == Step::Look) {
                     self.decided = Some((bet, choice.holds));
-                    self.progress.set_confidence(&told.id, self.sure);
-                    self.progress.bet(&told.id, today(), choice.id, choice.holds);
+                    self.progress.set_confidence(&lesson.id, self.sure);
+                    self.progress.bet(&lesson.id, today(), choice.id, choice.holds);
                     self.keep();
                 }
             }
             _ => {}
         }
-        self.go_on(told, desk);
+        self.go_on(lesson, session);
     }
 
     /// Marks an option for a show of hands, by its position on screen.
-    fn call(&mut self, n: usize, told: &ResolvedLesson) {
-        let Some(n) = told.order(self.step).get(n).copied() else { return };
+    fn call(&mut self, n: usize, lesson: &ResolvedLesson) {
+        let Some(n) = lesson.order(self.step).get(n).copied() else { return };
         let called = match self.reading.text(self.step) {
             text if text != self.step => return,
             Step::Bet if self.reached <= Step::Bet => &mut self.bet,
@@ -402,8 +406,8 @@ impl Learner {
     }
 
     /// Goes to the next or previous slide. An audience doesn't have to answer, and its predictions aren't recorded.
-    fn turn(&mut self, next: bool, told: &ResolvedLesson, desk: &Rc<Desk>) {
-        if !next && self.reading.text(self.step) == Step::Run && desk.previous_step() {
+    fn turn(&mut self, next: bool, lesson: &ResolvedLesson, session: &Rc<Session>) {
+        if !next && self.reading.text(self.step) == Step::Run && session.previous_step() {
             return;
         }
         // The question after the run reveals its answer before the slide turns.
@@ -413,50 +417,50 @@ impl Learner {
         }
         self.is_counting = false;
         let before = self.reading.reason();
-        if !self.reading.turn(next, self.step, told.reasons().count()) {
-            self.go_on(told, desk);
+        if !self.reading.turn(next, self.step, lesson.reasons().count()) {
+            self.go_on(lesson, session);
         } else if self.step > Step::Bet && self.reading.text(self.step) <= Step::Bet {
             // Back at the question, the stage must not show the outcome.
             self.reading = Reading::default();
-            self.visit(Step::Bet, told, desk);
+            self.visit(Step::Bet, lesson, session);
         } else if self.reading.reason() != before {
-            self.rest_at_reason(told, desk);
+            self.rest_at_reason(lesson, session);
         }
         self.shows_answer = !next && self.reading.text(self.step) == Step::Look;
     }
 
     /// Shows the moment of the cause that's on the slide.
-    fn rest_at_reason(&self, told: &ResolvedLesson, desk: &Desk) {
-        let cause = self.reading.reason().and_then(|n| told.presented_causes().get(n));
-        desk.rest_at(cause.map_or(told.moments.end, |cause| cause.at));
+    fn rest_at_reason(&self, lesson: &ResolvedLesson, session: &Session) {
+        let cause = self.reading.reason().and_then(|n| lesson.presented_causes().get(n));
+        session.rest_at(cause.map_or(lesson.moments.end, |cause| cause.at));
     }
 
-    fn go_on(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>) {
+    fn go_on(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
         match self.step {
-            Step::SetUp => self.visit(Step::Bet, told, desk),
-            Step::Bet => self.run(told, desk, false),
-            Step::Run if desk.next_step(self.still) => {}
-            Step::Run => self.visit(after_run(told), told, desk),
+            Step::SetUp => self.visit(Step::Bet, lesson, session),
+            Step::Bet => self.run(lesson, session, false),
+            Step::Run if session.next_step(self.still) => {}
+            Step::Run => self.visit(after_run(lesson), lesson, session),
             Step::Look => self.step = Step::Why,
             Step::Why | Step::Task => {}
         }
     }
 
     /// Starts the run. A first viewing pauses at the first step, and a replay runs `straight` through.
-    fn run(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>, straight: bool) {
+    fn run(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>, straight: bool) {
         (self.step, self.seen, self.flipped, self.shows_answer) = (Step::Run, None, None, false);
-        desk.place_bet();
-        desk.set_in_task(false);
-        match desk.tour().map(|tour| tour.steps[0].key) {
-            first if self.still => desk.rest_at(first.unwrap_or(told.moments.end)),
-            Some(first) if !straight => desk.play_steps(told.moments.bet, first),
-            _ => desk.play_from(told.moments.bet),
+        session.place_bet();
+        session.set_in_task(false);
+        match session.tour().map(|tour| tour.steps[0].key) {
+            first if self.still => session.rest_at(first.unwrap_or(lesson.moments.end)),
+            Some(first) if !straight => session.play_steps(lesson.moments.bet, first),
+            _ => session.play_from(lesson.moments.bet),
         }
     }
 
     /// Whether the challenge is solved or has gone wrong, and the message that says so.
-    pub(crate) fn outcome<'a>(&self, told: &'a ResolvedLesson) -> Option<(bool, &'a str)> {
-        let (task, attempt) = told.tasks.iter().zip(&self.moves.attempts).next().filter(|_| self.exam.is_none())?;
+    pub(crate) fn outcome<'a>(&self, lesson: &'a ResolvedLesson) -> Option<(bool, &'a str)> {
+        let (task, attempt) = lesson.tasks.iter().zip(&self.moves.attempts).next().filter(|_| self.exam.is_none())?;
         if attempt.solved {
             Some((true, &task.success))
         } else {
@@ -465,36 +469,36 @@ impl Learner {
     }
 
     /// The label of the move that the learner made last.
-    pub(crate) fn latest_move<'a>(&self, told: &'a ResolvedLesson) -> Option<&'a str> {
-        let mut offers = told.tasks.iter().flat_map(|task| &task.offers);
+    pub(crate) fn latest_move<'a>(&self, lesson: &'a ResolvedLesson) -> Option<&'a str> {
+        let mut offers = lesson.tasks.iter().flat_map(|task| &task.offers);
         offers.find(|(_, commands)| *commands == self.moves.latest).map(|(label, _)| label.as_str())
     }
 
     /// Updates the lesson's state from playback. Call this whenever the player may have changed.
-    pub(crate) fn look(&mut self, desk: &Rc<Desk>) {
-        let Some(told) = desk.lesson().filter(|_| desk.is_lesson_open()) else { return };
+    pub(crate) fn look(&mut self, session: &Rc<Session>) {
+        let Some(lesson) = session.lesson().filter(|_| session.is_lesson_open()) else { return };
         match self.wanted.take() {
-            Some(Step::Run) if self.exam.is_some() => self.score_design(&told, desk),
-            Some(step) if step == self.step && step == Step::Task => self.rest(&told, desk),
-            Some(step) if step > Step::SetUp || self.reached > Step::SetUp => self.visit(step, &told, desk),
+            Some(Step::Run) if self.exam.is_some() => self.score_design(&lesson, session),
+            Some(step) if step == self.step && step == Step::Task => self.rest(&lesson, session),
+            Some(step) if step > Step::SetUp || self.reached > Step::SetUp => self.visit(step, &lesson, session),
             _ => {}
         }
         if std::mem::take(&mut self.opens_at_end) {
-            let reasons = told.reasons().count();
+            let reasons = lesson.reasons().count();
             for _ in 0..reasons {
                 self.reading.turn(true, Step::Why, reasons);
             }
-            self.rest_at_reason(&told, desk);
+            self.rest_at_reason(&lesson, session);
         }
-        self.furthest = self.furthest.max(desk.current_step());
+        self.furthest = self.furthest.max(session.current_step());
         match self.step {
-            Step::Run if desk.ran_through() => self.step = after_run(&told),
+            Step::Run if session.ran_through() => self.step = after_run(&lesson),
             Step::Task => {
-                self.moves.advance(&told, desk);
+                self.moves.advance(&lesson, session);
                 let is_solved = self.moves.is_solved() && self.exam.is_none();
                 self.solved |= is_solved;
-                if is_solved && !self.progress.has_solved(&told.id) {
-                    self.progress.solve(&told.id);
+                if is_solved && !self.progress.has_solved(&lesson.id) {
+                    self.progress.solve(&lesson.id);
                     self.keep();
                 }
             }
@@ -512,13 +516,13 @@ pub(crate) fn forget(id: &str) {
 }
 
 /// The step that follows the run. An assessment's questions have no check.
-fn after_run(told: &ResolvedLesson) -> Step {
-    if ItemKind::of(&told.id).is_some() { Step::Why } else { Step::Look }
+fn after_run(lesson: &ResolvedLesson) -> Step {
+    if ItemKind::of(&lesson.id).is_some() { Step::Why } else { Step::Look }
 }
 
 /// Whether the run has reached its last step.
-pub(crate) fn is_over(told: &ResolvedLesson, desk: &Desk) -> bool {
-    desk.playhead() >= desk.tour().map_or(told.moments.end, |tour| tour.end()).0 as f64
+pub(crate) fn is_over(lesson: &ResolvedLesson, session: &Session) -> bool {
+    session.playhead() >= session.tour().map_or(lesson.moments.end, |tour| tour.end()).0 as f64
 }
 
 /// Returns the number of days since January 1, 1970.

@@ -9,7 +9,7 @@ mod guided;
 
 use super::own;
 use crate::browser::download;
-use crate::desk::Desk;
+use crate::session::Session;
 pub(crate) use form::maker;
 use gloo::timers::callback::Timeout;
 use gloo::utils::document;
@@ -131,24 +131,24 @@ pub(crate) struct Maker {
 
 impl Maker {
     /// Opens one of the user's lessons for editing.
-    pub(crate) fn open(&mut self, name: &str, desk: &Desk) {
+    pub(crate) fn open(&mut self, name: &str, session: &Session) {
         let draft = Draft::read(&own::text(name).unwrap_or_default());
         let chosen = draft.commands().iter().position(|(phase, _)| *phase == Phase::Act);
         *self = Self { name: name.to_owned(), draft, chosen, ..Self::default() };
-        desk.make(self.draft.text(), false, true);
+        session.make(self.draft.text(), false, true);
     }
 
     /// Handles an action. Calls `run` once the user has paused typing.
-    pub(crate) fn update(&mut self, wish: MakerAction, desk: &Rc<Desk>, run: impl FnOnce() + 'static) {
+    pub(crate) fn update(&mut self, action: MakerAction, session: &Rc<Session>, run: impl FnOnce() + 'static) {
         let before = self.draft.text();
         // A pending run would cancel the check or the search.
-        if matches!(wish, MakerAction::Check | MakerAction::Search) {
-            self.run_now(desk);
+        if matches!(action, MakerAction::Check | MakerAction::Search) {
+            self.run_now(session);
         }
-        match wish {
-            MakerAction::Turn(sheet) => self.turn(sheet, desk),
+        match action {
+            MakerAction::Turn(sheet) => self.turn(sheet, session),
             MakerAction::Go(field) => {
-                self.turn(Sheet::of(field), desk);
+                self.turn(Sheet::of(field), session);
                 self.wanted = Some(field);
             }
             MakerAction::Write(field, text) => {
@@ -171,16 +171,16 @@ impl Maker {
                 }
                 self.draft.set_commands(all);
             }
-            MakerAction::MarkRight(n, predicate) => self.mark_right(n, predicate, &desk.made().offers.facts),
-            MakerAction::AddStep(predicate) => self.add_step(&predicate, &desk.made().offers.facts),
+            MakerAction::MarkRight(n, predicate) => self.mark_right(n, predicate, &session.made().offers.facts),
+            MakerAction::AddStep(predicate) => self.add_step(&predicate, &session.made().offers.facts),
             MakerAction::RemoveStep(n) => self.draft.remove_step(n),
             MakerAction::AddOption => self.draft.add_option(),
             MakerAction::RemoveOption(nth) => self.draft.remove_option(nth),
             MakerAction::RemoveTask => self.draft.remove_task(),
             MakerAction::ByHand => self.by_hand = true,
-            MakerAction::Run => return self.run_now(desk),
-            MakerAction::Check => desk.check_lesson(before.clone()),
-            MakerAction::Search => desk.search(before.clone()),
+            MakerAction::Run => return self.run_now(session),
+            MakerAction::Check => session.check_lesson(before.clone()),
+            MakerAction::Search => session.search(before.clone()),
             MakerAction::Take(OptionVariant { option, old, new }) => {
                 self.draft.set(Field::New(option), &new);
                 self.draft.set(Field::Old(option), &old);
@@ -211,24 +211,24 @@ impl Maker {
     }
 
     /// Runs the lesson if it has changed since its last run.
-    pub(crate) fn run_now(&mut self, desk: &Desk) {
+    pub(crate) fn run_now(&mut self, session: &Session) {
         if self.later.take().is_some() {
-            desk.make(self.draft.text(), self.sheet > Sheet::Run, false);
+            session.make(self.draft.text(), self.sheet > Sheet::Run, false);
         }
     }
 
     /// Shows a tab, along with the matching moment of the run.
-    fn turn(&mut self, sheet: Sheet, desk: &Rc<Desk>) {
+    fn turn(&mut self, sheet: Sheet, session: &Rc<Session>) {
         (self.sheet, self.typed) = (sheet, None);
-        let chains = &desk.made().offers.chains;
+        let chains = &session.made().offers.chains;
         if let (Sheet::Outcome, Some((_, chain))) = (sheet, chains.first().filter(|_| self.draft.has_first_chain())) {
             self.draft.set(Field::Chain, chain);
         }
-        let Some(told) = desk.lesson() else { return };
+        let Some(lesson) = session.lesson() else { return };
         match sheet {
-            Sheet::SetUp | Sheet::Bet => desk.rest_at(told.moments.bet),
-            Sheet::Run => desk.play_from(told.moments.bet),
-            Sheet::Outcome | Sheet::Task => desk.rest_at(told.moments.end),
+            Sheet::SetUp | Sheet::Bet => session.rest_at(lesson.moments.bet),
+            Sheet::Run => session.play_from(lesson.moments.bet),
+            Sheet::Outcome | Sheet::Task => session.rest_at(lesson.moments.end),
             Sheet::Text => {}
         }
     }

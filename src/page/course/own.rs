@@ -6,7 +6,7 @@
 use crate::app::{App, Msg, navigation};
 use crate::base::TraceHasher;
 use crate::browser::keep;
-use crate::desk::Desk;
+use crate::session::Session;
 use gloo::file::callbacks::{FileReader, read_as_bytes};
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -159,13 +159,13 @@ pub(crate) enum OwnLessonAction {
 }
 
 /// Reads a lesson file and opens it.
-pub(crate) fn read(ctx: &Context<App>, desk: Rc<Desk>, file: gloo::file::File) -> FileReader {
+pub(crate) fn read(ctx: &Context<App>, session: Rc<Session>, file: gloo::file::File) -> FileReader {
     let (link, name) = (ctx.link().clone(), file.name());
     read_as_bytes(&file, move |bytes| {
         let fail = move |reason: &str| gloo::dialogs::alert(&format!("Cannot open {name}: {reason}."));
         match bytes {
             Err(error) => fail(&error.to_string()),
-            Ok(bytes) => desk.parse(Parse::Lesson(bytes), move |parsed| match parsed {
+            Ok(bytes) => session.parse(Parse::Lesson(bytes), move |parsed| match parsed {
                 Parsed::Lesson(Ok(text)) => {
                     link.send_message(Msg::Own(OwnLessonAction::Open(View::Lesson(receive(&text)))))
                 }

@@ -31,6 +31,6 @@ pub(crate) fn section(ctx: &Context<App>) -> Html {
 
 /// Shows how many commands the learner has used, compared with par. Renders nothing in lessons without a par.
 pub(crate) fn par(app: &App) -> Html {
-    let Some(par) = app.desk.lesson_details().par else { return Html::default() };
-    html! { <p class="aside par">{ format!("Commands used: {}. Par: {par}.", app.desk.commands_before_bet()) }</p> }
+    let Some(par) = app.session.lesson_details().par else { return Html::default() };
+    html! { <p class="aside par">{ format!("Commands used: {}. Par: {par}.", app.session.commands_before_bet()) }</p> }
 }

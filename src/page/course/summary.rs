@@ -6,8 +6,8 @@ use crate::app::App;
 use crate::app::notices::reload_button;
 use crate::browser::files::course_file;
 use crate::browser::icons::icon;
-use crate::desk::{Desk, Phase};
-use crate::terms::named;
+use crate::session::{Phase, Session};
+use crate::widgets::terms::named;
 use std::rc::Rc;
 use terrarium_course::{Outline, Path, Question, Summary, Takeaway, lessons};
 use terrarium_model::lesson::shuffled;
@@ -70,7 +70,7 @@ enum Msg {
 /// What comes from the summary's file. It runs each takeaway's lesson once, to draw its still image.
 struct Sheet {
     summary: Result<Summary, String>,
-    desk: Rc<Desk>,
+    session: Rc<Session>,
     stills: Vec<Html>,
     /// The chosen answers, by question.
     chosen: Vec<Option<usize>>,
@@ -81,10 +81,10 @@ impl Component for Sheet {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let (desk, link, loaded) = (Desk::for_lessons(), ctx.link().clone(), ctx.link().callback(Msg::Loaded));
-        desk.listen(move |_| link.send_message(Msg::Changed));
+        let (session, link, loaded) = (Session::for_lessons(), ctx.link().clone(), ctx.link().callback(Msg::Loaded));
+        session.listen(move |_| link.send_message(Msg::Changed));
         course_file(&format!("module-{}.summary", ctx.props().module), move |text| loaded.emit(text));
-        Self { summary: Err("Loading…".into()), desk, stills: Vec::new(), chosen: Vec::new() }
+        Self { summary: Err("Loading…".into()), session, stills: Vec::new(), chosen: Vec::new() }
     }
 
     fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
@@ -94,7 +94,7 @@ impl Component for Sheet {
                 self.chosen.resize(self.summary.as_ref().map_or(0, |it| it.questions.len()), None);
                 self.run_next();
             }
-            Msg::Changed => return self.draw().is_some() || matches!(self.desk.phase(), Phase::Failed(_)),
+            Msg::Changed => return self.draw().is_some() || matches!(self.session.phase(), Phase::Failed(_)),
             Msg::Answer(question, answer) => self.chosen[question] = Some(answer),
         }
         true
@@ -111,7 +111,7 @@ impl Component for Sheet {
         };
         html! {
             <>
-                if let Phase::Failed(message) = self.desk.phase() {
+                if let Phase::Failed(message) = self.session.phase() {
                     <div class="notice failure" role="alert"><p>{ message }</p>{ reload_button("btn line") }</div>
                 }
                 <ol class="takeaways" aria-label="Takeaways">{ for summary.takeaways.iter().enumerate().map(takeaway) }</ol>
@@ -146,19 +146,19 @@ impl Sheet {
     }
 
     fn run_next(&self) {
-        self.pending().into_iter().for_each(|takeaway| self.desk.teach(&takeaway.lesson, 1, true));
+        self.pending().into_iter().for_each(|takeaway| self.session.teach(&takeaway.lesson, 1, true));
     }
 
     /// Goes to the pending takeaway's step, and draws it once it's there.
     fn draw(&mut self) -> Option<()> {
-        let told = self.desk.lesson().filter(|_| self.desk.is_lesson_open() && !self.desk.is_seeking())?;
+        let lesson = self.session.lesson().filter(|_| self.session.is_lesson_open() && !self.session.is_seeking())?;
         let step = self.pending()?.step;
-        let key = self.desk.with(|player| Some(player.tour()?.steps.get(step)?.key))??;
-        if self.desk.playhead() < key.0 as f64 {
-            self.desk.rest_at(key);
+        let key = self.session.with(|player| Some(player.tour()?.steps.get(step)?.key))??;
+        if self.session.playhead() < key.0 as f64 {
+            self.session.rest_at(key);
             return None;
         }
-        self.stills.push(self.desk.with(|player| handout::picture(player, &told, false))?);
+        self.stills.push(self.session.with(|player| handout::picture(player, &lesson, false))?);
         self.run_next();
         Some(())
     }

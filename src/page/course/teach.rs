@@ -9,7 +9,7 @@ use super::{own, playlist};
 use crate::app::{App, Msg, navigation};
 use crate::browser::{files, keep, qr};
 use crate::course::own::OwnLessonAction;
-use crate::desk::host;
+use crate::session::host;
 use gloo::utils::{document, head, window};
 use js_sys::{Array, Object, Reflect};
 use std::cell::{Cell, RefCell};
@@ -63,7 +63,7 @@ const CALLS: [(&str, Call); 14] = [
     ("setAddress", |_, typed, _| navigation::set_public_page(typed).err().into()),
     ("visit", |link, query, _| send(link, Msg::Visit(Box::new(Address::parse(query))))),
     ("write", |link, text, _| match text {
-        "" => send(link, Msg::Wish(ToWorker::Record)),
+        "" => send(link, Msg::Saves(ToWorker::Record)),
         _ => send(link, Msg::Own(OwnLessonAction::Make(text.to_owned()))),
     }),
     ("collect", |_, text, file| collect(text, file)),

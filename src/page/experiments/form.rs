@@ -4,7 +4,7 @@ use super::{Editor, ExperimentAction, Experiments, button, pool, send};
 use crate::app::{App, Msg};
 use crate::base::reports::{Experiment, Parameter, QUESTIONS};
 use crate::browser::icons::icon;
-use crate::dialog::compose::value;
+use crate::widgets::dialog::compose::value;
 use terrarium_model::address::View;
 use terrarium_model::text::{capital, count};
 use yew::prelude::*;

@@ -2,7 +2,7 @@
 
 use super::ExperimentAction;
 use crate::base::reports::{Diagnosis, Experiment};
-use crate::desk::host::Host;
+use crate::session::host::Host;
 use js_sys::{Date, Reflect};
 use terrarium_model::experiment::Results;
 use terrarium_model::link::{Parsed, ToPage, ToWorker};

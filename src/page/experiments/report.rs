@@ -6,8 +6,8 @@ use crate::app::App;
 use crate::base::SortedSet;
 use crate::base::reports::{Measure, NEVER, Unit};
 use crate::browser::icons::icon;
-use crate::desk::Phase;
-use crate::panels::charts::{Charts, Column, Plot};
+use crate::session::Phase;
+use crate::widgets::panels::charts::{Charts, Column, Plot};
 use std::rc::Rc;
 use terrarium_model::experiment::{Results, assumptions, column_heading};
 use web_sys::HtmlTextAreaElement;
@@ -29,7 +29,7 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
     let results = state.results.as_ref().filter(|results| state.pool.is_some() || results.finished() > 0);
     let checked = state.checked.as_ref().and_then(|(_, checked)| checked.as_ref().ok());
     let experiment = results.map(|it| &it.experiment).or(checked).or(state.draft.as_ref());
-    let obstacle = match app.desk.phase() {
+    let obstacle = match app.session.phase() {
         _ if experiment.is_some() => None,
         Phase::Failed(_) => Some(("The simulator isn’t running", "Experiments need it to read and run their scripts.")),
         _ if state.name.is_empty() && !state.status.is_empty() => Some((

@@ -4,7 +4,7 @@ use super::connect::note;
 use super::{Connection, Live, LiveMsg, button, on, toggle};
 use crate::base::SimTime;
 use crate::course::lesson::panel::plain_prose;
-use crate::stage::laws::law;
+use crate::widgets::stage::guarantees::law;
 use terrarium_model::live::Health;
 use terrarium_model::scene::RealClient;
 use terrarium_model::timeline::{Line, Weight};

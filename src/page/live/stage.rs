@@ -2,9 +2,9 @@
 
 use super::{Connection, Live, LiveMsg, Settings};
 use crate::base::{SimDuration, SimTime};
-use crate::stage::caption::sentence;
-use crate::stage::screen::{Look, text_size};
-use crate::stage::{self, menu};
+use crate::widgets::stage::caption::sentence;
+use crate::widgets::stage::screen::{Look, text_size};
+use crate::widgets::stage::{self, menu};
 use terrarium_model::caption::{CaptionContext, CaptionWeight, caption};
 use terrarium_model::picture::{Moment, Setup, draw};
 use terrarium_model::scene::{Scene, waits};

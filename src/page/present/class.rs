@@ -6,8 +6,8 @@ use crate::browser::qr;
 use crate::course::lesson::LearnerAction;
 use crate::course::lesson::panel::plain_prose;
 use crate::course::{own, playlist};
-use crate::desk::Phase;
-use crate::desk::time::PlaybackAction;
+use crate::session::Phase;
+use crate::session::actions::PlaybackAction;
 use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::Step;
 use terrarium_model::scenarios::Scenario;
@@ -55,13 +55,13 @@ pub(super) fn cover(app: &App, ctx: &Context<App>) -> Html {
 pub(crate) fn current_code(app: &App, ctx: &Context<App>) -> Html {
     let item = match &app.address.view {
         View::Lesson(id) => Some(id.clone()),
-        _ => Scenario::titled(&app.desk.title()).map(|scenario| scenario.name.to_owned()),
+        _ => Scenario::titled(&app.session.title()).map(|scenario| scenario.name.to_owned()),
     };
     let mut address = Address { present: false, embed: false, ..playlist::address_of(&app.address, item.as_ref()) };
     // With the same seed, students see the same names and the same order of answers.
-    address.seed = app.desk.lesson().map(|told| told.seed).filter(|_| playlist::of(&address).is_none());
+    address.seed = app.session.lesson().map(|lesson| lesson.seed).filter(|_| playlist::of(&address).is_none());
     if !qr::fits(&playlist::shared_link(&address)) {
-        (address.rest, address.seed) = (Vec::new(), app.desk.lesson().map(|told| told.seed));
+        (address.rest, address.seed) = (Vec::new(), app.session.lesson().map(|lesson| lesson.seed));
     }
     let (heading, instruction) = match item.and_then(|item| own::heading(&item)) {
         Some((title, _)) => (title, "Scan the code to open this on your phone."),
@@ -138,17 +138,19 @@ impl App {
 
     /// Whether the open lesson or scenario has nothing left in this direction.
     fn is_at_edge(&self, next: bool) -> bool {
-        let (now, (slide, _)) = (self.desk.playhead(), self.learner.slide());
-        match (self.desk.phase(), self.desk.lesson()) {
+        let (now, (slide, _)) = (self.session.playhead(), self.learner.slide());
+        match (self.session.phase(), self.session.lesson()) {
             (Phase::Failed(_), _) => true,
-            (_, Some(told)) if next => {
-                slide.step == Step::Task || slide.step == Step::Why && slide.reasons == told.reasons().count()
+            (_, Some(lesson)) if next => {
+                slide.step == Step::Task || slide.step == Step::Why && slide.reasons == lesson.reasons().count()
             }
             (_, Some(_)) => slide.step == Step::SetUp && !self.learner.opens_at_end,
-            (Phase::Open, None) if !self.desk.is_for_lessons() => self.desk.tour().is_none_or(|tour| match next {
-                true => tour.next_key(now).is_none(),
-                false => now <= tour.start.0 as f64,
-            }),
+            (Phase::Open, None) if !self.session.is_for_lessons() => {
+                self.session.tour().is_none_or(|tour| match next {
+                    true => tour.next_key(now).is_none(),
+                    false => now <= tour.start.0 as f64,
+                })
+            }
             _ => false,
         }
     }

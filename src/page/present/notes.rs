@@ -11,10 +11,10 @@ use crate::app::preferences::{Preference, Preferences};
 use crate::base::SimTime;
 use crate::browser::icons::icon;
 use crate::course::own;
-use crate::desk::time::PlaybackAction;
-use crate::desk::{Desk, Phase, SessionOptions};
-use crate::stage::caption::sentence;
-use crate::stage::speech::Speech;
+use crate::session::actions::PlaybackAction;
+use crate::session::{Phase, Session, SessionOptions};
+use crate::widgets::stage::caption::sentence;
+use crate::widgets::stage::speech::Speech;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::timers::callback::{Interval, Timeout};
 use gloo::utils::{document, window};
@@ -55,7 +55,7 @@ pub(crate) enum Msg {
 pub(crate) struct Notes {
     view: View,
     /// Runs the lesson to get its result, or holds the session from a link.
-    desk: Rc<Desk>,
+    session: Rc<Session>,
     slide: Slide,
     called: Option<usize>,
     cues: Option<Cues>,
@@ -85,7 +85,7 @@ impl Component for Notes {
         let now = Date::now();
         let mut notes = Self {
             view: View::Sandbox,
-            desk: Desk::for_lessons(),
+            session: Session::for_lessons(),
             slide: Slide { step: step.map_or(Step::SetUp, |(step, _)| *step), reasons: 0 },
             called: None,
             cues: None,
@@ -130,19 +130,19 @@ impl Component for Notes {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let told = self.desk.lesson().filter(|_| self.desk.phase() == Phase::Open);
+        let lesson = self.session.lesson().filter(|_| self.session.phase() == Phase::Open);
         html! {
             <div class="notes">
                 { self.top(ctx) }
                 <main>
-                    { match (&self.view, &told, &self.cues) {
-                        (View::Lesson(_), Some(told), _) => lesson::notes(self, ctx, told),
+                    { match (&self.view, &lesson, &self.cues) {
+                        (View::Lesson(_), Some(lesson), _) => lesson::notes(self, ctx, lesson),
                         (View::Lesson(_), None, _) => html! { <p class="waits" role="status">{ self.news() }</p> },
                         (_, _, Some(cues)) => story(cues),
                         _ => nothing(),
                     } }
                 </main>
-                { self.foot(ctx, told.as_deref()) }
+                { self.foot(ctx, lesson.as_deref()) }
             </div>
         }
     }
@@ -158,26 +158,26 @@ impl Notes {
         if terrarium_course::lesson(id).is_none() && !own::reload_has(id) {
             return;
         }
-        if !self.desk.is_for_lessons() {
-            self.desk = Desk::for_lessons();
+        if !self.session.is_for_lessons() {
+            self.session = Session::for_lessons();
             self.listen(ctx);
         }
         self.view = View::Lesson(id.to_owned());
-        self.desk.teach(id, seed, true);
+        self.session.teach(id, seed, true);
         navigation::rename(&Address { seed: Some(seed), ..self.address() });
     }
 
     /// Opens the session in a link, so that the presenter can step through it manually.
     fn recall(&mut self, ctx: &Context<Self>, link: String) {
-        self.desk = Desk::new(false, SessionOptions { alone: true, ..SessionOptions::default() });
+        self.session = Session::new(false, SessionOptions { alone: true, ..SessionOptions::default() });
         self.listen(ctx);
-        self.desk.start();
-        self.desk.follow(link);
+        self.session.start();
+        self.session.follow(link);
     }
 
     fn listen(&self, ctx: &Context<Self>) {
         let link = ctx.link().clone();
-        self.desk.listen(move |_| link.send_message(Msg::Changed));
+        self.session.listen(move |_| link.send_message(Msg::Changed));
     }
 
     fn address(&self) -> Address {
@@ -186,10 +186,10 @@ impl Notes {
 
     /// Updates the cues from this window's own session.
     fn look(&mut self, ctx: &Context<Self>) {
-        if !self.follows && !self.desk.is_for_lessons() && self.desk.phase() == Phase::Open {
+        if !self.follows && !self.session.is_for_lessons() && self.session.phase() == Phase::Open {
             let link = ctx.link().clone();
-            self.speech.hear(&self.desk, move || link.send_message(Msg::Changed));
-            self.cues = self.desk.with(|player| Cues::new(&self.desk.title(), self.speech.caption(), player));
+            self.speech.hear(&self.session, move || link.send_message(Msg::Changed));
+            self.cues = self.session.with(|player| Cues::new(&self.session.title(), self.speech.caption(), player));
         }
     }
 
@@ -205,7 +205,8 @@ impl Notes {
                 }
                 match shown {
                     PresentedContent::Lesson { id, seed, slide, called } => {
-                        let is_open = self.desk.lesson().is_some_and(|told| told.id == id && told.seed == seed);
+                        let is_open =
+                            self.session.lesson().is_some_and(|lesson| lesson.id == id && lesson.seed == seed);
                         if !is_open || self.view != View::Lesson(id.clone()) {
                             self.learn(ctx, &id, seed);
                         }
@@ -228,15 +229,15 @@ impl Notes {
             "PageUp" | "ArrowLeft" => false,
             _ => return,
         };
-        match self.desk.lesson() {
-            Some(told) => self.slide = self.slide.turn(next, told.reasons().count()),
-            None if !self.desk.is_for_lessons() => PlaybackAction::Slide(next).pass(&self.desk, true),
+        match self.session.lesson() {
+            Some(lesson) => self.slide = self.slide.turn(next, lesson.reasons().count()),
+            None if !self.session.is_for_lessons() => PlaybackAction::Slide(next).pass(&self.session, true),
             None => {}
         }
     }
 
     fn news(&self) -> String {
-        match self.desk.phase() {
+        match self.session.phase() {
             Phase::Failed(message) => message,
             _ => "Running the lesson to get its result…".into(),
         }
@@ -265,10 +266,10 @@ impl Notes {
         }
     }
 
-    fn foot(&self, ctx: &Context<Self>, told: Option<&ResolvedLesson>) -> Html {
+    fn foot(&self, ctx: &Context<Self>, lesson: Option<&ResolvedLesson>) -> Html {
         let press = |key: &'static str| ctx.link().callback(move |_| Msg::Press(key.to_owned()));
         let restart = ctx.link().callback(|_| Msg::Restart);
-        let minutes = told.and_then(|told| own::heading(&told.id)).map(|(_, minutes)| minutes);
+        let minutes = lesson.and_then(|lesson| own::heading(&lesson.id)).map(|(_, minutes)| minutes);
         let seconds = ((Date::now() - self.since.0) / 1e3).max(0.0) as u32;
         let is_late = minutes.is_some_and(|minutes| seconds > minutes * 60);
         html! {

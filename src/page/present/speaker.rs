@@ -3,8 +3,8 @@
 
 use super::notes::line::{NotesChannel, NotesMessage, PresentedContent};
 use crate::app::{App, Msg, navigation};
-use crate::desk::Phase;
-use crate::stage::caption::{self, Narration};
+use crate::session::Phase;
+use crate::widgets::stage::caption::{self, Narration};
 use gloo::utils::window;
 use js_sys::Date;
 use terrarium_model::address::View;
@@ -22,7 +22,7 @@ const BESIDE: &str = "popup,width=1180,height=760";
 pub(crate) struct Speaker {
     line: Option<NotesChannel>,
     /// The last update sent to the notes, and when it was sent.
-    told: Option<(PresentedContent, f64)>,
+    sent: Option<(PresentedContent, f64)>,
     /// The view being presented, and when the presentation started.
     since: Option<(View, f64)>,
     /// Whether a notes window is open.
@@ -34,7 +34,7 @@ impl Speaker {
     pub(crate) fn new(ctx: &Context<App>) -> Self {
         let link = ctx.link().clone();
         let line = NotesChannel::open(move |said| link.send_message(Msg::Noted(said)));
-        Self { line, told: None, since: None, has_notes: false }
+        Self { line, sent: None, since: None, has_notes: false }
     }
 
     /// Handles a message from the notes. Returns the key that was pressed there, if any.
@@ -43,13 +43,13 @@ impl Speaker {
             NotesMessage::Open => self.has_notes = true,
             NotesMessage::Closed => self.has_notes = false,
             NotesMessage::Pressed(key) => {
-                self.told = None;
+                self.sent = None;
                 return Some(key);
             }
             // These come from another window that's also presenting.
             NotesMessage::Shown(..) | NotesMessage::Over => return None,
         }
-        self.told = None;
+        self.sent = None;
         None
     }
 
@@ -57,7 +57,7 @@ impl Speaker {
     pub(crate) fn tell(&mut self, view: &View, shown: Option<PresentedContent>) {
         let (Some(line), now) = (&self.line, Date::now()) else { return };
         let Some(shown) = shown else {
-            if self.told.take().is_some() {
+            if self.sent.take().is_some() {
                 line.say(&NotesMessage::Over);
             }
             return;
@@ -67,23 +67,23 @@ impl Speaker {
             _ => now,
         };
         self.since = Some((view.clone(), since));
-        if self.told.as_ref().is_none_or(|(before, _)| *before != shown) {
+        if self.sent.as_ref().is_none_or(|(before, _)| *before != shown) {
             line.say(&NotesMessage::Shown(shown.clone(), since));
-            self.told = Some((shown, now));
+            self.sent = Some((shown, now));
         }
     }
 
     /// Returns whether it's too soon for another update during playback.
     fn waits(&self) -> bool {
-        self.told.as_ref().is_some_and(|(_, at)| Date::now() < at + OFTEN_MS)
+        self.sent.as_ref().is_some_and(|(_, at)| Date::now() < at + OFTEN_MS)
     }
 }
 
 impl App {
     /// Updates the notes with what's on screen.
     pub(crate) fn tell_notes(&mut self) {
-        let is_open = self.desk.phase() == Phase::Open;
-        if self.address.present && (!is_open || self.desk.playing() && self.speaker.waits()) {
+        let is_open = self.session.phase() == Phase::Open;
+        if self.address.present && (!is_open || self.session.playing() && self.speaker.waits()) {
             return;
         }
         let shown = if self.address.present { self.presented() } else { None };
@@ -96,11 +96,11 @@ impl App {
             let said = (title.clone(), instruction.into());
             return Some(PresentedContent::Caption(Cues { title, said, ..Cues::default() }));
         }
-        if !self.desk.is_for_lessons() {
+        if !self.session.is_for_lessons() {
             let Narration { headline, detail, .. } = caption::current(self);
             let said = Caption { headline, detail, ..Caption::default() };
             let cues = |player: &Player| {
-                let mut cues = Cues::new(&self.desk.title(), &said, player);
+                let mut cues = Cues::new(&self.session.title(), &said, player);
                 let steps = player.tour().into_iter().flat_map(|tour| &tour.steps);
                 let ahead = steps
                     .filter(|step| step.key.0 as f64 > player.now())
@@ -108,16 +108,16 @@ impl App {
                 cues.next.splice(0..0, ahead);
                 cues
             };
-            return self.desk.with(cues).map(PresentedContent::Caption);
+            return self.session.with(cues).map(PresentedContent::Caption);
         }
-        let told = self.desk.lesson()?;
+        let lesson = self.session.lesson()?;
         let (slide, called) = self.learner.slide();
-        Some(PresentedContent::Lesson { id: told.id.clone(), seed: told.seed, slide, called })
+        Some(PresentedContent::Lesson { id: lesson.id.clone(), seed: lesson.seed, slide, called })
     }
 
     /// Returns the URL of this presentation's notes.
     fn notes(&self) -> String {
-        let seed = self.desk.lesson().map(|told| told.seed);
+        let seed = self.session.lesson().map(|lesson| lesson.seed);
         navigation::address_of_notes(&self.address.view, seed)
     }
 

@@ -3,7 +3,7 @@
 use super::panel::plain_prose;
 use super::{Learner, LearnerAction};
 use crate::app::{App, Msg};
-use crate::desk::Desk;
+use crate::session::Session;
 use std::rc::Rc;
 use terrarium_course::{Answered, ItemKind};
 use terrarium_model::lesson::{ResolvedLesson, Step, Variable, variables};
@@ -12,31 +12,31 @@ use yew::prelude::*;
 
 impl Learner {
     /// Submits a prediction, a diagnosis, a fix, or a design.
-    pub(super) fn submit(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>) {
-        let is_right = u32::from(self.bet.is_some() && self.bet == told.right());
-        match ItemKind::of(&told.id) {
+    pub(super) fn submit(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
+        let is_right = u32::from(self.bet.is_some() && self.bet == lesson.right());
+        match ItemKind::of(&lesson.id) {
             Some(ItemKind::Design) => {
-                self.picks.resize(variables(&desk.lesson_file().unwrap_or_default()).len(), 0);
+                self.picks.resize(variables(&session.lesson_file().unwrap_or_default()).len(), 0);
                 self.wanted = Some(Step::Run);
-                desk.teach_with(&self.picks);
+                session.teach_with(&self.picks);
             }
             _ if self.bet.is_none() => {}
-            Some(ItemKind::Incident) if self.step == Step::Bet => self.visit(Step::Task, told, desk),
-            _ => self.record(told, self.bet.into_iter().collect(), is_right + 2 * u32::from(self.moves.is_solved())),
+            Some(ItemKind::Incident) if self.step == Step::Bet => self.visit(Step::Task, lesson, session),
+            _ => self.record(lesson, self.bet.into_iter().collect(), is_right + 2 * u32::from(self.moves.is_solved())),
         }
     }
 
     /// Records the design that has just been run, and starts showing that run.
-    pub(super) fn score_design(&mut self, told: &ResolvedLesson, desk: &Rc<Desk>) {
-        let met = told.tasks.iter().flat_map(|task| &task.goals).filter(|goal| goal.holds).count();
-        self.record(told, self.picks.clone(), met as u32);
+    pub(super) fn score_design(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
+        let met = lesson.tasks.iter().flat_map(|task| &task.goals).filter(|goal| goal.holds).count();
+        self.record(lesson, self.picks.clone(), met as u32);
         self.exam = None;
-        self.run(told, desk, false);
+        self.run(lesson, session, false);
     }
 
-    fn record(&mut self, told: &ResolvedLesson, picks: Vec<usize>, points: u32) {
+    fn record(&mut self, lesson: &ResolvedLesson, picks: Vec<usize>, points: u32) {
         if let Some(kind) = self.exam {
-            self.exams.record(kind, Answered { id: told.id.clone(), picks, points });
+            self.exams.record(kind, Answered { id: lesson.id.clone(), picks, points });
         }
     }
 
@@ -63,6 +63,6 @@ pub(super) fn design_form(app: &App, ctx: &Context<App>) -> Html {
             </label>
         })
     };
-    let file = app.desk.lesson_file().unwrap_or_default();
+    let file = app.session.lesson_file().unwrap_or_default();
     html! { <div class="design">{ for variables(&file).into_iter().enumerate().filter_map(field) }</div> }
 }

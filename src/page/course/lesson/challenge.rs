@@ -5,7 +5,7 @@ use super::explain::verdict;
 use super::panel::{act, plain_prose, prose};
 use crate::app::App;
 use crate::browser::icons::icon;
-use crate::terminal;
+use crate::widgets::terminal;
 use terrarium_model::lesson::{Attempt, Goal, ResolvedLesson, ResolvedTask, Step};
 use terrarium_model::scene::GroupView;
 use yew::prelude::*;
@@ -14,14 +14,14 @@ use yew::prelude::*;
 pub(super) fn challenge(
     app: &App,
     ctx: &Context<App>,
-    told: &ResolvedLesson,
+    lesson: &ResolvedLesson,
     index: usize,
     task: &ResolvedTask,
 ) -> Html {
     let (learner, fresh) = (&app.learner, Attempt::default());
     // An assessment gives no feedback.
     let attempt = learner.moves.attempts.get(index).filter(|_| learner.exam.is_none()).unwrap_or(&fresh);
-    let is_busy = learner.moves.is_busy() || !app.desk.is_lesson_open();
+    let is_busy = learner.moves.is_busy() || !app.session.is_lesson_open();
     let is_over = attempt.solved || attempt.broken.is_some() && !is_busy;
     let one = |(label, commands): &(String, String)| {
         let shown: Vec<&str> = commands.lines().filter(|line| !line.starts_with("run ")).collect();
@@ -30,18 +30,18 @@ pub(super) fn challenge(
         let is_latest = (*commands == learner.moves.latest).then_some("true");
         html! {
             <button class="offer" {onclick} aria-disabled={is_busy.then_some("true")} aria-current={is_latest} title={shown.join("\n")}>
-                <b>{ plain_prose(label) }</b>if told.format == 1 { <code>{ commands }</code> }
+                <b>{ plain_prose(label) }</b>if lesson.format == 1 { <code>{ commands }</code> }
             </button>
         }
     };
-    let order = if index == 0 { told.order(Step::Task) } else { (0..task.offers.len()).collect() };
+    let order = if index == 0 { lesson.order(Step::Task) } else { (0..task.offers.len()).collect() };
     let hint = |(n, text): (usize, &String)| {
-        html! { <p class="lesson-hint"><b>{ format!("Hint {} of {}", n + 1, task.hints.len()) }</b>{ prose(text, told) }</p> }
+        html! { <p class="lesson-hint"><b>{ format!("Hint {} of {}", n + 1, task.hints.len()) }</b>{ prose(text, lesson) }</p> }
     };
     let outcome = match attempt.setback(task) {
-        _ if attempt.solved => verdict(true, "Solved!", html! { <p>{ prose(&task.success, told) }</p> }),
-        Some(text) if !is_busy => verdict(false, "Not yet", html! { <p>{ prose(text, told) }</p> }),
-        _ if learner.progress.has_solved(&told.id) && !learner.moves.has_started() && learner.exam.is_none() => {
+        _ if attempt.solved => verdict(true, "Solved!", html! { <p>{ prose(&task.success, lesson) }</p> }),
+        Some(text) if !is_busy => verdict(false, "Not yet", html! { <p>{ prose(text, lesson) }</p> }),
+        _ if learner.progress.has_solved(&lesson.id) && !learner.moves.has_started() && learner.exam.is_none() => {
             html! { <p class="lesson-hint">{ "You’ve already solved this challenge, but you can try it again." }</p> }
         }
         _ => Html::default(),
@@ -89,16 +89,17 @@ pub(super) fn goals<'a>(all: impl Iterator<Item = (&'a Goal, (&'static str, &'st
 }
 
 /// Whether the current step has a terminal: the challenge does, and so does a diagnosis.
-pub(super) fn has_console(app: &App, told: &ResolvedLesson) -> bool {
-    app.learner.step == Step::Task || app.learner.step == Step::Bet && told.asks_why && app.learner.reached == Step::Bet
+pub(super) fn has_console(app: &App, lesson: &ResolvedLesson) -> bool {
+    app.learner.step == Step::Task
+        || app.learner.step == Step::Bet && lesson.asks_why && app.learner.reached == Step::Bet
 }
 
 /// The terminal, with commands that work in this lesson. In a challenge, it shows only its prompt until there's output.
 pub(super) fn console(app: &App, ctx: &Context<App>) -> Html {
-    let tool = app.desk.with(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
+    let tool = app.session.with(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
     let mut commands = vec!["kafka-topics.sh --describe".to_owned()];
     commands.extend(tool.map(|tool| format!("{tool} --describe --all-groups")));
-    for line in app.desk.lesson_details().commands {
+    for line in app.session.lesson_details().commands {
         let is_tool = |known: &String| known.split(' ').next() == line.split(' ').next();
         let only_reads = line.starts_with("kafka-") && (line.contains("--describe") || line.contains("--list"));
         if only_reads && !line.ends_with('\\') && !commands.iter().any(is_tool) {
@@ -110,7 +111,7 @@ pub(super) fn console(app: &App, ctx: &Context<App>) -> Html {
         let label = format!("{tool} {}", if line.contains("--list") { "--list" } else { "--describe" });
         html! { <button class="btn line mono" onclick={act(ctx, LearnerAction::Do(line.clone()))} title={line.clone()}>{ label }</button> }
     };
-    let has_output = app.desk.typed().last().is_some_and(|typed| {
+    let has_output = app.session.typed().last().is_some_and(|typed| {
         let is_question = ["kafka-", "show ", "expect "].iter().any(|start| typed.line.starts_with(start));
         is_question
             || typed.started

@@ -6,7 +6,7 @@ use crate::app::{App, Msg};
 use crate::browser::icons::icon;
 use crate::browser::{clipboard, keep};
 use crate::course::{go, sick};
-use crate::terms::marked;
+use crate::widgets::terms::marked;
 use std::rc::Rc;
 use terrarium_course::ItemKind;
 use terrarium_model::address::{Dialog, View};
@@ -28,20 +28,20 @@ pub(super) fn verdict(is_good: bool, title: &'static str, more: Html) -> Html {
     }
 }
 
-pub(super) fn explain(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
-    let lab = terrarium_course::lesson(&told.id).and_then(|lesson| lesson.lab.clone());
+pub(super) fn explain(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
+    let lab = terrarium_course::lesson(&lesson.id).and_then(|lesson| lesson.lab.clone());
     let modes = ctx.link().callback(|_| Msg::Open(Dialog::Compare(Sides::Modes)));
     html! {
         <>
             { sick::par(app) }
-            { prediction(app, ctx, told) }
-            <h1 class="small result" tabindex="-1">{ plain_prose(&told.result()) }</h1>
-            { requirements(told) }
-            { for told.explanation.iter().map(|text| html! { <p class="text less">{ prose(text, told) }</p> }) }
+            { prediction(app, ctx, lesson) }
+            <h1 class="small result" tabindex="-1">{ plain_prose(&lesson.result()) }</h1>
+            { requirements(lesson) }
+            { for lesson.explanation.iter().map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
             // In a troubleshooting case, the tools show the cause.
-            if case_seed(&told.id).is_none() { <h2>{ "Why it happened" }</h2>{ causes(app, ctx, told) } }
-            { tools(told, f64::MAX) }
-            if told.has_zookeeper { <button class="btn line wide" onclick={modes}>{ icon("split", 16) }{ "Compare this run with KRaft" }</button> }
+            if case_seed(&lesson.id).is_none() { <h2>{ "Why it happened" }</h2>{ causes(app, ctx, lesson) } }
+            { tools(lesson, f64::MAX) }
+            if lesson.has_zookeeper { <button class="btn line wide" onclick={modes}>{ icon("split", 16) }{ "Compare this run with KRaft" }</button> }
             if let Some(example) = lab {
                 <button class="btn line wide" onclick={go(ctx, View::Lab(example))}>{ icon("code", 16) }{ "Run real code in the code lab" }</button>
             }
@@ -50,16 +50,18 @@ pub(super) fn explain(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> H
 }
 
 /// The verdict on the learner's prediction, with its feedback.
-fn prediction(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
-    let Some((n, bet)) = app.learner.bet.and_then(|n| Some((n, told.choices.get(n)?))) else { return Html::default() };
+fn prediction(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
+    let Some((n, bet)) = app.learner.bet.and_then(|n| Some((n, lesson.choices.get(n)?))) else {
+        return Html::default();
+    };
     let compare = ctx.link().callback(move |_| Msg::Open(Dialog::Compare(Sides::Bet(n))));
     let more = html! {
         <>
-            <p>{ if told.asks_why { "You answered “" } else { "You predicted “" } }<b>{ plain_prose(bet.answer.trim_end_matches('.')) }</b>{ ".”" }</p>
-            if let Some(right) = told.right().filter(|_| !bet.holds) {
-                <p>{ "The answer is “" }<b>{ plain_prose(told.choices[right].answer.trim_end_matches('.')) }</b>{ ".”" }</p>
+            <p>{ if lesson.asks_why { "You answered “" } else { "You predicted “" } }<b>{ plain_prose(bet.answer.trim_end_matches('.')) }</b>{ ".”" }</p>
+            if let Some(right) = lesson.right().filter(|_| !bet.holds) {
+                <p>{ "The answer is “" }<b>{ plain_prose(lesson.choices[right].answer.trim_end_matches('.')) }</b>{ ".”" }</p>
             }
-            <p>{ for bet.reply.iter().chain(bet.elsewhere.iter().filter(|_| !bet.holds)).map(|text| html! { <>{ prose(text, told) }{ " " }</> }) }</p>
+            <p>{ for bet.reply.iter().chain(bet.elsewhere.iter().filter(|_| !bet.holds)).map(|text| html! { <>{ prose(text, lesson) }{ " " }</> }) }</p>
             if bet.holds_elsewhere && !bet.holds { <button class="link" onclick={compare}>{ "See when you’d be right" }</button> }
         </>
     };
@@ -67,24 +69,25 @@ fn prediction(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
 }
 
 /// Which requirements a design met.
-fn requirements(told: &ResolvedLesson) -> Html {
-    let all =
-        || told.tasks.iter().flat_map(|task| &task.goals).filter(|_| ItemKind::of(&told.id) == Some(ItemKind::Design));
+fn requirements(lesson: &ResolvedLesson) -> Html {
+    let all = || {
+        lesson.tasks.iter().flat_map(|task| &task.goals).filter(|_| ItemKind::of(&lesson.id) == Some(ItemKind::Design))
+    };
     let state = |goal: &Goal| if goal.holds { ("done", "Met") } else { ("missed", "Not met") };
     html! {
         <>
             { challenge::goals(all().map(|goal| (goal, state(goal)))) }
-            { for all().filter(|goal| !goal.holds).map(|goal| html! { <p class="lesson-hint">{ prose(&goal.broken, told) }</p> }) }
+            { for all().filter(|goal| !goal.holds).map(|goal| html! { <p class="lesson-hint">{ prose(&goal.broken, lesson) }</p> }) }
         </>
     }
 }
 
 /// The causes, in order. Selecting one shows that moment.
-fn causes(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
+fn causes(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
     let time =
         |at: u64| html! { <span class="mono">{ icon("play", 10) }{ format!("{:.1} s", at as f64 / 1e6) }</span> };
     let step = |(n, step): (usize, &TourStep)| {
-        let current = (app.desk.current_step() == Some(n)).then_some("step");
+        let current = (app.session.current_step() == Some(n)).then_some("step");
         html! { <li><button onclick={act(ctx, LearnerAction::Replay(n))} aria-current={current}><i>{ n + 1 }</i><span>{ &step.title }</span>{ time(step.from.0) }</button></li> }
     };
     let cause = |it: &Cause| {
@@ -95,9 +98,9 @@ fn causes(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
             </li>
         }
     };
-    match app.desk.tour().filter(|_| told.format > 1) {
+    match app.session.tour().filter(|_| lesson.format > 1) {
         Some(tour) => html! { <ol class="tour-steps">{ for tour.steps.iter().enumerate().map(step) }</ol> },
-        None => html! { <ol class="causes">{ for told.causes.iter().map(cause) }</ol> },
+        None => html! { <ol class="causes">{ for lesson.causes.iter().map(cause) }</ol> },
     }
 }
 
@@ -113,16 +116,16 @@ fn code_lines(code: &str) -> Html {
 
 #[derive(PartialEq, Properties)]
 pub(super) struct Props {
-    pub(super) told: Rc<ResolvedLesson>,
+    pub(super) lesson: Rc<ResolvedLesson>,
 }
 
 /// "In real Kafka": the terms, settings, and log lines, next to commands and code.
 #[function_component(RealKafka)]
-pub(super) fn real_kafka(Props { told }: &Props) -> Html {
+pub(super) fn real_kafka(Props { lesson }: &Props) -> Html {
     let (language, copied) = (use_state(|| keep::get::<String>(LANGUAGE).unwrap_or_default()), use_state(String::new));
-    let (code, facts): (Vec<&Real>, Vec<&Real>) = told.real.iter().partition(|real| real.kind.is_runnable());
+    let (code, facts): (Vec<&Real>, Vec<&Real>) = lesson.real.iter().partition(|real| real.kind.is_runnable());
     let paragraphs =
-        |real: &Real| -> Html { real.text.iter().map(|text| html! { <p>{ prose(text, told) }</p> }).collect() };
+        |real: &Real| -> Html { real.text.iter().map(|text| html! { <p>{ prose(text, lesson) }</p> }).collect() };
     let block = |real: &Real| html! { if !real.code.is_empty() { <pre translate="no">{ &real.code }</pre> } };
     let fact = |real: &Real| html! { <><dt>{ real.kind.label() }</dt><dd>{ paragraphs(real) }{ block(real) }</dd></> };
     let shown = code.iter().find(|real| real.kind.label() == *language).or(code.first()).copied();

@@ -13,18 +13,18 @@ use yew::prelude::*;
 
 /// Renders the slide above the stage.
 pub(crate) fn slide(app: &App, ctx: &Context<App>) -> Html {
-    let Some(told) = &app.desk.lesson() else { return Html::default() };
+    let Some(lesson) = &app.session.lesson() else { return Html::default() };
     let (learner, step) = (&app.learner, app.learner.reading.text(app.learner.step));
     let text = match step {
         Step::Run => return present::headline(app),
-        Step::SetUp => html! { <>{ heading(&told.title) }{ for told.text.iter().map(|text| paragraph(text)) }</> },
+        Step::SetUp => html! { <>{ heading(&lesson.title) }{ for lesson.text.iter().map(|text| paragraph(text)) }</> },
         Step::Bet => {
-            html! { <>{ heading(&told.question) }{ options(ctx, told, step, learner.bet, false) }{ hands(ctx, told, learner, false) }</> }
+            html! { <>{ heading(&lesson.question) }{ options(ctx, lesson, step, learner.bet, false) }{ hands(ctx, lesson, learner, false) }</> }
         }
         Step::Look => {
-            html! { <>{ heading(&told.look) }{ options(ctx, told, step, learner.seen, learner.shows_answer) }</> }
+            html! { <>{ heading(&lesson.look) }{ options(ctx, lesson, step, learner.seen, learner.shows_answer) }</> }
         }
-        Step::Why | Step::Task => why(ctx, told, learner),
+        Step::Why | Step::Task => why(ctx, lesson, learner),
     };
     html! { <header class={classes!("slide", step.word())} aria-live={(!app.speech.muted()).then_some("polite")}>{ text }</header> }
 }
@@ -43,23 +43,23 @@ fn paragraph(text: &str) -> Html {
 }
 
 /// Renders the options with their letters, and highlights the marked one. `reveals` shows the check's answer.
-fn options(ctx: &Context<App>, told: &ResolvedLesson, step: Step, called: Option<usize>, reveals: bool) -> Html {
+fn options(ctx: &Context<App>, lesson: &ResolvedLesson, step: Step, called: Option<usize>, reveals: bool) -> Html {
     let one = |(shown, n): (usize, usize)| {
         let call = ctx.link().callback(move |_| Msg::Learn(LearnerAction::Call(shown)));
         let is_called = called == Some(n);
-        let is_right = reveals && told.check.answers[n].1;
-        let answer = if step == Step::Look { &told.check.answers[n].0 } else { &told.choices[n].answer };
+        let is_right = reveals && lesson.check.answers[n].1;
+        let answer = if step == Step::Look { &lesson.check.answers[n].0 } else { &lesson.choices[n].answer };
         html! {
             <button key={n} class={classes!("call", is_called.then_some("on"), is_right.then_some("right"))} aria-pressed={is_called.to_string()} onclick={call} onmousedown={keep_focus()}>
                 <kbd>{ letter(shown) }</kbd>
-                <span><b style={long(answer)}>{ plain_prose(answer) }</b>if step == Step::Bet { <small>{ plain_prose(&told.choices[n].reason) }</small> }if is_right { <small>{ "✓ Correct answer" }</small> }</span>
+                <span><b style={long(answer)}>{ plain_prose(answer) }</b>if step == Step::Bet { <small>{ plain_prose(&lesson.choices[n].reason) }</small> }if is_right { <small>{ "✓ Correct answer" }</small> }</span>
             </button>
         }
     };
     // The reasons share one size, which depends on the longest one and on the number of columns.
-    let longest = told.choices.iter().map(|choice| choice.reason.chars().count()).fold(1, usize::max);
-    let style = format!("--reason-letters: {}", longest * told.choices.len());
-    html! { <div class="calls" {style} role="group" aria-label="Answers">{ for told.order(step).into_iter().enumerate().map(one) }</div> }
+    let longest = lesson.choices.iter().map(|choice| choice.reason.chars().count()).fold(1, usize::max);
+    let style = format!("--reason-letters: {}", longest * lesson.choices.len());
+    html! { <div class="calls" {style} role="group" aria-label="Answers">{ for lesson.order(step).into_iter().enumerate().map(one) }</div> }
 }
 
 /// Keeps a click from taking the focus, so that the space bar still continues.
@@ -74,7 +74,7 @@ pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
     };
     let (slide, _) = app.learner.slide();
     let is_last =
-        app.desk.lesson().is_some_and(|told| slide.step == Step::Why && slide.reasons == told.reasons().count());
+        app.session.lesson().is_some_and(|lesson| slide.step == Step::Why && slide.reasons == lesson.reasons().count());
     let hands = if app.learner.is_counting { "Show the bars" } else { "Count hands" };
     html! {
         <>
@@ -101,7 +101,7 @@ pub(super) fn focus_hands() {
 }
 
 /// Renders a show of hands: a field for each option while the presenter counts, and then a bar.
-fn hands(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner, reveals: bool) -> Html {
+fn hands(ctx: &Context<App>, lesson: &ResolvedLesson, learner: &Learner, reveals: bool) -> Html {
     let (all, most) = (learner.hands.iter().sum::<u32>(), learner.hands.into_iter().fold(1, u32::max));
     if all == 0 && !learner.is_counting {
         return Html::default();
@@ -128,20 +128,20 @@ fn hands(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner, reveals: 
             Msg::Learn(LearnerAction::Hands)
         })
     });
-    html! { <div class="hands" role="group" aria-label="Show of hands" {onkeydown}>{ for told.shown_choices().map(one) }</div> }
+    html! { <div class="hands" role="group" aria-label="Show of hands" {onkeydown}>{ for lesson.shown_choices().map(one) }</div> }
 }
 
 /// Renders the result, the prediction's question with its correct option, and one reason.
-fn why(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner) -> Html {
-    let held = told.shown_choices().find(|(_, choice)| choice.holds);
-    let reason = learner.reading.reason().and_then(|n| Some((n + 1, told.reasons().nth(n)?)));
+fn why(ctx: &Context<App>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
+    let held = lesson.shown_choices().find(|(_, choice)| choice.holds);
+    let reason = learner.reading.reason().and_then(|n| Some((n + 1, lesson.reasons().nth(n)?)));
     html! {
         <>
-            { heading(&told.result()) }
-            <p class="recalled">{ "Earlier question: " }{ plain_prose(&told.question) }</p>
+            { heading(&lesson.result()) }
+            <p class="recalled">{ "Earlier question: " }{ plain_prose(&lesson.question) }</p>
             if let Some((n, choice)) = held { <p class="held"><kbd>{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
-            if let Some((n, text)) = reason { <p class="reason" key={n}><small>{ format!("{n} of {}", told.reasons().count()) }</small><span>{ plain_prose(text) }</span></p> }
-            else { { hands(ctx, told, learner, true) } }
+            if let Some((n, text)) = reason { <p class="reason" key={n}><small>{ format!("{n} of {}", lesson.reasons().count()) }</small><span>{ plain_prose(text) }</span></p> }
+            else { { hands(ctx, lesson, learner, true) } }
         </>
     }
 }

@@ -5,7 +5,7 @@
 //! as in `lesson check`, however fast the learner clicks and however slow the device is.
 
 use crate::base::SimTime;
-use crate::desk::Desk;
+use crate::session::Session;
 use std::collections::VecDeque;
 use terrarium_model::lesson::{Attempt, ResolvedLesson, sample_times};
 use terrarium_model::terminal::Pacing;
@@ -69,98 +69,99 @@ impl Moves {
     }
 
     /// Checks the goals, and runs the next command if the last one is done.
-    pub(super) fn advance(&mut self, told: &ResolvedLesson, desk: &Desk) {
-        if desk.is_lesson_open() && !desk.is_seeking() {
-            let is_judged = self.judge(told, desk);
-            if self.is_done(desk) && (is_judged || desk.playing()) {
-                self.run_next(told, desk);
+    pub(super) fn advance(&mut self, lesson: &ResolvedLesson, session: &Session) {
+        if session.is_lesson_open() && !session.is_seeking() {
+            let is_judged = self.judge(lesson, session);
+            if self.is_done(session) && (is_judged || session.playing()) {
+                self.run_next(lesson, session);
             }
         }
     }
 
     /// Returns whether the goals have been checked at the current moment.
-    fn judge(&mut self, told: &ResolvedLesson, desk: &Desk) -> bool {
-        self.attempts.resize_with(told.tasks.len(), Attempt::default);
-        while let Some((at, results)) = desk.take_sample() {
+    fn judge(&mut self, lesson: &ResolvedLesson, session: &Session) -> bool {
+        self.attempts.resize_with(lesson.tasks.len(), Attempt::default);
+        while let Some((at, results)) = session.take_sample() {
             let was_broken = self.is_broken();
             let holds = |predicate: &str| results.iter().any(|(text, holds)| text == predicate && *holds);
-            self.attempts.iter_mut().zip(&told.tasks).for_each(|(attempt, task)| attempt.observe(task, at, holds));
+            self.attempts.iter_mut().zip(&lesson.tasks).for_each(|(attempt, task)| attempt.observe(task, at, holds));
             // A move plays to its end, so that the learner sees what it costs.
             if self.is_broken() && !was_broken && !self.is_busy() {
-                desk.play(false);
+                session.play(false);
             }
         }
-        let predicates = || told.task_predicates().cloned().collect();
-        while let Some(at) = self.due.pop_front_if(|at| at.0 as f64 <= desk.playhead()) {
-            desk.ask_whether_at(at, predicates());
+        let predicates = || lesson.task_predicates().cloned().collect();
+        while let Some(at) = self.due.pop_front_if(|at| at.0 as f64 <= session.playhead()) {
+            session.ask_whether_at(at, predicates());
         }
-        if matches!(self.waiting, Waiting::Time(until) if desk.playhead() < until.0 as f64) {
+        if matches!(self.waiting, Waiting::Time(until) if session.playhead() < until.0 as f64) {
             return false;
         }
         // Every response refreshes the page, so asking about an unchanged moment would loop forever.
-        let moment = desk.with(|player| (player.version(), player.now()));
-        if self.checked != moment && desk.ask_whether(predicates()) {
+        let moment = session.with(|player| (player.version(), player.now()));
+        if self.checked != moment && session.ask_whether(predicates()) {
             self.checked = moment;
         }
-        self.checked == moment && !desk.is_sampling()
+        self.checked == moment && !session.is_sampling()
     }
 
     /// Whether the current command is done.
-    fn is_done(&mut self, desk: &Desk) -> bool {
+    fn is_done(&mut self, session: &Session) -> bool {
         match self.waiting {
             Waiting::Nothing => true,
-            Waiting::Result if desk.waits_for_answer() => {
+            Waiting::Result if session.waits_for_answer() => {
                 // A tool needs time to pass.
-                if !desk.playing() && desk.runner().is_some() {
-                    desk.play_on();
+                if !session.playing() && session.runner().is_some() {
+                    session.play_on();
                 }
                 false
             }
-            Waiting::Result if desk.playing() && !self.lines.is_empty() => {
-                desk.play(false);
+            Waiting::Result if session.playing() && !self.lines.is_empty() => {
+                session.play(false);
                 false
             }
             Waiting::Result => true,
             Waiting::End => {
-                desk.take_until().into_iter().for_each(|until| self.wait(until, desk));
+                session.take_until().into_iter().for_each(|until| self.wait(until, session));
                 false
             }
             Waiting::Time(until) => {
                 if self.rush_at.take_if(|at| js_sys::Date::now() >= *at).is_some() {
-                    desk.rush(until);
+                    session.rush(until);
                 }
-                desk.playhead() >= until.0 as f64
+                session.playhead() >= until.0 as f64
             }
         }
     }
 
-    fn run_next(&mut self, told: &ResolvedLesson, desk: &Desk) {
+    fn run_next(&mut self, lesson: &ResolvedLesson, session: &Session) {
         let last = std::mem::take(&mut self.waiting);
         let Some(line) = self.lines.pop_front() else {
             // A move that doesn't end with a wait leaves the cluster running, unless it only ran a tool.
-            let is_tool = told.format > 1 && desk.typed().last().is_some_and(|typed| typed.line.starts_with("kafka-"));
-            if last == Waiting::Result && is_tool == desk.playing() {
-                desk.play(!is_tool);
+            let is_tool =
+                lesson.format > 1 && session.typed().last().is_some_and(|typed| typed.line.starts_with("kafka-"));
+            if last == Waiting::Result && is_tool == session.playing() {
+                session.play(!is_tool);
             }
             return;
         };
         match Pacing::of(&line) {
-            Some(Pacing::Run(span)) => self.wait(SimTime(desk.playhead() as u64) + span, desk),
+            Some(Pacing::Run(span)) => self.wait(SimTime(session.playhead() as u64) + span, session),
             Some(Pacing::Until(_)) => {
-                desk.play(false);
-                desk.ask_until(&line);
+                session.play(false);
+                session.ask_until(&line);
                 self.waiting = Waiting::End;
             }
             _ => {
-                desk.command(&line);
+                session.command(&line);
                 (self.waiting, self.checked) = (Waiting::Result, None);
             }
         }
     }
 
-    fn wait(&mut self, until: SimTime, desk: &Desk) {
+    fn wait(&mut self, until: SimTime, session: &Session) {
         (self.waiting, self.rush_at) = (Waiting::Time(until), Some(js_sys::Date::now() + PATIENCE_MS));
-        self.due = sample_times(SimTime(desk.playhead() as u64), until).collect();
-        desk.pass_until(until);
+        self.due = sample_times(SimTime(session.playhead() as u64), until).collect();
+        session.pass_until(until);
     }
 }

@@ -8,8 +8,8 @@ use crate::app::preferences::Preference;
 use crate::app::{App, Msg, topbar};
 use crate::browser::icons::icon;
 use crate::course::{exam, go, link, own, playlist, sick, to_next};
-use crate::desk::Phase;
-use crate::terms::{marked_for, named};
+use crate::session::Phase;
+use crate::widgets::terms::{marked_for, named};
 use terrarium_course::{ExamKind, ItemKind, Path, modules};
 use terrarium_model::address::{Dialog, View};
 use terrarium_model::caption::{CaptionSpan, names};
@@ -33,40 +33,40 @@ pub(super) fn act(ctx: &Context<App>, action: LearnerAction) -> Callback<MouseEv
 }
 
 pub(crate) fn lesson(app: &App, ctx: &Context<App>, id: &str) -> Html {
-    let told = app.desk.lesson().filter(|told| told.id == id && app.desk.phase() == Phase::Open);
+    let lesson = app.session.lesson().filter(|lesson| lesson.id == id && app.session.phase() == Phase::Open);
     let (state, is_narrow) = (app.learner.step.word(), takes_turns(app));
-    let on_stage = told.is_some() && is_narrow && app.learner.shows_stage();
+    let on_stage = lesson.is_some() && is_narrow && app.learner.shows_stage();
     let turn = is_narrow.then_some(if on_stage { "stage-turn" } else { "text-turn" });
     // These two are too wide for the panel, so they go below the stage when there's room.
-    let real = |told: &std::rc::Rc<ResolvedLesson>| html! { if app.learner.step == Step::Why && !told.real.is_empty() { <RealKafka told={told.clone()} /> } };
+    let real = |lesson: &std::rc::Rc<ResolvedLesson>| html! { if app.learner.step == Step::Why && !lesson.real.is_empty() { <RealKafka lesson={lesson.clone()} /> } };
     let console =
-        |told: &ResolvedLesson| html! { if challenge::has_console(app, told) { { challenge::console(app, ctx) } } };
+        |lesson: &ResolvedLesson| html! { if challenge::has_console(app, lesson) { { challenge::console(app, ctx) } } };
     let is_inside = is_narrow || app.address.embed;
-    let panel = |told: &std::rc::Rc<ResolvedLesson>| {
+    let panel = |lesson: &std::rc::Rc<ResolvedLesson>| {
         html! {
             <>
                 <main class="lesson-panel">
-                    { steps(app, ctx, Some(told)) }
-                    <div class="lesson-body" key={state}>{ body(app, ctx, told) }if is_inside { { real(told) }{ console(told) } }</div>
-                    { foot(app, ctx, told) }
+                    { steps(app, ctx, Some(lesson)) }
+                    <div class="lesson-body" key={state}>{ body(app, ctx, lesson) }if is_inside { { real(lesson) }{ console(lesson) } }</div>
+                    { foot(app, ctx, lesson) }
                 </main>
-                <>if !is_inside { { real(told) }{ console(told) } }</>
+                <>if !is_inside { { real(lesson) }{ console(lesson) } }</>
             </>
         }
     };
     html! {
         <div key="lesson" class={classes!("lesson", turn, app.address.embed.then_some("embedded"))} data-state={state}>
             if !app.address.embed { { app.part(Part::Top, || top(app, ctx, id)) } }
-            if let Some(told) = &told {
+            if let Some(lesson) = &lesson {
                 // The panel contains the terminal.
-                { app.part(Part::Terminal, || panel(told)) }
+                { app.part(Part::Terminal, || panel(lesson)) }
                 { stage::stage(app, ctx, on_stage) }
             } else {
                 <main class="lesson-panel">
                     { steps(app, ctx, None) }
                     <div class="lesson-body">
                         <h1>{ own::heading(id).map(|(title, _)| plain_prose(&title)) }</h1>
-                        { for app.desk.early_text().iter().map(|text| html! { <p class="text">{ plain_prose(text) }</p> }) }
+                        { for app.session.early_text().iter().map(|text| html! { <p class="text">{ plain_prose(text) }</p> }) }
                         { app.news(ctx) }
                     </div>
                 </main>
@@ -116,12 +116,12 @@ fn exam_kind(app: &App) -> ExamKind {
 }
 
 /// The step bar. The steps that the learner has reached are buttons.
-fn steps(app: &App, ctx: &Context<App>, told: Option<&ResolvedLesson>) -> Html {
+fn steps(app: &App, ctx: &Context<App>, lesson: Option<&ResolvedLesson>) -> Html {
     let learner = &app.learner;
-    let is_there = |step: &Step| match (step, told) {
-        (Step::Look, Some(told)) => ItemKind::of(&told.id).is_none(),
+    let is_there = |step: &Step| match (step, lesson) {
+        (Step::Look, Some(lesson)) => ItemKind::of(&lesson.id).is_none(),
         (Step::Run | Step::Why, _) => learner.exam.is_none(),
-        (Step::Task, Some(told)) => has_challenge(app, told),
+        (Step::Task, Some(lesson)) => has_challenge(app, lesson),
         _ => true,
     };
     let one = |step: Step| {
@@ -138,15 +138,15 @@ fn steps(app: &App, ctx: &Context<App>, told: Option<&ResolvedLesson>) -> Html {
 }
 
 /// Whether a lesson has a challenge. A design's task only lists its requirements.
-fn has_challenge(app: &App, told: &ResolvedLesson) -> bool {
+fn has_challenge(app: &App, lesson: &ResolvedLesson) -> bool {
     !playlist::skips(&app.address, "challenges")
-        && !told.tasks.is_empty()
-        && ItemKind::of(&told.id) != Some(ItemKind::Design)
+        && !lesson.tasks.is_empty()
+        && ItemKind::of(&lesson.id) != Some(ItemKind::Design)
 }
 
 /// A lesson's text, with names as code, and terms linked to their cards.
-pub(super) fn prose(text: &str, told: &ResolvedLesson) -> Html {
-    styled(text, &|text| marked_for(text, &told.terms))
+pub(super) fn prose(text: &str, lesson: &ResolvedLesson) -> Html {
+    styled(text, &|text| marked_for(text, &lesson.terms))
 }
 
 /// The same without links, for a button or a heading.
@@ -171,56 +171,58 @@ fn styled(text: &str, words: &dyn Fn(&str) -> Html) -> Html {
     names(text).map(piece).collect()
 }
 
-fn body(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
+fn body(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
     let learner = &app.learner;
     let setup = |class: &'static str| -> Html {
-        told.text.iter().map(|text| html! { <p {class}>{ prose(text, told) }</p> }).collect()
+        lesson.text.iter().map(|text| html! { <p {class}>{ prose(text, lesson) }</p> }).collect()
     };
     let mark =
-        |(term, text): &(String, String)| html! { <li><b>{ named(term, term) }</b><p>{ prose(text, told) }</p></li> };
+        |(term, text): &(String, String)| html! { <li><b>{ named(term, term) }</b><p>{ prose(text, lesson) }</p></li> };
     match learner.step {
         Step::SetUp => html! {
             <>
-                <h1 tabindex="-1">{ plain_prose(&told.title) }</h1>
+                <h1 tabindex="-1">{ plain_prose(&lesson.title) }</h1>
                 { setup("text") }
-                if !told.marks.is_empty() { <ul class="marks">{ for told.marks.iter().map(mark) }</ul> }
+                if !lesson.marks.is_empty() { <ul class="marks">{ for lesson.marks.iter().map(mark) }</ul> }
             </>
         },
         Step::Bet => html! {
             <>
-                <h1 class="small" tabindex="-1">{ plain_prose(&told.question) }</h1>
+                <h1 class="small" tabindex="-1">{ plain_prose(&lesson.question) }</h1>
                 // A troubleshooting case starts here.
-                if case_seed(&told.id).is_some() { { setup("text less") }{ sick::par(app) } }
-                if ItemKind::of(&told.id) == Some(ItemKind::Design) { { assessment::design_form(app, ctx) } }
-                else { { choices(ctx, told, learner) } }
-                if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&told.id).is_none() { { sure(ctx, learner.sure) } }
+                if case_seed(&lesson.id).is_some() { { setup("text less") }{ sick::par(app) } }
+                if ItemKind::of(&lesson.id) == Some(ItemKind::Design) { { assessment::design_form(app, ctx) } }
+                else { { choices(ctx, lesson, learner) } }
+                if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&lesson.id).is_none() { { sure(ctx, learner.sure) } }
             </>
         },
-        Step::Run => running(app, ctx, told),
+        Step::Run => running(app, ctx, lesson),
         Step::Look => html! {
             <>
-                <h1 class="small" tabindex="-1">{ plain_prose(&told.look) }</h1>
-                { choices(ctx, told, learner) }
-                <div role="status">{ checked(ctx, told, learner) }</div>
-                { tools(told, f64::MAX) }
+                <h1 class="small" tabindex="-1">{ plain_prose(&lesson.look) }</h1>
+                { choices(ctx, lesson, learner) }
+                <div role="status">{ checked(ctx, lesson, learner) }</div>
+                { tools(lesson, f64::MAX) }
             </>
         },
-        Step::Why => explain(app, ctx, told),
+        Step::Why => explain(app, ctx, lesson),
         Step::Task => {
-            told.tasks.iter().enumerate().map(|(n, task)| challenge::challenge(app, ctx, told, n, task)).collect()
+            lesson.tasks.iter().enumerate().map(|(n, task)| challenge::challenge(app, ctx, lesson, n, task)).collect()
         }
     }
 }
 
 /// The options of the prediction or of the check, in this run's order.
-fn choices(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner) -> Html {
+fn choices(ctx: &Context<App>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
     let is_check = learner.step == Step::Look;
     let is_locked = !is_check && learner.reached > Step::Bet;
     let one = |(shown, n): (usize, usize)| {
         let is_chosen = if is_check { learner.seen } else { learner.bet } == Some(n);
         let (answer, reason) = match is_check {
-            true => (&told.check.answers[n].0, None),
-            false => (&told.choices[n].answer, Some(&told.choices[n].reason).filter(|_| case_seed(&told.id).is_none())),
+            true => (&lesson.check.answers[n].0, None),
+            false => {
+                (&lesson.choices[n].answer, Some(&lesson.choices[n].reason).filter(|_| case_seed(&lesson.id).is_none()))
+            }
         };
         html! {
             <button key={n} class={classes!("choice", is_chosen.then_some("on"))} role="radio" aria-checked={is_chosen.to_string()}
@@ -230,17 +232,17 @@ fn choices(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner) -> Html
             </button>
         }
     };
-    let options = told.order(learner.step).into_iter().enumerate().map(one);
+    let options = lesson.order(learner.step).into_iter().enumerate().map(one);
     html! { <div class="choices" role="radiogroup" aria-label="Answers" onkeydown={arrows()}>{ for options }</div> }
 }
 
 /// Says whether the answer to the check is right, and where to look if it isn't.
-fn checked(ctx: &Context<App>, told: &ResolvedLesson, learner: &Learner) -> Html {
-    let (replay, label) = match told.check.step {
+fn checked(ctx: &Context<App>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
+    let (replay, label) = match lesson.check.step {
         Some(step) => (LearnerAction::Replay(step), format!("Replay step {}", step + 1)),
         None => (LearnerAction::Again, "Replay the run".to_owned()),
     };
-    match learner.seen.and_then(|n| told.check.answers.get(n)) {
+    match learner.seen.and_then(|n| lesson.check.answers.get(n)) {
         None => Html::default(),
         Some((_, true)) => verdict(true, "That’s right", Html::default()),
         Some((_, false)) => verdict(
@@ -283,28 +285,28 @@ fn sure(ctx: &Context<App>, chosen: Confidence) -> Html {
     html! { <div class="sure"><span>{ "How sure are you?" }</span><div class="seg" role="group" aria-label="How sure are you?">{ for Confidence::ALL.iter().map(one) }</div></div> }
 }
 
-fn running(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
-    let now = app.desk.with(Player::now).unwrap_or_default();
-    let (heading, tour) = (told.watch.first().map_or("", String::as_str), app.desk.tour());
+fn running(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
+    let now = app.session.with(Player::now).unwrap_or_default();
+    let (heading, tour) = (lesson.watch.first().map_or("", String::as_str), app.session.tour());
     html! {
         <>
             <h1 class="small" tabindex="-1">{ plain_prose(heading) }</h1>
-            if let Some(choice) = app.learner.bet.and_then(|n| told.choices.get(n)) {
-                <p class="your-bet">{ if told.asks_why { "Your answer: " } else { "Your prediction: " } }<b>{ plain_prose(&choice.answer) }</b></p>
+            if let Some(choice) = app.learner.bet.and_then(|n| lesson.choices.get(n)) {
+                <p class="your-bet">{ if lesson.asks_why { "Your answer: " } else { "Your prediction: " } }<b>{ plain_prose(&choice.answer) }</b></p>
             }
             if let Some(tour) = &tour { { watch::steps(app, ctx, tour) } }
             // Steps that an author wrote already say what to look at.
             if !tour.as_ref().is_some_and(|tour| tour.is_declared) {
-                { for told.watch.iter().skip(1).map(|text| html! { <p class="text less">{ prose(text, told) }</p> }) }
+                { for lesson.watch.iter().skip(1).map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
             }
-            { tools(told, now) }
+            { tools(lesson, now) }
             if let Some(tour) = tour { <Legend cast={tour.cast} /> }
         </>
     }
 }
 
 /// Renders the output of the Kafka tools that have run up to `now`.
-pub(super) fn tools(told: &ResolvedLesson, now: f64) -> Html {
+pub(super) fn tools(lesson: &ResolvedLesson, now: f64) -> Html {
     // Sentences wrap, but tables don't.
     let wraps = |said: &str| said.contains('\t') || said.starts_with("Error");
     let one = |tool: &ResolvedToolOutput| {
@@ -315,30 +317,30 @@ pub(super) fn tools(told: &ResolvedLesson, now: f64) -> Html {
             </figure>
         }
     };
-    told.tools.iter().filter(|tool| tool.at.0 as f64 <= now).map(one).collect()
+    lesson.tools.iter().filter(|tool| tool.at.0 as f64 <= now).map(one).collect()
 }
 
-fn foot(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
+fn foot(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
     let learner = &app.learner;
     let button = |action, label: Html, disabled: bool| html! { <button class="btn big primary" onclick={act(ctx, action)} {disabled}>{ label }</button> };
     let next = |label: Html, disabled: bool| button(LearnerAction::Next, label, disabled);
     let onward = |label: &'static str| html! { <>{ label }{ icon("right", 16) }</> };
     let again = |class| html! { <button class={classes!("btn", "big", class)} onclick={act(ctx, LearnerAction::Try)}>{ icon("restart", 16) }{ "Start over" }</button> };
-    let kind = ItemKind::of(&told.id).filter(|_| learner.exam.is_some());
+    let kind = ItemKind::of(&lesson.id).filter(|_| learner.exam.is_some());
     let content = match learner.step {
-        Step::SetUp if kind.is_some() || told.asks_why => next(onward("See the question"), false),
+        Step::SetUp if kind.is_some() || lesson.asks_why => next(onward("See the question"), false),
         Step::SetUp => {
-            let minutes = own::heading(&told.id).map_or(0, |(_, minutes)| minutes);
+            let minutes = own::heading(&lesson.id).map_or(0, |(_, minutes)| minutes);
             html! { <>{ next(onward("Make a prediction"), false) }<span>{ format!("{minutes} minutes") }</span></> }
         }
-        Step::Bet if kind == Some(ItemKind::Design) => next(onward("Submit and run"), !app.desk.is_lesson_open()),
+        Step::Bet if kind == Some(ItemKind::Design) => next(onward("Submit and run"), !app.session.is_lesson_open()),
         Step::Bet if kind.is_some() => next(onward("Submit answer"), learner.bet.is_none()),
         Step::Bet => {
             let label =
-                html! { <><span>{ plain_prose(&told.deed) }</span><kbd aria-hidden="true">{ "Space" }</kbd></> };
+                html! { <><span>{ plain_prose(&lesson.deed) }</span><kbd aria-hidden="true">{ "Space" }</kbd></> };
             next(label, learner.bet.is_none() && learner.reached == Step::Bet)
         }
-        Step::Run if is_over(told, &app.desk) => next(html! { "Continue" }, false),
+        Step::Run if is_over(lesson, &app.session) => next(html! { "Continue" }, false),
         Step::Run => next(html! { <>{ "Next step" }<kbd aria-hidden="true">{ "→" }</kbd></> }, false),
         Step::Look => html! {
             <>
@@ -347,15 +349,15 @@ fn foot(app: &App, ctx: &Context<App>, told: &ResolvedLesson) -> Html {
             </>
         },
         Step::Task if kind.is_some() => next(onward("Submit my fix"), learner.moves.is_busy()),
-        Step::Why if has_challenge(app, told) && ItemKind::of(&told.id).is_none() => {
-            html! { <>{ button(LearnerAction::Try, onward("Start the challenge"), false) }{ following(app, ctx, &told.id, false) }</> }
+        Step::Why if has_challenge(app, lesson) && ItemKind::of(&lesson.id).is_none() => {
+            html! { <>{ button(LearnerAction::Try, onward("Start the challenge"), false) }{ following(app, ctx, &lesson.id, false) }</> }
         }
-        Step::Why => following(app, ctx, &told.id, true),
+        Step::Why => following(app, ctx, &lesson.id, true),
         Step::Task if learner.moves.is_solved() => {
-            html! { <>{ following(app, ctx, &told.id, true) }{ again("line") }</> }
+            html! { <>{ following(app, ctx, &lesson.id, true) }{ again("line") }</> }
         }
         Step::Task => {
-            html! { <>{ again(if learner.moves.is_broken() && !learner.moves.is_busy() { "primary" } else { "line" }) }{ following(app, ctx, &told.id, false) }</> }
+            html! { <>{ again(if learner.moves.is_broken() && !learner.moves.is_busy() { "primary" } else { "line" }) }{ following(app, ctx, &lesson.id, false) }</> }
         }
     };
     html! {

@@ -4,8 +4,8 @@ use super::LearnerAction;
 use crate::app::held::Part;
 use crate::app::{App, Msg};
 use crate::browser::icons::icon;
-use crate::stage::caption::{self, sentence};
-use crate::stage::playbar::playbar;
+use crate::widgets::stage::caption::{self, sentence};
+use crate::widgets::stage::playbar::playbar;
 use terrarium_model::lesson::Step;
 use yew::prelude::*;
 
@@ -29,7 +29,7 @@ pub(crate) fn stage(app: &App, ctx: &Context<App>, alone: bool) -> Html {
                     </div>
                     if alone { <button class="flip" onclick={flip}>{ icon(name, 18) }{ label }</button> }
                 </div>
-                { crate::stage::stage(app, ctx) }
+                { crate::widgets::stage::stage(app, ctx) }
             </>
         }
     };

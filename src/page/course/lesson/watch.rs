@@ -9,7 +9,7 @@ use yew::prelude::*;
 
 /// The list of steps. Those that the learner hasn't reached are blank.
 pub(super) fn steps(app: &App, ctx: &Context<App>, tour: &Tour) -> Html {
-    let current = app.desk.current_step();
+    let current = app.session.current_step();
     let one = |(n, step): (usize, &TourStep)| {
         if Some(n) > app.learner.furthest.max(current) {
             return html! { <li class="unseen"><i>{ n + 1 }</i><span><span class="vh">{ "Not reached yet" }</span></span></li> };

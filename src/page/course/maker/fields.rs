@@ -108,7 +108,7 @@ fn chosen(ctx: &Context<App>, of: Field) -> Callback<Event> {
 /// Renders a predicate, either chosen from a list or typed by hand. `held` is whether it was true at the end of the
 /// run.
 pub(super) fn predicate(app: &App, ctx: &Context<App>, of: Field, label: &str, held: Option<bool>) -> Html {
-    let (made, now) = (app.desk.made(), app.maker.shown(Some(of)));
+    let (made, now) = (app.session.made(), app.maker.shown(Some(of)));
     let facts = &made.offers.facts;
     let is_fact = |predicate: &str| facts.iter().any(|fact| fact.predicate == predicate);
     let is_opposite = now.strip_prefix("not (").and_then(|it| it.strip_suffix(')')).is_some_and(is_fact);
@@ -141,7 +141,7 @@ pub(super) fn predicate(app: &App, ctx: &Context<App>, of: Field, label: &str, h
     }
 }
 
-pub(super) fn button(ctx: &Context<App>, label: &str, wish: MakerAction) -> Html {
-    let press = ctx.link().callback(move |_: MouseEvent| Msg::Make(wish.clone()));
+pub(super) fn button(ctx: &Context<App>, label: &str, action: MakerAction) -> Html {
+    let press = ctx.link().callback(move |_: MouseEvent| Msg::Make(action.clone()));
     html! { <button class="btn line" onclick={press}>{ plain_prose(label) }</button> }
 }

@@ -13,7 +13,7 @@ use terrarium_model::lesson::{DraftProblem, Field, LEFT_OUT, OptionVariant, Phas
 use yew::prelude::*;
 
 pub(crate) fn maker(app: &App, ctx: &Context<App>) -> Html {
-    let told = app.desk.lesson().filter(|_| app.desk.phase() == crate::desk::Phase::Open);
+    let lesson = app.session.lesson().filter(|_| app.session.phase() == crate::session::Phase::Open);
     html! {
         <div key="maker" class="lesson maker">
             { top(app, ctx) }
@@ -22,7 +22,7 @@ pub(crate) fn maker(app: &App, ctx: &Context<App>) -> Html {
                 <div class="lesson-body" key={format!("{:?}", app.maker.sheet)}>{ sheet(app, ctx) }</div>
                 { foot(app, ctx) }
             </main>
-            if told.is_some() {
+            if lesson.is_some() {
                 { stage::stage(app, ctx, false) }
             } else {
                 <section class="lesson-stage" aria-label="Stage"><div>{ app.news(ctx) }</div></section>
@@ -58,7 +58,7 @@ fn top(app: &App, ctx: &Context<App>) -> Html {
 }
 
 fn sheets(app: &App, ctx: &Context<App>) -> Html {
-    let made = app.desk.made();
+    let made = app.session.made();
     let one = |(sheet, name): &(Sheet, &'static str)| {
         let (of, current) = (*sheet, *sheet == app.maker.sheet);
         let turn = ctx.link().callback(move |_| Msg::Make(MakerAction::Turn(of)));
@@ -76,7 +76,7 @@ fn sheets(app: &App, ctx: &Context<App>) -> Html {
 fn sheet(app: &App, ctx: &Context<App>) -> Html {
     let line = |of, label, hint| field(app, ctx, of, Kind::Line, label, hint);
     let texts = |of, label, hint| field(app, ctx, of, Kind::Texts, label, hint);
-    let offers = &app.desk.made().offers;
+    let offers = &app.session.made().offers;
     match app.maker.sheet {
         Sheet::SetUp => html! {
             <>
@@ -181,7 +181,7 @@ fn commands(app: &App, ctx: &Context<App>) -> Html {
 }
 
 fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
-    let (made, draft) = (app.desk.made(), &app.maker.draft);
+    let (made, draft) = (app.session.made(), &app.maker.draft);
     let predicate_now = draft.get(Field::Holds(n));
     let known = || made.holds.iter().find(|(of, _)| *of == predicate_now).map(|(_, held)| *held);
     let held = made.offers.holds(&predicate_now).or_else(known).filter(|_| !predicate_now.is_empty());
@@ -205,19 +205,19 @@ fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
 
 /// Renders the fields for the change that would make a wrong option correct.
 fn elsewhere(app: &App, ctx: &Context<App>, n: usize) -> Html {
-    let (draft, searched) = (&app.maker.draft, app.desk.searched());
+    let (draft, searched) = (&app.maker.draft, app.session.searched());
     let label = format!("When {} would be right (optional)", letter(n));
     let is_set = !draft.get(Field::New(n)).is_empty() || !draft.get(Field::Old(n)).is_empty();
     let found: Vec<&OptionVariant> =
         searched.iter().flat_map(|searched| &searched.found).filter(|it| it.option == n).take(4).collect();
     let one = |it: &&OptionVariant| {
-        let wish = MakerAction::Take((*it).clone());
+        let action = MakerAction::Take((*it).clone());
         let words = match it.new.strip_prefix(it.old.as_str()) {
             _ if it.new == LEFT_OUT => format!("without `{}`", it.old),
             Some(more) => format!("with `{}` for `{}`", more.trim(), it.old.split(" --").next().unwrap_or_default()),
             None => format!("with `{}` instead of `{}`", it.new, it.old),
         };
-        button(ctx, &words, wish)
+        button(ctx, &words, action)
     };
     let is_over = searched.as_ref().is_some_and(|searched| searched.over);
     let by_hand = is_set || is_over && found.is_empty();
@@ -265,7 +265,7 @@ fn task(app: &App, ctx: &Context<App>) -> Html {
 
 /// Renders what's still missing or the check's result, along with the Preview and Check buttons.
 fn foot(app: &App, ctx: &Context<App>) -> Html {
-    let (made, checked) = (app.desk.made(), app.desk.checked());
+    let (made, checked) = (app.session.made(), app.session.checked());
     let of_check = checked.iter().flat_map(|checked| &checked.wrong);
     let wrong: Vec<&DraftProblem> =
         if made.wrong.is_empty() { of_check.collect() } else { made.wrong.iter().collect() };
@@ -274,8 +274,8 @@ fn foot(app: &App, ctx: &Context<App>) -> Html {
             Some(seed) if seed > 1 => format!("With seed {seed}, the run turns out differently: {}", wrong.message),
             _ => wrong.message.clone(),
         };
-        let wish = wrong.field.map_or(MakerAction::Turn(Sheet::Text), MakerAction::Go);
-        let lead = ctx.link().callback(move |_| Msg::Make(wish.clone()));
+        let action = wrong.field.map_or(MakerAction::Turn(Sheet::Text), MakerAction::Go);
+        let lead = ctx.link().callback(move |_| Msg::Make(action.clone()));
         html! { <li><button onclick={lead}>{ plain_prose(&message) }</button></li> }
     };
     let is_checking = checked.as_ref().is_some_and(|checked| !checked.over);
@@ -284,7 +284,7 @@ fn foot(app: &App, ctx: &Context<App>) -> Html {
         _ if !wrong.is_empty() => format!("{} to do", wrong.len()),
         Some(checked) if checked.over => "All checks passed. The lesson is ready.".into(),
         Some(checked) => format!("Run {} of {}…", checked.done, checked.of),
-        None if app.desk.lesson().is_none() => String::new(),
+        None if app.session.lesson().is_none() => String::new(),
         None => "Nothing is missing. Click Check to run it 20 times.".into(),
     };
     html! {

@@ -76,7 +76,7 @@ fn group(label: &'static str, content: Vec<Html>) -> Html {
 
 /// Renders the declared steps, and the menu that adds one.
 pub(super) fn steps(app: &App, ctx: &Context<App>) -> Html {
-    let (made, count) = (app.desk.made(), app.maker.draft.steps());
+    let (made, count) = (app.session.made(), app.maker.draft.steps());
     let facts = made.offers.facts.iter().filter(|fact| fact.holds);
     let anchors: Vec<(String, String)> = facts.map(|fact| (fact.words.clone(), fact.predicate.clone())).collect();
     let one = |n: usize| {
@@ -104,7 +104,7 @@ pub(super) fn suggestions(app: &App, ctx: &Context<App>, n: usize, is_right: boo
     if !is_right {
         return button(ctx, "Mark as the right answer", MakerAction::MarkRight(n, None));
     }
-    let (made, draft) = (app.desk.made(), &app.maker.draft);
+    let (made, draft) = (app.session.made(), &app.maker.draft);
     let mut buttons = Vec::new();
     for fact in fitting(&draft.get(Field::Answer(n)), true, &made.offers.facts) {
         if fact.predicate != draft.get(Field::Holds(n)) {

@@ -12,42 +12,42 @@ use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Slide, Step, lette
 use yew::prelude::*;
 
 /// Renders the notes for the current slide.
-pub(super) fn notes(notes: &Notes, ctx: &Context<Notes>, told: &ResolvedLesson) -> Html {
-    let say = told.said_with(notes.slide);
+pub(super) fn notes(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson) -> Html {
+    let say = lesson.said_with(notes.slide);
     html! {
         <>
             <div class="first">
                 <section class={classes!("now", notes.slide.step.word())}>
-                    <h2>{ "On screen" }{ place(notes.slide, told) }</h2>
-                    <h1>{ plain_prose(&told.text_at(notes.slide)) }</h1>
+                    <h2>{ "On screen" }{ place(notes.slide, lesson) }</h2>
+                    <h1>{ plain_prose(&lesson.text_at(notes.slide)) }</h1>
                     if !say.is_empty() { <ul>{ for say.iter().map(|text| html! { <li>{ plain_prose(text) }</li> }) }</ul> }
                 </section>
                 <section class="letters">
                     <h2>{ "Answers" }<span class="secret">{ icon("lock", 14) }{ "Only you can see which is correct" }</span></h2>
-                    <ol>{ for told.shown_choices().map(|(n, it)| choice(notes, ctx, told, n, it)) }</ol>
+                    <ol>{ for lesson.shown_choices().map(|(n, it)| choice(notes, ctx, lesson, n, it)) }</ol>
                 </section>
             </div>
             <div class="second">
-                { next(notes, told) }
-                { asked(told) }
-                { keys(told) }
-                { elsewhere(notes, ctx, told) }
+                { next(notes, lesson) }
+                { asked(lesson) }
+                { keys(lesson) }
+                { elsewhere(notes, ctx, lesson) }
             </div>
         </>
     }
 }
 
 /// Renders a slide's position in the lesson.
-fn place(at: Slide, told: &ResolvedLesson) -> Html {
+fn place(at: Slide, lesson: &ResolvedLesson) -> Html {
     let name = Step::ALL.iter().find(|(step, _)| *step == at.step).map_or("Challenge", |(_, name)| *name);
-    let reason = (at.reasons > 0).then(|| format!(", {} of {}", at.reasons, told.reasons().count()));
+    let reason = (at.reasons > 0).then(|| format!(", {} of {}", at.reasons, lesson.reasons().count()));
     html! { <span>{ name }{ reason }</span> }
 }
 
 /// Renders an option: the answer, the reasoning behind it, and the feedback.
-fn choice(notes: &Notes, ctx: &Context<Notes>, told: &ResolvedLesson, n: usize, it: &ResolvedChoice) -> Html {
+fn choice(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson, n: usize, it: &ResolvedChoice) -> Html {
     let call = ctx.link().callback(move |_| Msg::Press((n + 1).to_string()));
-    let is_called = notes.slide.step == Step::Bet && notes.called == told.order(Step::Bet).get(n).copied();
+    let is_called = notes.slide.step == Step::Bet && notes.called == lesson.order(Step::Bet).get(n).copied();
     html! {
         <li key={n} class={classes!(it.holds.then_some("holds"), is_called.then_some("called"))}>
             <button onclick={call} aria-pressed={is_called.to_string()} title="Mark this answer for a show of hands">{ letter(n) }</button>
@@ -61,25 +61,25 @@ fn choice(notes: &Notes, ctx: &Context<Notes>, told: &ResolvedLesson, n: usize, 
     }
 }
 
-fn next(notes: &Notes, told: &ResolvedLesson) -> Html {
-    let slide = notes.slide.turn(true, told.reasons().count());
+fn next(notes: &Notes, lesson: &ResolvedLesson) -> Html {
+    let slide = notes.slide.turn(true, lesson.reasons().count());
     let is_last = slide == notes.slide || notes.slide.step == Step::Task;
-    let answer = told.check.answers.iter().find(|(_, is_right)| *is_right && notes.slide.step == Step::Look);
+    let answer = lesson.check.answers.iter().find(|(_, is_right)| *is_right && notes.slide.step == Step::Look);
     html! {
         <section class="next">
             <h2>{ "Up next" }</h2>
             if let Some((answer, _)) = answer { <p>{ "This question’s answer (" }{ plain_prose(answer) }{ "), and then:" }</p> }
             if is_last { <p>{ "This is the lesson’s last slide. In a playlist, click Next to continue. Press " }<kbd>{ "F" }</kbd>{ " to return to the lesson." }</p> }
-            else { <p class="text">{ plain_prose(&told.text_at(slide)) }</p> }
-            if slide.step == Step::Run { <pre>{ notes.desk.lesson_details().commands.join("\n") }</pre> }
+            else { <p class="text">{ plain_prose(&lesson.text_at(slide)) }</p> }
+            if slide.step == Step::Run { <pre>{ notes.session.lesson_details().commands.join("\n") }</pre> }
         </section>
     }
 }
 
 /// Renders when the other answers would be correct, and what else the presenter can demonstrate.
-fn asked(told: &ResolvedLesson) -> Html {
-    let right = told.shown_choices().filter_map(|(n, it)| Some((n, it.elsewhere.as_ref()?)));
-    let offers = told.tasks.iter().flat_map(|task| &task.offers);
+fn asked(lesson: &ResolvedLesson) -> Html {
+    let right = lesson.shown_choices().filter_map(|(n, it)| Some((n, it.elsewhere.as_ref()?)));
+    let offers = lesson.tasks.iter().flat_map(|task| &task.offers);
     html! {
         <section class="asked">
             <h2>{ "If anyone asks" }</h2>
@@ -91,8 +91,8 @@ fn asked(told: &ResolvedLesson) -> Html {
     }
 }
 
-fn keys(told: &ResolvedLesson) -> Html {
-    let last = told.choices.len();
+fn keys(lesson: &ResolvedLesson) -> Html {
+    let last = lesson.choices.len();
     let all = [
         ("PageDown".to_owned(), "next"),
         ("PageUp".to_owned(), "back"),
@@ -107,8 +107,8 @@ fn keys(told: &ResolvedLesson) -> Html {
 }
 
 /// Renders a link and a QR code for opening these notes on another device.
-fn elsewhere(notes: &Notes, ctx: &Context<Notes>, told: &ResolvedLesson) -> Html {
-    let address = playlist::shared_link(&Address { seed: Some(told.seed), ..notes.address() });
+fn elsewhere(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson) -> Html {
+    let address = playlist::shared_link(&Address { seed: Some(lesson.seed), ..notes.address() });
     html! {
         <details>
             <summary>{ "On another device" }</summary>

@@ -1,0 +1,52 @@
+//! Detects and loads new releases of the page.
+//!
+//! In hosted builds only, `offline.js` fires an event when a release is ready, and installs a function that switches to
+//! it.
+
+use crate::session::{Phase, Session};
+use gloo::events::EventListener;
+use gloo::utils::window;
+use js_sys::{Function, Promise, Reflect};
+use std::rc::Rc;
+use terrarium_model::link::{Notice, ToPage};
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+
+/// The name of both the event and the function.
+const READY: &str = "terrarium-release";
+
+const NOT_SAVED: &str = "Your session couldn’t be saved and will be lost. Load the new version anyway?";
+
+/// Listens for new releases until it's dropped.
+pub(super) struct Releases(#[expect(dead_code, reason = "it listens until it is dropped")] EventListener);
+
+impl Releases {
+    /// Calls `told` when a new release is ready, or right away if one already is.
+    pub(super) fn listen(told: impl Fn(ToPage) + Clone + 'static) -> Self {
+        if change_over().is_some() {
+            let told = told.clone();
+            gloo::timers::callback::Timeout::new(0, move || told(ToPage::Notice(Notice::NewVersion))).forget();
+        }
+        Self(EventListener::new(&window(), READY, move |_| told(ToPage::Notice(Notice::NewVersion))))
+    }
+}
+
+fn change_over() -> Option<Function> {
+    Reflect::get(&window(), &READY.into()).ok()?.dyn_into().ok()
+}
+
+/// Saves the session and loads the new version.
+pub(crate) fn load(session: &Rc<Session>) {
+    let session = session.clone();
+    spawn_local(async move {
+        let stands = session.phase() == Phase::Open;
+        let saved = Promise::new(&mut |done, refused| session.promise(session.save(), done, refused));
+        let is_saved = !stands || JsFuture::from(saved).await.is_ok_and(|saved| saved.is_truthy());
+        if (is_saved || gloo::dialogs::confirm(NOT_SAVED))
+            && let Some(change_over) = change_over()
+        {
+            // This reloads the page, so its result doesn't matter.
+            let _ = change_over.call0(&JsValue::NULL);
+        }
+    });
+}

@@ -1,0 +1,238 @@
+//! Queries to the worker about the current moment, and their cached results.
+
+use super::{Event, Session};
+use crate::base::reports::{Judgement, Rebalancing, RunMetrics, Trial, TrialResult};
+use crate::base::{EventId, SimTime, TopicPartition};
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::sync::Arc;
+use terrarium_model::forms::{ConfigCatalog, Owner, Settings, Verdict};
+use terrarium_model::inspector::{Dissection, Query, Rebalances, RecordView, Records, Why};
+use terrarium_model::link::{Answer, Question, ToWorker};
+
+/// The worker's latest response to each kind of query.
+#[derive(Default)]
+pub(super) struct Answers {
+    dissection: RefCell<Option<Rc<Dissection>>>,
+    query: RefCell<Option<Query>>,
+    records: RefCell<Option<Rc<Records>>>,
+    settings: RefCell<Option<Rc<Settings>>>,
+    catalogue: RefCell<Option<Rc<ConfigCatalog>>>,
+    setting: RefCell<Option<Setting>>,
+    verdict: RefCell<Option<Rc<Verdict>>>,
+    why: RefCell<Option<Rc<Why>>>,
+    rebalances: RefCell<Option<Rc<Rebalances>>>,
+    record: RefCell<Option<Rc<RecordView>>>,
+    /// The record whose tooltip is open, and its details.
+    peeking: RefCell<Option<(TopicPartition, i64)>>,
+    peeked: RefCell<Option<Rc<RecordView>>>,
+    /// A list with one item, because a chart takes a list.
+    metrics: RefCell<Option<Rc<Vec<RunMetrics>>>>,
+    judgement: RefCell<Option<Rc<Judgement>>>,
+    /// The membership change being compared, and the results so far.
+    trial: Cell<Option<Trial>>,
+    courses: RefCell<Rc<Vec<(Rebalancing, TrialResult)>>>,
+    /// The event whose causes were last requested.
+    puzzled: Cell<Option<EventId>>,
+}
+
+/// A queried config: its owner, name, and value.
+type Setting = (Owner, String, Option<Arc<str>>);
+
+impl Answers {
+    /// Drops the results that refer to event IDs, which are no longer valid.
+    pub(super) fn renumber(&self) {
+        self.puzzled.set(None);
+        self.why.take();
+    }
+
+    /// Drops the answers about the previous session.
+    pub(super) fn begin(&self) {
+        self.renumber();
+        self.dissection.take();
+        self.records.take();
+        self.settings.take();
+        self.setting.take();
+        self.verdict.take();
+        self.rebalances.take();
+        self.record.take();
+        self.metrics.take();
+        self.judgement.take();
+    }
+}
+
+impl Session {
+    /// Stores the worker's response to a query.
+    pub(super) fn on_answer(&self, answer: Answer) {
+        match answer {
+            Answer::Settings(settings) => drop(self.queries.settings.replace(Some(Rc::new(settings)))),
+            Answer::Catalogue(catalogue) => drop(self.queries.catalogue.replace(Some(Rc::new(catalogue)))),
+            Answer::Setting(owner, name, value) => drop(self.queries.setting.replace(Some((owner, name, value)))),
+            Answer::Verdict(verdict) => drop(self.queries.verdict.replace(Some(Rc::new(verdict)))),
+            Answer::Why(why) => drop(self.queries.why.replace(why.map(Rc::new))),
+            Answer::Record(record) if *self.queries.peeking.borrow() == Some((record.tp.clone(), record.offset)) => {
+                self.queries.peeking.take();
+                self.queries.peeked.replace(Some(Rc::new(record)));
+            }
+            Answer::Record(record) => drop(self.queries.record.replace(Some(Rc::new(record)))),
+            Answer::Records(records) => drop(self.queries.records.replace(Some(Rc::new(records)))),
+            Answer::Message(message) => drop(self.queries.dissection.replace(message.map(|it| Rc::new(*it)))),
+            Answer::Programs(instances) => self.programs.set(instances),
+            Answer::Metrics(metrics) => drop(self.queries.metrics.replace(Some(Rc::new(vec![*metrics])))),
+            Answer::Holds(all) => self.whether(all),
+            Answer::Until(_, at) => self.teaches.iter().for_each(|teaching| teaching.until.set(Some(at))),
+            Answer::Rebalances(rebalances) => drop(self.queries.rebalances.replace(Some(Rc::new(rebalances)))),
+        }
+        self.emit(&Event::Changed);
+    }
+
+    /// Requests a message's decoded fields and bytes.
+    pub(crate) fn dissect(&self, id: EventId) {
+        // Always ask, because the same ID is a different message on another branch.
+        self.question(Question::Message(id));
+    }
+
+    /// Stores a decoded message.
+    pub(super) fn dissected(&self, dissection: Option<Dissection>) {
+        self.queries.dissection.replace(dissection.map(Rc::new));
+        self.emit(&Event::Changed);
+    }
+
+    /// Returns the last decoded message.
+    pub(crate) fn dissection(&self) -> Option<Rc<Dissection>> {
+        self.queries.dissection.borrow().clone()
+    }
+
+    /// Requests records.
+    pub(crate) fn browse(&self, query: Query) {
+        self.queries.query.replace(Some(query.clone()));
+        self.question(Question::Records(query));
+    }
+
+    /// Repeats the last request for records, because the log may have grown.
+    pub(crate) fn browse_again(&self) {
+        if let Some(query) = self.queries.query.borrow().clone() {
+            self.question(Question::Records(query));
+        }
+    }
+
+    /// Stores the requested records.
+    pub(super) fn browsed(&self, records: Records) {
+        self.queries.records.replace(Some(Rc::new(records)));
+        self.emit(&Event::Changed);
+    }
+
+    /// Returns the last requested records.
+    pub(crate) fn records(&self) -> Option<Rc<Records>> {
+        self.queries.records.borrow().clone()
+    }
+
+    /// Sends a query about the moment at the playhead. The worker may have computed further ahead.
+    pub(crate) fn question(&self, question: Question) {
+        let now = self.with(|player| player.playing().then(|| SimTime(player.now() as u64))).flatten();
+        self.ask(&ToWorker::Ask(match now {
+            Some(now) => Question::At(now, Box::new(question)),
+            None => question,
+        }));
+    }
+
+    /// Returns the last requested config values.
+    pub(crate) fn settings(&self) -> Option<Rc<Settings>> {
+        self.queries.settings.borrow().clone()
+    }
+
+    /// Returns the last requested list of available configs.
+    pub(crate) fn catalogue(&self) -> Option<Rc<ConfigCatalog>> {
+        self.queries.catalogue.borrow().clone()
+    }
+
+    /// Returns a config's value once it has arrived. `Some(None)` means that it isn't set.
+    pub(crate) fn setting(&self, owner: &Owner, name: &str) -> Option<Option<Arc<str>>> {
+        let known = self.queries.setting.borrow();
+        known.as_ref().filter(|(of, called, _)| of == owner && called == name).map(|(.., value)| value.clone())
+    }
+
+    /// Returns the worker's latest validation of what the user is typing.
+    pub(crate) fn verdict(&self) -> Option<Rc<Verdict>> {
+        self.queries.verdict.borrow().clone()
+    }
+
+    /// Clears the validation result before the user types something else.
+    pub(crate) fn forget_verdict(&self) {
+        self.queries.verdict.take();
+    }
+
+    /// Returns an event's causes once they have arrived. The first call requests them.
+    pub(crate) fn why(&self, id: EventId) -> Option<Rc<Why>> {
+        if self.queries.puzzled.replace(Some(id)) != Some(id) {
+            self.question(Question::Why(id));
+        }
+        self.queries.why.borrow().clone().filter(|why| why.id == id)
+    }
+
+    /// Returns the last requested measurements of the whole run.
+    pub(crate) fn metrics(&self) -> Option<Rc<Vec<RunMetrics>>> {
+        self.queries.metrics.borrow().clone()
+    }
+
+    /// Returns the last requested rebalances.
+    pub(crate) fn rebalances(&self) -> Option<Rc<Rebalances>> {
+        self.queries.rebalances.borrow().clone()
+    }
+
+    /// Returns the last requested record.
+    pub(crate) fn record(&self) -> Option<Rc<RecordView>> {
+        self.queries.record.borrow().clone()
+    }
+
+    /// Asks about the record whose tooltip is open.
+    pub(crate) fn peek(&self, record: Option<(TopicPartition, i64)>) {
+        self.queries.peeked.take();
+        self.queries.peeking.replace(record.clone());
+        if let Some((tp, offset)) = record {
+            self.question(Question::Record(tp, offset));
+        }
+    }
+
+    /// The record whose tooltip is open, once the worker has described it.
+    pub(crate) fn peeked(&self) -> Option<Rc<RecordView>> {
+        self.queries.peeked.borrow().clone()
+    }
+
+    /// Requests a Jepsen-style check of the history.
+    pub(crate) fn judge(&self) {
+        self.queries.judgement.take();
+        self.ask(&ToWorker::Judge);
+    }
+
+    /// Returns the result of the last history check, once it has arrived.
+    pub(crate) fn judgement(&self) -> Option<Rc<Judgement>> {
+        self.queries.judgement.borrow().clone()
+    }
+
+    /// Stores the result of a history check.
+    pub(super) fn judged(&self, judgement: Judgement) {
+        self.queries.judgement.replace(Some(Rc::new(judgement)));
+        self.emit(&Event::Changed);
+    }
+
+    /// Runs a membership change under each rebalance protocol, in a copy of `group` if there is one.
+    pub(crate) fn run_trial(&self, trial: Trial, group: Option<String>) {
+        self.queries.trial.set(Some(trial));
+        self.queries.courses.take();
+        self.ask(&group.map_or(ToWorker::Compare(trial), |group| ToWorker::CompareGroup(trial, group)));
+    }
+
+    /// Returns the trial's results so far, one per protocol.
+    pub(crate) fn courses(&self) -> Rc<Vec<(Rebalancing, TrialResult)>> {
+        self.queries.courses.borrow().clone()
+    }
+
+    /// Stores a trial's result for one protocol. Ignores a late result from an earlier trial.
+    pub(super) fn trial_ran(&self, trial: Trial, how: Rebalancing, course: TrialResult) {
+        if self.queries.trial.get() == Some(trial) {
+            Rc::make_mut(&mut self.queries.courses.borrow_mut()).push((how, course));
+            self.emit(&Event::Changed);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! The time between asking the worker for another session and getting it.
+//!
+//! Playback waits meanwhile: a request that was meant for the old session would reach the new one.
+
+use super::lifecycle::now_ms;
+use super::{Event, Phase, Session};
+use terrarium_model::link::ToWorker;
+
+/// How long a switch may take, in milliseconds, before the page says that it's working on it.
+const QUICK_MS: f64 = 1_000.0;
+
+/// A session switch in progress.
+#[derive(Clone, Copy)]
+pub(super) struct Switch {
+    /// The last terminal line that belongs to the old session.
+    pub(super) last_line: u32,
+    since_ms: f64,
+    is_slow: bool,
+}
+
+impl Session {
+    /// Starts a switch if `message` asks for another session.
+    pub(super) fn expect_switch(&self, message: &ToWorker) {
+        use terrarium_model::link::ToWorker::{Follow, OpenKept, Restart, Teach};
+        if matches!(message, Restart { .. } | OpenKept { .. } | Follow { .. } | Teach { .. }) {
+            self.switch.set(Some(Switch { last_line: self.fresh_id(), since_ms: now_ms(), is_slow: false }));
+        }
+    }
+
+    /// Returns `true` while a switch is in progress, and tells the listeners when it becomes slow.
+    pub(super) fn waits_for_switch(&self) -> bool {
+        let Some(switch) = self.switch.get() else { return false };
+        if !switch.is_slow && now_ms() > switch.since_ms + QUICK_MS {
+            self.switch.set(Some(Switch { is_slow: true, ..switch }));
+            self.emit(&Event::Changed);
+        }
+        true
+    }
+
+    /// Whether the next session is taking a while, as a long script does.
+    pub(crate) fn is_switching_slowly(&self) -> bool {
+        self.phase() == Phase::Open && self.switch.get().is_some_and(|switch| switch.is_slow)
+    }
+
+    /// Cancels the switch. The worker doesn't listen while it runs a script, so this replaces the worker.
+    pub(crate) fn cancel_switch(&self) {
+        if self.switch.get().is_some() {
+            self.recover("Canceled.".into());
+        }
+    }
+}

@@ -1,0 +1,346 @@
+//! Shows two histories side by side.
+//!
+//! This view has its own playhead, frame loop, and keyboard shortcuts. The session stays paused behind it.
+
+pub(crate) mod parts;
+pub(crate) mod stage;
+
+use crate::app::preferences::Preference;
+use crate::app::{App, Msg, navigation, topbar};
+use crate::base::SimTime;
+use crate::base::link::LONGEST_LINK;
+use crate::browser::icons::icon;
+use crate::course::lesson::panel::plain_prose;
+use crate::session::{Phase, Session};
+use crate::widgets::stage::screen::{Casting, Look, Screen, text_size};
+use crate::widgets::stage::suggestions::Suggestion;
+use gloo::events::{EventListener, EventListenerOptions};
+use gloo::render::{AnimationFrame, request_animation_frame};
+use gloo::utils::document;
+use parts::CachedMarkup;
+use stage::Stage;
+use std::rc::Rc;
+use terrarium_model::address::{Address, Dialog, View};
+use terrarium_model::compare::{PairPlayer, PairRequest, PairResponse, PairSpeed, Side, Sides};
+use terrarium_model::picture::Detail;
+use terrarium_model::presentation::Subject;
+use terrarium_model::scene::Tone;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement, HtmlInputElement};
+use yew::prelude::*;
+
+/// The time between two renders of the clock and the playhead during playback, in milliseconds.
+const REFRESH_MS: f64 = 100.0;
+
+/// Returns what's being compared, if a comparison is open.
+pub(crate) fn sides(app: &App) -> Option<Sides> {
+    match app.address.dialog {
+        Some(Dialog::Compare(sides)) if app.session.phase() == Phase::Open => Some(sides),
+        _ => None,
+    }
+}
+
+/// Opens the comparison once a what-if is computed, unless the user has moved on to another dialog.
+pub(crate) fn after_what_if(app: &mut App) {
+    if matches!(app.address.dialog, None | Some(Dialog::WhatIf)) {
+        app.address.dialog = app.session.branches().pair().map(|pair| Dialog::Compare(Sides::Branches(pair)));
+    }
+}
+
+/// Renders the comparison, which fills the page.
+pub(crate) fn page(app: &App, ctx: &Context<App>) -> Html {
+    let Some(sides) = sides(app) else { return Html::default() };
+    let (present, dark, still) = (app.address.present, app.preferences.dark, app.preferences.still);
+    let around = CompareSettings {
+        sides,
+        present,
+        dark,
+        still,
+        detail: app.preferences.detail,
+        size: (app.canvas.width, app.canvas.height),
+        link: app.session.shared().map(|it| it.link),
+    };
+    html! { <Compare session={app.session.clone()} app={ctx.link().callback(|msg: Msg| msg)} {around} /> }
+}
+
+/// The state that comes from the rest of the page.
+#[derive(PartialEq)]
+struct CompareSettings {
+    sides: Sides,
+    present: bool,
+    dark: bool,
+    still: bool,
+    detail: Detail,
+    size: (f64, f64),
+    link: Option<String>,
+}
+
+#[derive(Properties)]
+struct Props {
+    session: Rc<Session>,
+    app: Callback<Msg>,
+    around: CompareSettings,
+}
+
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        self.around == other.around && Rc::ptr_eq(&self.session, &other.session)
+    }
+}
+
+enum CompareMsg {
+    /// A message from the worker. `None` means that it opened another session.
+    Hear(Option<PairResponse>),
+    Frame(f64),
+    Toggle,
+    Seek(SimTime),
+    /// Go to the next (`true`) or previous difference.
+    Beside(bool),
+    Speed(PairSpeed),
+    /// Focus on this subject, or show the whole cluster.
+    Show(Option<Subject>),
+    Share,
+    Present,
+    Leave,
+}
+
+#[derive(Default)]
+struct Compare {
+    player: Option<PairPlayer>,
+    refused: Option<String>,
+    /// The parts that don't depend on the playhead.
+    fixed: CachedMarkup,
+    stages: [Stage; 2],
+    shares: bool,
+    /// Whether the comparison was opened during a presentation, which then resumes when it closes.
+    in_presentation: bool,
+    heading: NodeRef,
+    /// The difference that was last scrolled into view.
+    revealed: Option<usize>,
+    last_ms: f64,
+    /// When the page was last rendered during playback.
+    rendered_ms: f64,
+    frame: Option<AnimationFrame>,
+    _keys: Option<EventListener>,
+}
+
+impl Component for Compare {
+    type Message = CompareMsg;
+    type Properties = Props;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        ctx.link().send_message_batch(vec![CompareMsg::Hear(None), CompareMsg::Frame(0.0)]);
+        Self { in_presentation: ctx.props().around.present, _keys: Some(keys(ctx)), ..Self::default() }
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, old: &Props) -> bool {
+        if ctx.props().around.sides != old.around.sides || !Rc::ptr_eq(&ctx.props().session, &old.session) {
+            self.open(ctx);
+        }
+        self.renew(ctx);
+        true
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, action: CompareMsg) -> bool {
+        let Props { session, app, around } = ctx.props();
+        match (action, &mut self.player) {
+            (CompareMsg::Frame(now), _) => return self.frame(ctx, now),
+            (CompareMsg::Hear(None), _) => self.open(ctx),
+            (CompareMsg::Hear(Some(PairResponse::Refused(why))), _) => (self.player, self.refused) = (None, Some(why)),
+            (CompareMsg::Hear(Some(news @ PairResponse::Opened(..))), _) => {
+                self.player = PairPlayer::new(news);
+                self.renew(ctx);
+            }
+            (CompareMsg::Share, _) => {
+                self.shares = !self.shares;
+                session.share();
+            }
+            (CompareMsg::Leave, _) if !around.present || self.in_presentation => app.emit(Msg::Close),
+            (CompareMsg::Present | CompareMsg::Leave, _) => app.emit(Msg::Present),
+            (_, None) => {}
+            (CompareMsg::Hear(Some(news)), Some(player)) => {
+                player.hear(news);
+                if player.playing() {
+                    return false;
+                }
+            }
+            (CompareMsg::Toggle, Some(player)) => player.toggle(),
+            (CompareMsg::Seek(at), Some(player)) => player.seek(at),
+            (CompareMsg::Beside(next), Some(player)) => player.seek(player.beside(next)),
+            (CompareMsg::Speed(speed), Some(player)) => player.speed = speed,
+            (CompareMsg::Show(subject), Some(player)) => {
+                player.comparison.subject = subject;
+                self.renew(ctx);
+            }
+        }
+        self.screens().for_each(Screen::invalidate);
+        true
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let around = &ctx.props().around;
+        let (sentence, detail) = match &self.player {
+            Some(player) => (player.comparison.sentence.as_str(), player.comparison.detail.as_str()),
+            None => (self.refused.as_deref().unwrap_or("Running both to the end…"), ""),
+        };
+        html! {
+            <div class={classes!("compare", around.present.then_some("presented"))}>
+                if !around.present { { self.top(ctx) } }
+                <main>
+                    if self.shares { { link(around) } }
+                    <div class="says" aria-live="polite">
+                        <h1 tabindex="-1" ref={self.heading.clone()}>{ plain_prose(sentence) }</h1>
+                        <p>{ plain_prose(detail) }{ self.loss_offer(ctx) }</p>
+                        if around.present { <button class="btn line" onclick={ctx.link().callback(|_| CompareMsg::Leave)}>{ icon("left", 18) }{ "Back" }</button> }
+                    </div>
+                    if let Some(player) = &self.player {
+                        <div class="futures">{ for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }</div>
+                        { self.fixed.contrasts(ctx, player) }
+                        { self.fixed.playback(ctx, player) }
+                    }
+                </main>
+            </div>
+        }
+    }
+
+    fn rendered(&mut self, _: &Context<Self>, first: bool) {
+        if let Some(heading) = self.heading.cast::<HtmlElement>().filter(|_| first) {
+            // A removed element doesn't need focus.
+            let _ = heading.focus();
+        }
+        let current = self.player.as_ref().and_then(PairPlayer::current);
+        if current != self.revealed && parts::reveal(current.unwrap_or(0)).is_some() {
+            self.revealed = current;
+        }
+    }
+
+    fn destroy(&mut self, ctx: &Context<Self>) {
+        ctx.props().session.ask_pair(PairRequest::Close);
+    }
+}
+
+impl Compare {
+    fn open(&mut self, ctx: &Context<Self>) {
+        let Props { session, around, .. } = ctx.props();
+        (self.player, self.refused) = (None, None);
+        session.stand_still();
+        session.hear_pair(ctx.link().callback(CompareMsg::Hear));
+        session.ask_pair(PairRequest::Open(around.sides));
+    }
+
+    /// Rebuilds the view after a change of size, theme, or subject.
+    fn renew(&mut self, ctx: &Context<Self>) {
+        self.fixed = self.player.as_ref().map(|player| self.fixed.next(ctx, player)).unwrap_or_default();
+        self.screens().for_each(Screen::restyle);
+        self.revealed = None;
+    }
+
+    fn screens(&mut self) -> impl Iterator<Item = &mut Screen> {
+        self.stages.iter_mut().filter_map(|stage| stage.screen.as_mut())
+    }
+
+    /// Draws one frame. Returns whether the rest of the view has to be rendered again.
+    fn frame(&mut self, ctx: &Context<Self>, now: f64) -> bool {
+        let link = ctx.link().clone();
+        self.frame = Some(request_animation_frame(move |now| link.send_message(CompareMsg::Frame(now))));
+        let ms = (now - std::mem::replace(&mut self.last_ms, now)).clamp(0.0, 100.0);
+        let Some(player) = &mut self.player else { return false };
+        let played = player.playing();
+        player.tick(ms).into_iter().for_each(|action| ctx.props().session.ask_pair(action));
+        let around = &ctx.props().around;
+        let look = Look {
+            // Each side gets half of the window.
+            text: text_size((around.size.0, around.size.1 * 0.8), false, around.present),
+            zoom: 1.0,
+            detail: around.detail,
+            casting: match player.comparison.subject.clone() {
+                Some(subject @ Subject::Partition(_)) if around.present => Casting::Narrow(subject),
+                subject => Casting::Around(subject),
+            },
+            still: around.still,
+            ..Look::default()
+        };
+        let mut is_stale = played != player.playing();
+        for (stage, side) in self.stages.iter_mut().zip(player.players()) {
+            is_stale |= stage.show(side, &look, player.playing()) && !played;
+        }
+        if played && now - self.rendered_ms >= REFRESH_MS {
+            (self.rendered_ms, is_stale) = (now, true);
+        }
+        is_stale
+    }
+
+    /// Offers a run that loses a record, if this one didn't show the risk of the weaker `acks` setting.
+    fn loss_offer(&self, ctx: &Context<Self>) -> Html {
+        let looks_safe = |side: &Side| {
+            side.change == "acks" && matches!(&*side.value, "0" | "1") && !matches!(side.result, Some((_, Tone::Bad)))
+        };
+        let is_offered = self.player.as_ref().is_some_and(|player| player.comparison.sides.iter().any(looks_safe));
+        let onclick = ctx.props().app.reform(|_| Msg::Suggest(Suggestion::LoseRecord));
+        html! { if is_offered && !ctx.props().session.is_for_lessons() { { " " }<button class="link" {onclick}>{ "See a run that loses records" }</button> } }
+    }
+
+    fn top(&self, ctx: &Context<Self>) -> Html {
+        let Props { session, app, around } = ctx.props();
+        let lesson = session.lesson().map(|lesson| lesson.title.clone());
+        let back = if lesson.is_some() { "Back to the lesson" } else { "Exit comparison" };
+        let button = |name, label: &'static str, onclick: Callback<MouseEvent>| {
+            html! { <button class={classes!("btn", format!("to-{name}"))} {onclick} aria-label={label}>{ icon(name, 18) }<span>{ label }</span></button> }
+        };
+        html! {
+            <header class="topbar">
+                <span class="brand">{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></span>
+                <span class="sep"></span>
+                <b class="of-session">{ plain_prose(&lesson.unwrap_or_else(|| session.title())) }</b>
+                { topbar::levels(around.detail, app) }
+                { button("left", back, ctx.link().callback(|_| CompareMsg::Leave)) }
+                if matches!(around.sides, Sides::Branches(_) | Sides::Modes) && !session.is_for_lessons() { { button("share", "Share", ctx.link().callback(|_| CompareMsg::Share)) } }
+                { button("theme", "Theme", app.reform(|_| Msg::Preference(Preference::Theme))) }
+                { button("screen", "Present", ctx.link().callback(|_| CompareMsg::Present)) }
+            </header>
+        }
+    }
+}
+
+/// Shows the link to this comparison.
+fn link(around: &CompareSettings) -> Html {
+    let Some(link) = &around.link else { return Html::default() };
+    let address = Address { view: View::Sandbox, dialog: Some(Dialog::Compare(around.sides)), ..Address::default() };
+    let value = format!("{}#session={link}", navigation::page_at(&address));
+    if value.len() > LONGEST_LINK {
+        return html! { <p class="its-link" role="status">{ "This session is too long for a link. Go back and share it as a file." }</p> };
+    }
+    let onfocus = Callback::from(|event: FocusEvent| event.target_unchecked_into::<HtmlInputElement>().select());
+    html! { <label class="its-link">{ "Link to this comparison" }<input class="mono" readonly=true {value} {onfocus} /></label> }
+}
+
+fn keys(ctx: &Context<Compare>) -> EventListener {
+    let link = ctx.link().clone();
+    EventListener::new_with_options(
+        &document(),
+        "keydown",
+        EventListenerOptions::enable_prevent_default(),
+        move |event| {
+            if let Some(action) = event.dyn_ref::<KeyboardEvent>().and_then(meaning) {
+                event.prevent_default();
+                link.send_message(action);
+            }
+        },
+    )
+}
+
+fn meaning(event: &KeyboardEvent) -> Option<CompareMsg> {
+    let tag = event.target_dyn_into::<Element>().map(|it| it.tag_name()).unwrap_or_default();
+    Some(match event.key().as_str() {
+        _ if event.ctrl_key() || event.meta_key() || event.alt_key() => return None,
+        "Escape" => CompareMsg::Leave,
+        " " if tag != "BUTTON" && tag != "SELECT" => CompareMsg::Toggle,
+        _ if tag == "INPUT" || tag == "SELECT" => return None,
+        "ArrowRight" | "PageDown" => CompareMsg::Beside(true),
+        "ArrowLeft" | "PageUp" => CompareMsg::Beside(false),
+        "Home" => CompareMsg::Seek(SimTime::ZERO),
+        "End" => CompareMsg::Seek(SimTime(u64::MAX)),
+        "f" | "F" => CompareMsg::Present,
+        _ => return None,
+    })
+}

@@ -1,0 +1,48 @@
+//! The dialog that exports the session as Docker files or as a test.
+
+use super::Step;
+use crate::app::{App, Msg};
+use crate::browser::download;
+use crate::widgets::dialog;
+use terrarium_model::link::{File, Format};
+use yew::prelude::*;
+
+pub(super) fn dialog(format: Format, app: &App, ctx: &Context<App>) -> Html {
+    let choice = |other: Format| {
+        let choose = ctx.link().callback(move |_: MouseEvent| Msg::Step(Step::Export(other)));
+        html! { <button aria-pressed={(other == format).to_string()} onclick={choose}>{ other.name() }</button> }
+    };
+    let about = match format {
+        Format::Docker => "The same cluster on Apache’s Docker image, with everything you did as real Kafka commands.",
+        _ => {
+            "A test that starts this cluster on your machine and puts your application through the same \
+             faults. It needs the terrarium command."
+        }
+    };
+    let files = app.session.exported(format);
+    let body = html! {
+        <div class="inquiry wide exported">
+            <div class="seg" role="group" aria-label="Export as">{ for Format::ALL.map(choice) }</div>
+            <p>{ about }{ " Save both files in the same folder, and run " }<code>{ format.command() }</code></p>
+            { match &files {
+                Some(files) => html! { { for files.iter().map(file) } },
+                None => html! { <p class="q" role="status">{ "Replaying the session…" }</p> },
+            } }
+        </div>
+    };
+    let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
+    let buttons = html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> };
+    dialog::frame("Export as code", ctx.link().callback(|()| Msg::Close), body, buttons)
+}
+
+fn file(file: &File) -> Html {
+    let File { name, text } = file.clone();
+    let save = Callback::from(move |_: MouseEvent| download::offer(&name, text.as_bytes()));
+    html! {
+        <section key={file.name.clone()}>
+            <h3>{ &file.name }</h3>
+            <button class="btn line" aria-label={format!("Save {}", file.name)} onclick={save}>{ "Save" }</button>
+            <pre tabindex="0" role="region" aria-label={file.name.clone()}>{ &file.text }</pre>
+        </section>
+    }
+}

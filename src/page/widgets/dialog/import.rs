@@ -1,0 +1,225 @@
+//! The "Import Compose or config" dialog. It opens a Compose or properties file as a cluster, and lists what will go wrong
+//! with it.
+//!
+//! The text is stored outside the component, because the dialog unmounts while the cluster opens, and because the user
+//! may come back to fix a line.
+
+use super::Step;
+use crate::app::{App, Msg, files};
+use crate::base::syntax::FileKind;
+use crate::session::Session;
+use crate::session::use_parsed;
+use crate::widgets::dialog;
+use std::cell::RefCell;
+use std::rc::Rc;
+use terrarium_model::address::View;
+use terrarium_model::link::SetUp;
+use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
+use web_sys::{Element, HtmlTextAreaElement};
+use yew::prelude::*;
+
+/// The name for text that didn't come from a file.
+const PASTED: &str = "Your config";
+
+/// The config that the user provided.
+#[derive(Clone, Default)]
+struct ConfigInput {
+    name: String,
+    text: String,
+    /// Whether its cluster should open automatically.
+    opens: bool,
+    /// The script that was opened last.
+    opened: Option<String>,
+    /// Counts the changes, so that the dialog re-renders.
+    version: u32,
+}
+
+thread_local! {
+    static BROUGHT: RefCell<ConfigInput> = RefCell::default();
+}
+
+fn bring(name: String, text: String, opens: bool) {
+    BROUGHT.with_borrow_mut(|it| {
+        *it = ConfigInput { name, text, opens, opened: it.opened.take(), version: it.version + 1 }
+    });
+}
+
+fn shown() -> Vec<Msg> {
+    vec![Msg::Go(View::Sandbox), Msg::Step(Step::Import)]
+}
+
+/// Reads a file, and opens its cluster.
+pub(crate) fn read(file: gloo::file::File, link: html::Scope<App>) {
+    files::read_text(file, move |name, text| open_text(name, text, &link));
+}
+
+/// Opens the cluster in a file that was already read.
+pub(crate) fn open_text(name: String, text: String, link: &html::Scope<App>) {
+    bring(name, text, true);
+    link.send_message_batch(shown());
+}
+
+/// Opens a pasted config.
+pub(crate) fn paste(text: String, link: &html::Scope<App>) {
+    open_text(PASTED.into(), text, link);
+}
+
+pub(super) fn dialog(app: &App, ctx: &Context<App>) -> Html {
+    let link = ctx.link().clone();
+    let file = Callback::from(move |file| read(file, link.clone()));
+    let (version, close) = (BROUGHT.with_borrow(|it| it.version), ctx.link().callback(|()| Msg::Close));
+    html! { <Import session={app.session.clone()} set_up={app.session.set_up()} {version} {file} {close} /> }
+}
+
+#[derive(Properties)]
+struct Props {
+    session: Rc<Session>,
+    set_up: Option<Rc<SetUp>>,
+    version: u32,
+    file: Callback<gloo::file::File>,
+    close: Callback<()>,
+}
+
+impl PartialEq for Props {
+    fn eq(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.session, &other.session) && self.set_up == other.set_up && self.version == other.version
+    }
+}
+
+fn open(session: &Session, script: &str) {
+    BROUGHT.with_borrow_mut(|it| it.opened = Some(script.to_owned()));
+    session.begin(Some(script.to_owned()), None);
+}
+
+#[function_component(Import)]
+fn import(props: &Props) -> Html {
+    let (again, field, gutter) = (use_force_update(), use_node_ref(), use_node_ref());
+    let brought = BROUGHT.with_borrow(ConfigInput::clone);
+    let name = if brought.name.is_empty() { PASTED.into() } else { brought.name.clone() };
+    let is_client = FileKind::of(&name, &brought.text) == FileKind::Client;
+    let cluster = props.set_up.as_ref().filter(|_| is_client).map(|it| it.script.clone());
+    let request =
+        (!brought.text.trim().is_empty()).then(|| Parse::Config { name, text: brought.text.clone(), cluster });
+    let (parsed, is_current) = use_parsed(&props.session, request);
+    let judged = if let Some(Parsed::Config(result)) = parsed { Some(result) } else { None };
+    let script = judged.as_ref().and_then(|judged| judged.as_ref().ok()?.script.clone());
+    {
+        let (session, script) = (props.session.clone(), script.clone());
+        use_effect_with((props.version, is_client, is_current), move |_| {
+            let opens = is_current && BROUGHT.with_borrow_mut(|it| std::mem::take(&mut it.opens));
+            match script {
+                Some(script) if opens => open(&session, &script),
+                _ if is_client => session.ask_for_set_up(),
+                _ => {}
+            }
+        });
+    }
+    let is_open = script.is_some() && (brought.opens || brought.opened == script);
+    let typed = Callback::from(move |event: InputEvent| {
+        let text = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+        // The new text may be a different kind of file than the name suggests.
+        let is_same = |it: &ConfigInput| FileKind::of_text(&it.text) == FileKind::of_text(&text);
+        let name = BROUGHT.with_borrow(|it| if is_same(it) { it.name.clone() } else { PASTED.into() });
+        bring(name, text, false);
+        again.force_update();
+    });
+    let file = props.file.clone();
+    let chosen = Callback::from(move |event: Event| {
+        files::chosen(&event).into_iter().for_each(|chosen| file.emit(chosen.into()));
+    });
+    let numbers: String = (1..=brought.text.split('\n').count()).map(|line| format!("{line}\n")).collect();
+    let scrolled = {
+        let gutter = gutter.clone();
+        Callback::from(move |event: Event| {
+            let top = event.target_unchecked_into::<Element>().scroll_top();
+            gutter.cast::<Element>().into_iter().for_each(|gutter| gutter.set_scroll_top(top));
+        })
+    };
+    let body = html! {
+        <div class="inquiry wide brought">
+            { match &judged {
+                None => html! { <p>{ "Paste a docker-compose.yml or server.properties file, or drop one anywhere on the page. \
+                 You’ll get that cluster and a list of what will go wrong. To copy a running cluster, paste the \
+                 output of kafka-topics.sh --describe, and optionally of kafka-consumer-groups.sh --describe. \
+                 Client properties are checked \
+                 against the open cluster. Nothing leaves this browser." }</p> },
+                Some(Err(why)) => html! { <p class="bad" role="alert">{ why }</p> },
+                Some(Ok(report)) => findings(report, is_open, &field),
+            } }
+            <div class="numbered">
+                <textarea ref={field.clone()} class={classes!(judged.is_none().then_some("first"))} aria-label="File contents" spellcheck="false" wrap="off" value={brought.text} oninput={typed} onscroll={scrolled} />
+                <div ref={gutter} aria-hidden="true">{ numbers }</div>
+            </div>
+        </div>
+    };
+    let (session, close, to_open) = (props.session.clone(), props.close.clone(), script.filter(|_| !is_open));
+    let to_open_is_stale = to_open.is_some() && !is_current;
+    let label = if to_open.is_some() {
+        "Open this cluster"
+    } else if is_open {
+        "Go to the cluster"
+    } else {
+        "Close"
+    };
+    let main = Callback::from(move |_: MouseEvent| {
+        close.emit(());
+        to_open.iter().for_each(|script| open(&session, script));
+    });
+    let buttons = html! {
+        <>
+            <label class="btn line file">{ "Open a file" }<input type="file" accept=".yml,.yaml,.properties,.txt,.log,.out" onchange={chosen} /></label>
+            <button class={classes!("btn", "line", judged.is_some().then_some("first"))} onclick={main} disabled={to_open_is_stale}>{ label }</button>
+        </>
+    };
+    dialog::frame("Import Compose or config", props.close.clone(), body, buttons)
+}
+
+fn findings(report: &ConfigReport, is_open: bool, field: &NodeRef) -> Html {
+    let heading = match report.warnings.len() {
+        0 => "No problems found".to_owned(),
+        1 => "1 warning".to_owned(),
+        n => format!("{n} warnings"),
+    };
+    let list = |all: &[ConfigFinding]| html! { <ul>{ for all.iter().map(|warning| one(warning, field)) }</ul> };
+    html! {
+        <>
+            <p role="status">{ if is_open { "Now open: " } else { "" } }{ &report.summary }</p>
+            <h3>{ heading }</h3>
+            if !report.warnings.is_empty() { <div class="warnings">{ list(&report.warnings) }</div> }
+            if !report.notes.is_empty() {
+                <details><summary>{ format!("Good to know ({})", report.notes.len()) }</summary>{ list(&report.notes) }</details>
+            }
+        </>
+    }
+}
+
+fn one(warning: &ConfigFinding, field: &NodeRef) -> Html {
+    let line = warning.line;
+    let also: String = warning.also.iter().map(|line| format!(", {line}")).collect();
+    html! {
+        <li>
+            { line_button(format!("line {line}{also}"), line, field) }
+            <div>
+                <b>{ warning.message.replace('`', "") }</b>{ " " }{ warning.reason.replace('`', "") }{ " " }
+                if let Some(id) = &warning.lesson { <a href={format!("?lesson={id}")} target="_blank">{ format!("Lesson {id}") }</a> }
+            </div>
+        </li>
+    }
+}
+
+/// A button that selects `line` in a text area.
+pub(super) fn line_button(label: String, line: u32, field: &NodeRef) -> Html {
+    let field = field.clone();
+    let show = move |_| field.cast().into_iter().for_each(|field| select_line(&field, line));
+    html! { <button class="at" title="Show this line" onclick={show}>{ label }</button> }
+}
+
+/// Selects a line of the text, and scrolls to it.
+fn select_line(field: &HtmlTextAreaElement, line: u32) {
+    let lengths: Vec<u32> = field.value().split('\n').map(|line| line.encode_utf16().count() as u32 + 1).collect();
+    let index = (line as usize).clamp(1, lengths.len()) - 1;
+    let start: u32 = lengths[..index].iter().sum();
+    // A removed field doesn't need focus or a selection.
+    let _ = (field.focus(), field.set_selection_range(start, start + lengths[index] - 1));
+    field.set_scroll_top(field.scroll_height() * index as i32 / lengths.len() as i32 - field.client_height() / 2);
+}

@@ -1,0 +1,226 @@
+//! The tabs below the stage. This file has the event log, the messages, and the tables.
+
+pub(crate) mod applications;
+pub(crate) mod bottom;
+pub(crate) mod branches;
+pub(crate) mod bytes;
+pub(crate) mod charts;
+pub(crate) mod details;
+pub(crate) mod groups;
+pub(crate) mod metrics;
+pub(crate) mod records;
+pub(crate) mod schemas;
+pub(crate) mod timeline;
+pub(crate) mod transport;
+pub(crate) mod znodes;
+
+use crate::app::App;
+use crate::session::actions::PlaybackAction;
+use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::terms::{marked, named};
+use terrarium_model::playback::Player;
+use terrarium_model::scene::{EnsembleView, PacketView, Role, Scene};
+use terrarium_model::stage::{Selection, process_word};
+use terrarium_model::timeline::Weight;
+use yew::prelude::*;
+
+/// The maximum number of rows in a list.
+const ROWS: usize = 80;
+
+/// The maximum number of rows in a table.
+const TABLE_ROWS: usize = 200;
+
+/// Renders the event log, newest first.
+pub(crate) fn log(app: &App, ctx: &Context<App>) -> Html {
+    let rows = |player: &Player| -> Html {
+        player
+            .lines()
+            .iter()
+            .rev()
+            .take(ROWS)
+            .map(|(n, line)| {
+                let class = match line.weight {
+                    Weight::Routine => "routine",
+                    Weight::Notable => "notable",
+                    Weight::Alarm => "alarm",
+                };
+                let at = line.at;
+                let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
+                html! { <li key={*n} {class}><button class="link" onclick={go} title="Go to this moment"><time>{ seconds(line.at.0) }</time></button>{ &line.text }</li> }
+            })
+            .collect()
+    };
+    html! { <ol class="log">{ app.session.with(rows).unwrap_or_default() }</ol> }
+}
+
+/// Renders the latest messages, newest first.
+pub(crate) fn messages(app: &App, ctx: &Context<App>) -> Html {
+    let row = |scene: &Scene, p: &PacketView| {
+        let id = p.id;
+        let see = ctx.link().callback(move |_| SelectAction::This(Selection::Packet(id)));
+        let kind = if p.response {
+            "response"
+        } else if p.is_zookeeper() {
+            ""
+        } else {
+            "request"
+        };
+        let protocol = match p.version {
+            _ if p.is_http() => "HTTP".to_owned(),
+            _ if p.is_zookeeper() => "ZooKeeper".to_owned(),
+            version => format!("v{version}"),
+        };
+        html! {
+            <tr key={p.id.0} class={p.error.as_ref().map(|_| "alarm")}>
+                <td class="mono">{ seconds(p.sent.0) }</td>
+                <td>{ scene.host_name(p.from).to_string() }{ " to " }{ scene.host_name(p.to).to_string() }</td>
+                <td><button class="link" onclick={see}><b>{ &*p.api }</b>{ format!(" {protocol} {kind}") }</button></td>
+                <td>{ p.summary() }</td>
+                <td class="r">{ p.size }</td>
+                <td class="r">{ format!("{:.1}", p.travel().0 as f64 / 1e3) }</td>
+            </tr>
+        }
+    };
+    let rows = |player: &Player| -> Html {
+        player.messages().iter().rev().take(ROWS).map(|p| row(player.scene(), p)).collect()
+    };
+    html! {
+        <table class="grid">
+            <thead><tr>
+                <th scope="col">{ "Sent (s)" }</th><th scope="col">{ "Route" }</th><th scope="col">{ "Type" }</th>
+                <th scope="col">{ "Content" }</th><th scope="col" class="r">{ "Bytes" }</th><th scope="col" class="r">{ "Latency (ms)" }</th>
+            </tr></thead>
+            <tbody>{ app.session.with(rows).unwrap_or_default() }</tbody>
+        </table>
+    }
+}
+
+/// Renders the stage's data as tables, for users who can't see the canvas.
+pub(crate) fn tables(app: &App, ctx: &Context<App>) -> Html {
+    app.session
+        .with(|player| {
+            let scene = player.scene();
+            html! { <>{ partitions(ctx, scene) }{ brokers(ctx, scene) }{ controllers(ctx, scene) }{ clients(ctx, scene) }</> }
+        })
+        .unwrap_or_default()
+}
+
+/// Renders a row header that selects the row's subject.
+fn head(ctx: &Context<App>, name: String, selection: Selection) -> Html {
+    let choose = ctx.link().callback(move |_| SelectAction::This(selection.clone()));
+    html! { <th scope="row"><button class="link" onclick={choose}>{ name }</button></th> }
+}
+
+fn partitions(ctx: &Context<App>, scene: &Scene) -> Html {
+    let row = |(tp, view): (&crate::base::TopicPartition, &terrarium_model::scene::PartitionView)| {
+        let leader = scene.leader_replica(tp).map(|(id, _)| id.to_string()).unwrap_or_default();
+        let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
+        html! {
+            <tr key={tp.to_string()}>{ head(ctx, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td><td class="r">{ view.leader_epoch }</td>
+                <td class="r">{ format!("{:?}", view.replicas) }</td><td class="r">{ format!("{:?}", view.isr) }</td>
+                <td class="r">{ format!("{:?}", view.elr) }</td><td class="r">{ replica.start }</td>
+                <td class="r">{ replica.hw }</td><td class="r">{ replica.leo }</td></tr>
+        }
+    };
+    html! {
+        <table class="grid">
+            <caption>{ caption("Partitions", scene.partitions.len()) }</caption>
+            <thead><tr><th scope="col">{ marked("Partition") }</th><th scope="col" class="r">{ marked("Leader") }</th><th scope="col" class="r">{ named("leader epoch", "Epoch") }</th>
+                <th scope="col" class="r">{ marked("Replicas") }</th><th scope="col" class="r">{ marked("ISR") }</th><th scope="col" class="r">{ marked("ELR") }</th>
+                <th scope="col" class="r">{ named("log start offset", "Start") }</th><th scope="col" class="r">{ marked("HW") }</th>
+                <th scope="col" class="r">{ marked("LEO") }</th></tr></thead>
+            <tbody>{ for scene.partitions.iter().take(TABLE_ROWS).map(row) }</tbody>
+        </table>
+    }
+}
+
+fn brokers(ctx: &Context<App>, scene: &Scene) -> Html {
+    let row = |(id, view): (&i32, &terrarium_model::scene::BrokerView)| {
+        let state = process_word(scene.broker_process(*id)).unwrap_or("running");
+        html! {
+            <tr key={*id}>{ head(ctx, format!("Broker {id}"), Selection::Broker(*id)) }<td>{ view.rack.as_deref().unwrap_or("–") }</td><td>{ state }</td>
+                <td>{ if view.fenced { scene.out_of_service() } else { "in service" } }{ if scene.is_controller(*id) { ", controller" } else { "" } }</td><td class="r">{ view.leads }</td><td class="r">{ view.holds }</td>
+                if scene.ensemble.is_none() { <td class="r">{ if scene.broker_process(*id).is_up() { view.metadata_offset.to_string() } else { "–".into() } }</td> }</tr>
+        }
+    };
+    html! {
+        <table class="grid">
+            <caption>{ caption("Brokers", scene.brokers.len()) }</caption>
+            <thead><tr><th scope="col">{ marked("Broker") }</th><th scope="col">{ marked("Rack") }</th><th scope="col">{ "Process" }</th>
+                <th scope="col">{ crate::widgets::terms::named("Registration", "Registration") }</th><th scope="col" class="r">{ "Leads" }</th><th scope="col" class="r">{ "Replicas" }</th>
+                if scene.ensemble.is_none() { <th scope="col" class="r">{ marked("Metadata offset") }</th> }</tr></thead>
+            <tbody>{ for scene.brokers.iter().take(TABLE_ROWS).map(row) }</tbody>
+        </table>
+    }
+}
+
+fn zookeepers(ctx: &Context<App>, scene: &Scene, ensemble: &EnsembleView) -> Html {
+    let row = |(id, view): (&i32, &terrarium_model::scene::ZooKeeperView)| {
+        let state = process_word(scene.zookeeper_process(*id)).unwrap_or(view.role.word());
+        html! {
+            <tr key={*id}>{ head(ctx, format!("Server {id}"), Selection::ZooKeeper(*id)) }<td>{ state }</td><td class="r">{ format!("{:#x}", view.zxid) }</td></tr>
+        }
+    };
+    html! {
+        <table class="grid">
+            <caption>{ "ZooKeeper" }</caption>
+            <thead><tr><th scope="col">{ "Server" }</th><th scope="col">{ "State" }</th><th scope="col" class="r">{ "Last zxid" }</th></tr></thead>
+            <tbody>{ for ensemble.servers.iter().map(row) }</tbody>
+        </table>
+    }
+}
+
+fn controllers(ctx: &Context<App>, scene: &Scene) -> Html {
+    if let Some(ensemble) = &scene.ensemble {
+        return zookeepers(ctx, scene, ensemble);
+    }
+    let row = |(id, view): (&i32, &terrarium_model::scene::ControllerView)| {
+        let state = process_word(scene.controller_process(*id)).unwrap_or("running");
+        let active = if scene.quorum_of(*id).active == Some(*id) { ", active" } else { "" };
+        html! {
+            <tr key={*id}>{ head(ctx, format!("Controller {id}"), Selection::Controller(*id)) }<td>{ state }</td>
+                <td>{ format!("{}{active}", view.role) }</td><td class="r">{ view.epoch }</td><td class="r">{ view.leo }</td></tr>
+        }
+    };
+    html! {
+        <table class="grid">
+            <caption>{ caption("Controllers", scene.controllers.len()) }</caption>
+            <thead><tr><th scope="col">{ marked("Controller") }</th><th scope="col">{ "Process" }</th><th scope="col">{ "Role" }</th>
+                <th scope="col" class="r">{ named("quorum epoch", "Epoch") }</th><th scope="col" class="r">{ named("metadata log", "Log end") }</th></tr></thead>
+            <tbody>{ for scene.controllers.iter().map(row) }</tbody>
+        </table>
+    }
+}
+
+fn clients(ctx: &Context<App>, scene: &Scene) -> Html {
+    let kind = |host: u32| scene.role(host).map_or("client", Role::word);
+    let producer = |(name, p): (&std::sync::Arc<str>, &terrarium_model::scene::ProducerView)| {
+        html! {
+            <tr key={format!("p {name}")}>{ head(ctx, name.to_string(), Selection::Client(p.host)) }<td>{ format!("{}, acks={}", kind(p.host), p.acks_label()) }</td>
+                <td>{ format!("{} acknowledged, {} pending, {} failed", p.acked, p.pending, p.failed) }</td></tr>
+        }
+    };
+    let consumer = |(name, c): (&std::sync::Arc<str>, &terrarium_model::scene::ConsumerView)| {
+        let positions: Vec<String> = c.positions.iter().map(|(tp, offset)| format!("{tp} at {offset}")).collect();
+        html! {
+            <tr key={format!("c {name}")}>{ head(ctx, name.to_string(), Selection::Client(c.host)) }<td>{ kind(c.host) }</td>
+                <td>{ format!("{} read; {}", c.delivered, positions.join(", ")) }</td></tr>
+        }
+    };
+    html! {
+        <table class="grid">
+            <caption>{ caption("Clients", scene.producers.len() + scene.consumers.len()) }</caption>
+            <thead><tr><th scope="col">{ "Client" }</th><th scope="col">{ "Type" }</th><th scope="col">{ "State" }</th></tr></thead>
+            <tbody>{ for scene.producers.iter().take(TABLE_ROWS).map(producer) }{ for scene.consumers.iter().take(TABLE_ROWS).map(consumer) }</tbody>
+        </table>
+    }
+}
+
+fn caption(what: &str, rows: usize) -> String {
+    if rows > TABLE_ROWS { format!("{what} (first {TABLE_ROWS} of {rows})") } else { what.to_owned() }
+}
+
+/// Formats microseconds as seconds with three decimals.
+pub(crate) fn seconds(us: u64) -> String {
+    format!("{}.{:03}", us / 1_000_000, us / 1_000 % 1_000)
+}

@@ -1,0 +1,59 @@
+//! The Applications tab: each application's topology, and which process runs each task.
+
+use crate::app::App;
+use crate::base::reports::{ProcessReport, TaskHealth, TaskReport};
+use crate::widgets::stage::choice::SelectAction;
+use terrarium_model::scene::Scene;
+use terrarium_model::stage::Selection;
+use yew::prelude::*;
+
+pub(crate) fn applications(app: &App, ctx: &Context<App>) -> Html {
+    html! { <div class="groups applications">{ app.session.with(|player| all(ctx, player.scene())) }</div> }
+}
+
+fn all(ctx: &Context<App>, scene: &Scene) -> Html {
+    let flow = |line: &String| html! { <li>{ line }</li> };
+    let process = |(host, report): &(u32, &ProcessReport)| process(ctx, scene, *host, report);
+    let sections = scene.applications().into_iter().map(|view| html! {
+        <section key={view.name.to_string()}>
+            <h3>{ view.name.to_string() }{ " " }<span class="q">{ view.kind.name() }</span></h3>
+            <ul class="topology mono" aria-label="Topology">{ for view.topology().iter().map(flow) }</ul>
+            <table class="grid">
+                <thead><tr><th scope="col">{ "Process" }</th><th scope="col">{ "Task" }</th><th scope="col">{ "State" }</th>
+                    <th scope="col">{ "Detail" }</th></tr></thead>
+                { for view.processes.iter().map(process) }
+            </table>
+        </section>
+    });
+    sections.collect()
+}
+
+fn process(ctx: &Context<App>, scene: &Scene, host: u32, report: &ProcessReport) -> Html {
+    let see = ctx.link().callback(move |_| SelectAction::This(Selection::Client(host)));
+    let task = |task: &TaskReport| {
+        html! {
+            <tr><td class="mono">{ &task.label }</td><td class={class(task.health)}>{ &task.state }</td><td>{ &task.detail }</td></tr>
+        }
+    };
+    let details: Vec<String> = report.details.iter().map(|(name, value)| format!("{name}: {value}")).collect();
+    html! {
+        <tbody key={host}>
+            <tr>
+                <th scope="rowgroup" rowspan={(report.tasks.len() + 1).to_string()}>
+                    <button class="link" onclick={see}>{ scene.host_name(host).to_string() }</button>
+                </th>
+                <td></td><td class={class(report.health)}>{ &report.state }</td><td class="q">{ details.join(" · ") }</td>
+            </tr>
+            { for report.tasks.iter().map(task) }
+        </tbody>
+    }
+}
+
+fn class(health: TaskHealth) -> &'static str {
+    match health {
+        TaskHealth::Working => "",
+        TaskHealth::Idle => "q",
+        TaskHealth::Waiting => "waiting",
+        TaskHealth::Failed => "failed",
+    }
+}

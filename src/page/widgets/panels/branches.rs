@@ -1,0 +1,129 @@
+//! The sandbox's branch controls: the buttons, the lines on the timeline, and the Branches dialog.
+
+use super::timeline::{TimelineLayout, wide};
+use crate::app::{App, Msg};
+use crate::base::reports::Branch;
+use crate::browser::icons::icon;
+use crate::session::actions::PlaybackAction;
+use crate::widgets::dialog;
+use terrarium_model::address::Dialog;
+use terrarium_model::compare::{BranchEdit, BranchList, BranchView, Sides};
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+/// Renders the buttons next to the tabs.
+pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
+    let button = |dialog: Dialog, name, label: &'static str, title: &'static str| {
+        let onclick = ctx.link().callback(move |_| Msg::Open(dialog.clone()));
+        html! { <button class="btn" {onclick} aria-label={label} {title}>{ icon(name, 16) }<span>{ label }</span></button> }
+    };
+    html! {
+        <div class="branch-buttons">
+            { button(Dialog::WhatIf, "branch", "What if…?", "Change one thing in the past and compare (W)") }
+            if has_zookeeper(app) {
+                { button(Dialog::Compare(Sides::Modes), "swap", "Compare to KRaft", "Show this session with ZooKeeper and with KRaft") }
+            }
+            if let Some(pair) = app.session.branches().pair() {
+                { button(Dialog::Compare(Sides::Branches(pair)), "split", "Compare", "Show two branches side by side") }
+                { button(Dialog::Branches, "list", "Branches", "Rename or remove branches") }
+            }
+        </div>
+    }
+}
+
+/// Whether the cluster is in ZooKeeper mode.
+pub(crate) fn has_zookeeper(app: &App) -> bool {
+    app.session.with(|player| player.scene().ensemble.is_some()).unwrap_or_default()
+}
+
+/// Describes where a branch forked.
+fn origin(branch: &Branch, list: &BranchList) -> String {
+    let Some(fork) = &branch.fork else { return "the original history".into() };
+    let parent = list.get(fork.parent).map_or("", |parent| &parent.name);
+    format!("from {parent} at {:.1} s: {}", fork.at.0 as f64 / 1e6, fork.change())
+}
+
+/// Renders a line for each branch, from its fork to its end. Clicking one opens the branch.
+pub(crate) fn lines(app: &App, ctx: &Context<App>, made: Option<&TimelineLayout>) -> Html {
+    let list = app.session.branches();
+    let Some((whole, ..)) = made.filter(|_| list.all.len() > 1) else { return Html::default() };
+    let line = |(n, BranchView { branch, end }): (usize, &BranchView)| {
+        let (id, fork) = (branch.id, branch.fork.as_ref());
+        let from = fork.map_or(0.0, |fork| fork.at.0 as f64 / whole.end);
+        let parent = fork.and_then(|fork| list.all.iter().position(|it| it.branch.id == fork.parent));
+        let style = format!("{}; --up: {}", wide(from, end.0 as f64 / whole.end), n - parent.unwrap_or(n));
+        let title = format!("Branch {}, {}", branch.name, origin(branch, &list));
+        html! {
+            <button key={id} class={classes!("branch-line", fork.map(|_| "forked"))} aria-pressed={(id == list.open).to_string()}
+                onclick={ctx.link().callback(move |_| PlaybackAction::Branch(id))} {title}>
+                <span class="vh">{ "Branch " }</span>
+                <span class="lab"><span>{ &branch.name }</span></span>
+                <span class="course-of"><i {style}>if let Some(fork) = fork { <code class={(from > 0.5).then_some("before")}>{ fork.change() }</code> }</i></span>
+            </button>
+        }
+    };
+    let open = list.get(list.open).map(|branch| format!("Branch {} is open.", branch.name));
+    html! {
+        <div class="branch-lines" role="group" aria-label="Branches">
+            <div>{ for list.all.iter().enumerate().map(line) }</div>
+            <span class="vh" aria-live="polite">{ open }</span>
+        </div>
+    }
+}
+
+/// Renders the Branches dialog.
+pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
+    let list = app.session.branches();
+    let close = ctx.link().callback(|()| Msg::Close);
+    let body = html! {
+        <>
+            <p>{ "Changing something in the past starts a branch. Saves and links include every branch." }</p>
+            <ul class="branch-list">{ for list.all.iter().map(|view| entry(app, ctx, &view.branch, &list)) }</ul>
+        </>
+    };
+    let buttons = html! { <button class="btn line first" onclick={close.reform(|_| ())}>{ "Close" }</button> };
+    dialog::frame("Branches", close, body, buttons)
+}
+
+fn entry(app: &App, ctx: &Context<App>, branch: &Branch, list: &BranchList) -> Html {
+    let (id, session) = (branch.id, app.session.clone());
+    let rename = Callback::from(move |event: Event| {
+        session.edit_branch(BranchEdit::Rename(id, event.target_unchecked_into::<HtmlInputElement>().value()));
+    });
+    let (session, question) = (app.session.clone(), format!("Remove the branch “{}” permanently?", branch.name));
+    let remove = Callback::from(move |_| {
+        if gloo::dialogs::confirm(&question) {
+            session.edit_branch(BranchEdit::Remove(id));
+        }
+    });
+    let sides = Sides::Branches([id.min(list.open), id.max(list.open)]);
+    html! {
+        <li key={id}>
+            <Name name={branch.name.clone()} {rename} />
+            if id == list.open { <b>{ "Current" }</b> } else {
+                <button class="btn line" onclick={ctx.link().batch_callback(move |_| vec![Msg::Close, PlaybackAction::Branch(id).into()])}>{ "Open" }</button>
+                <button class="btn line" onclick={ctx.link().callback(move |_| Msg::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
+                if branch.fork.is_some() { <button class="btn line fault" onclick={remove}>{ "Remove" }</button> }
+            }
+            <small>{ origin(branch, list) }</small>
+        </li>
+    }
+}
+
+#[derive(Properties)]
+struct NameProps {
+    name: String,
+    rename: Callback<Event>,
+}
+
+impl PartialEq for NameProps {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+/// A branch's name field. It's a separate component so that a page refresh doesn't overwrite what the user is typing.
+#[function_component(Name)]
+fn name(props: &NameProps) -> Html {
+    html! { <input value={props.name.clone()} onchange={props.rename.clone()} maxlength="40" aria-label={format!("Name of {}", props.name)} /> }
+}

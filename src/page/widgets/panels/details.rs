@@ -1,0 +1,320 @@
+//! The inspector: the selection's details and actions.
+
+use super::bytes::Bytes;
+use crate::app::{App, Msg};
+use crate::base::{EventId, SimTime, TopicPartition};
+use crate::browser::icons::icon;
+use crate::session::actions::PlaybackAction;
+use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::terms::marked;
+use terrarium_model::address::{Dialog, View};
+use terrarium_model::forms::Owner;
+use terrarium_model::inspector::{Cause, Link, Sheet, Table, Why, sheet};
+use terrarium_model::playback::Player;
+use terrarium_model::scene::{Cell, HostView, Role, Scene, Token, Tone};
+use terrarium_model::stage::{Selection, StageAction, offers};
+use terrarium_model::timeline::Mark;
+use yew::prelude::*;
+
+pub(crate) fn details(app: &App, ctx: &Context<App>) -> Html {
+    let Some(selected) = app.selected() else {
+        return html! { <p class="empty">{ "Select something on the stage to inspect it." }</p> };
+    };
+    let look = |player: &Player| {
+        let scene = player.scene();
+        let packets = player.flights().iter().chain(player.messages());
+        let last = player.chronicle().last_about(&selected.name(scene), player.now()).cloned();
+        let sheet = sheet(&selected, scene, player.now(), packets);
+        (sheet, offers(&selected, scene), records(ctx, scene, &selected), last)
+    };
+    if let Some(at) = &app.choice.record {
+        return record(app, ctx, at);
+    }
+    let Some((sheet, offers, records, last)) = app.session.with(look) else { return Html::default() };
+    let asked = match &selected {
+        Selection::Packet(id) => Some(*id),
+        _ => last.as_ref().map(|mark| mark.id),
+    };
+    html! {
+        <>
+            { self::shown(&sheet) }
+            { last.map(|mark| changed(ctx, &mark)) }
+            { asked.map(|id| why(app, ctx, id)) }
+            { records }
+            { message(app, ctx, &selected) }
+            { configure(app, ctx, &selected) }
+            { actions(ctx, &offers) }
+        </>
+    }
+}
+
+/// Renders the last event that involved the selection, with a link to its moment.
+fn changed(ctx: &Context<App>, mark: &Mark) -> Html {
+    let at = mark.at;
+    let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
+    html! {
+        <section class="sec">
+            <h3>{ "Last change" }</h3>
+            <p class="change"><button class="link mono" onclick={go} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button>{ " " }{ &mark.text }</p>
+        </section>
+    }
+}
+
+/// Renders a message's fields and bytes.
+fn message(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
+    let Selection::Packet(id) = selected else { return Html::default() };
+    let known = app.session.dissection().filter(|it| it.id == id.0);
+    let see = ctx.link().callback(|id| SelectAction::This(Selection::Packet(id)));
+    html! { if let Some(it) = known { <Bytes {it} {see} /> } }
+}
+
+/// Renders the buttons that open the selection's configs or its related tab.
+fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
+    let button = |owner: Owner, label: String| {
+        let open = ctx.link().callback(move |_| Msg::Open(Dialog::Configs(owner.clone())));
+        html! { <button class="btn line wide" onclick={open} aria-haspopup="dialog">{ icon("gear", 16) }<span>{ label }</span></button> }
+    };
+    match selected {
+        Selection::Broker(id) => html! {
+            <>
+                { button(Owner::Broker(*id), format!("Configure broker {id}")) }
+                { button(Owner::Brokers, "Configure all brokers".into()) }
+            </>
+        },
+        Selection::ZooKeeper(_) => {
+            let open = ctx.link().callback(|_| Msg::Tab(terrarium_model::address::Tab::ZooKeeper));
+            html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show znodes and sessions" }</span></button> }
+        }
+        Selection::Group(id) => {
+            let id = id.clone();
+            let open = ctx.link().callback(move |_| Msg::Group(id.clone()));
+            html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show lag and rebalances" }</span></button> }
+        }
+        Selection::Client(host) => {
+            let found = app.session.with(|p| p.scene().hosts.get(host).cloned());
+            let Some(HostView { role, name, program, .. }) = found.flatten() else { return Html::default() };
+            let (producer, consumer) = (Owner::Producer(name.clone()), Owner::Consumer(name.clone()));
+            match role {
+                _ if terrarium_model::scene::is_real(*host) => Html::default(),
+                _ if program.is_some() => {
+                    let open = ctx.link().callback(|_| Msg::Go(View::Lab(String::new())));
+                    html! { <button class="btn line wide" onclick={open}>{ icon("code", 16) }<span>{ "Show code and console" }</span></button> }
+                }
+                Role::Producer => button(producer, format!("Configure {name}")),
+                Role::Registry => {
+                    let open = ctx.link().callback(|_| Msg::Tab(terrarium_model::address::Tab::Schemas));
+                    html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show schemas" }</span></button> }
+                }
+                Role::Consumer => button(consumer, format!("Configure {name}")),
+                Role::Copier => html! {
+                    <>
+                        { button(consumer, format!("Configure {name}’s consumer")) }
+                        { button(producer, format!("Configure {name}’s producer")) }
+                    </>
+                },
+                _ => Html::default(),
+            }
+        }
+        other => match other.partition() {
+            Some(tp) => button(Owner::Topic(tp.topic.clone()), format!("Configure topic {}", tp.topic)),
+            None => Html::default(),
+        },
+    }
+}
+
+/// Renders what led to an event: the main causes, and the chain of messages behind them.
+fn why(app: &App, ctx: &Context<App>, id: EventId) -> Html {
+    let Some(why) = app.session.why(id) else { return Html::default() };
+    let has_chain = why.links.len() >= 2 || why.before.is_some();
+    let body = match (&why.causes[..], has_chain) {
+        ([], false) => return Html::default(),
+        ([], true) => chain(ctx, &why),
+        (causes, _) => html! {
+            <>
+                <ol class="causes">{ for causes.iter().map(|it| cause(ctx, it)) }</ol>
+                if has_chain { <details><summary>{ "Message chain" }</summary>{ chain(ctx, &why) }</details> }
+            </>
+        },
+    };
+    html! { <section class="sec why"><h3>{ "What led to it" }</h3>{ body }</section> }
+}
+
+/// Renders a link to a moment.
+fn moment(ctx: &Context<App>, at: SimTime) -> Html {
+    let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
+    html! { <button class="link mono" onclick={go} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button> }
+}
+
+fn cause(ctx: &Context<App>, it: &Cause) -> Html {
+    html! {
+        <li class={it.kind.word()}>{ moment(ctx, it.at) }{ " " }{ &it.text }if let Some(setting) = &it.setting { <code>{ setting.to_string() }</code> }</li>
+    }
+}
+
+/// Renders the messages that led to an event, back to a command or the start of the chain. Each one links to its
+/// moment.
+fn chain(ctx: &Context<App>, why: &Why) -> Html {
+    let row = |link: &Link| {
+        let (id, at) = (link.id, link.at);
+        let is_message = link.is_message;
+        let go = ctx.link().callback(move |_| {
+            if is_message { Msg::from(SelectAction::Visit(id, at)) } else { PlaybackAction::Seek(at).into() }
+        });
+        let waited = (link.waited.0 >= 1_000).then(|| format!("after {:.3} s", link.waited.0 as f64 / 1e6));
+        html! {
+            <li key={id.0} class={classes!(link.is_command.then_some("command"))}>
+                <button class="link mono" onclick={go} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button>{ " " }
+                if link.is_command { <code>{ &link.text }</code> } else { { &link.text } }
+                if let Some(waited) = waited { <small>{ format!(" {waited}") }</small> }
+            </li>
+        }
+    };
+    html! {
+        <>
+            <ol>{ for why.links.iter().map(row) }</ol>
+            if why.more { <p class="q">{ "The chain goes back further." }</p> }
+            if let Some((at, line)) = &why.before {
+                <p class="q">{ "Last command before this: " }{ moment(ctx, *at) }{ " " }<code>{ line.to_string() }</code></p>
+            }
+        </>
+    }
+}
+
+/// Renders a record's details.
+fn record(app: &App, ctx: &Context<App>, (tp, offset): &(TopicPartition, i64)) -> Html {
+    let back = ctx.link().callback(|_| SelectAction::Record(None));
+    let known = app.session.record().filter(|it| it.tp == *tp && it.offset == *offset);
+    let pairs = |title: &str, rows: &[(String, String)]| {
+        let row = |(name, value): &(String, String)| html! { <tr key={name.clone()}><th scope="row">{ name }</th><td>{ value }</td></tr> };
+        html! {
+            if !rows.is_empty() {
+                <section class="sec"><h3>{ title.to_owned() }</h3><table><tbody>{ for rows.iter().map(row) }</tbody></table></section>
+            }
+        }
+    };
+    let row = |(name, value): &(String, String)| html! { <><dt>{ name }</dt><dd>{ value }</dd></> };
+    html! {
+        <>
+            <h2 class="ttl"><span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span>
+                <span>{ format!("{tp} at {offset}") }</span></h2>
+            <button class="btn line" onclick={back}>{ "Back" }</button>
+            if let Some(it) = known {
+                if it.rows.is_empty() { <p class="lead">{ "This record isn’t in the leader’s log." }</p> }
+                <dl class="kv">{ for it.rows.iter().map(row) }</dl>
+                { pairs("Replicas", &it.replicas) }
+                { pairs("Groups", &it.groups) }
+                { it.written.map(|id| why(app, ctx, id)) }
+            }
+        </>
+    }
+}
+
+fn shown(sheet: &Sheet) -> Html {
+    let row = |(name, value, tone): &(&'static str, String, Tone)| {
+        html! { <><dt>{ marked(name) }</dt><dd class={class(*tone)}>{ value }</dd></> }
+    };
+    html! {
+        <>
+            <h2 class="ttl">
+                if let Some(p) = sheet.chip { <span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span> }
+                <span>{ &sheet.title }</span>
+                if let Some((state, tone)) = &sheet.state {
+                    <span class={classes!("state", class(*tone))}>{ state }</span>
+                }
+            </h2>
+            <p class="lead">{ marked(&sheet.lead) }</p>
+            <dl class="kv">{ for sheet.rows.iter().map(row) }</dl>
+            { for sheet.tables.iter().map(table) }
+        </>
+    }
+}
+
+fn class(tone: Tone) -> &'static str {
+    match tone {
+        Tone::Quiet => "q",
+        Tone::Plain => "",
+        Tone::Warn => "warn",
+        Tone::Bad => "bad",
+    }
+}
+
+pub(super) fn table(table: &Table) -> Html {
+    let last = table.head.len() - 1;
+    // Numbers are right-aligned. The first column and a final "state" column are text, so they're left-aligned.
+    let side = |n: usize| if n == 0 || (n == last && table.head[last] == "state") { "" } else { "r" };
+    let row = |(cells, tone): &(Vec<String>, Tone)| {
+        let rest = cells.iter().enumerate().skip(1).map(|(n, cell)| html! { <td class={side(n)}>{ cell }</td> });
+        html! { <tr key={cells[0].clone()} class={class(*tone)}><th scope="row">{ &cells[0] }</th>{ for rest }</tr> }
+    };
+    let head = |(n, name): (usize, &&'static str)| html! { <th scope="col" class={side(n)}>{ marked(name) }</th> };
+    let first = html! { <th scope="col"><span class="vh">{ "Name" }</span></th> };
+    html! {
+        <section class="sec">
+            <h3>{ marked(table.title) }</h3>
+            <table>
+                <thead><tr>{ first }{ for table.head.iter().enumerate().skip(1).map(head) }</tr></thead>
+                <tbody>{ for table.rows.iter().map(row) }</tbody>
+            </table>
+        </section>
+    }
+}
+
+/// Renders the latest records of the selected replica, or of the partition's leader.
+fn records(ctx: &Context<App>, scene: &Scene, selected: &Selection) -> Html {
+    let of = |tp: &TopicPartition, broker: Option<i32>| {
+        let broker = broker.or(scene.partitions.get(tp)?.leader)?;
+        scene.replicas.get(&(tp.clone(), broker))
+    };
+    let replica = match selected {
+        Selection::Partition(tp) => of(tp, None),
+        Selection::Replica(tp, broker) => of(tp, Some(*broker)),
+        _ => None,
+    };
+    let Some(replica) = replica.filter(|r| !r.tail.is_empty()) else { return Html::default() };
+    let row = |cell: &Cell| {
+        let token = Token::among(cell.key.as_deref(), &scene.keys);
+        let key = cell.key.as_deref().unwrap_or("no key").to_string();
+        let see = selected.partition().map(|tp| {
+            let it = (tp.clone(), cell.offset);
+            ctx.link().callback(move |_| SelectAction::Record(Some(it.clone())))
+        });
+        let state = match replica.diverges {
+            Some(from) if cell.offset >= from => "diverged",
+            _ if replica.committed(cell.offset) => "committed",
+            _ => "uncommitted",
+        };
+        html! {
+            <tr key={cell.offset}><th scope="row" class="mono"><button class="link" onclick={see} title="Inspect this record">{ cell.offset }</button></th>
+                <td class={classes!("key", token.class())}><i aria-hidden="true"></i>{ key }{ for cell.text.as_ref().map(|text| html! { <b>{ format!(" “{text}”") }</b> }) }</td>
+                <td class="r q">{ format!("e{}", cell.epoch) }</td><td class="q">{ state }</td></tr>
+        }
+    };
+    html! {
+        <section class="sec">
+            <h3>{ "Latest records" }</h3>
+            <table>
+                <thead><tr><th scope="col">{ marked("Offset") }</th><th scope="col">{ marked("Key") }</th><th scope="col" class="r">{ marked("epoch") }</th>
+                    <th scope="col">{ "State" }</th></tr></thead>
+                <tbody>{ for replica.tail.iter().rev().take(10).map(row) }</tbody>
+            </table>
+        </section>
+    }
+}
+
+fn actions(ctx: &Context<App>, offers: &[StageAction]) -> Html {
+    if offers.is_empty() {
+        return Html::default();
+    }
+    let action = |offer: &StageAction| {
+        let line = offer.line.clone();
+        let act = ctx.link().callback(move |_| Msg::Do(line.clone()));
+        html! {
+            <button key={offer.line.clone()} class={classes!("btn", "line", offer.breaks.then_some("fault"))} onclick={act} title={offer.line.clone()}>
+                { icon(offer.icon, 16) }<span>{ &offer.label }</span>
+            </button>
+        }
+    };
+    html! {
+        <section class="sec"><h3>{ "Actions" }</h3><div class="acts">{ for offers.iter().map(action) }</div></section>
+    }
+}

@@ -1,0 +1,457 @@
+//! The Groups tab: members and their assignments, lag, and each rebalance request by request.
+
+use super::metrics::steps;
+use super::seconds;
+use crate::app::{App, Msg};
+use crate::base::reports::{MemberChange, MemberInfo};
+use crate::base::{Sort, TopicPartition};
+use crate::session::actions::PlaybackAction;
+use crate::widgets::stage::choice::SelectAction;
+use crate::widgets::terms::{marked, named};
+use std::sync::Arc;
+use terrarium_model::address::Dialog;
+use terrarium_model::forms::member_line;
+use terrarium_model::inspector::{Note, Round, share_records};
+use terrarium_model::metrics::{Drain, LagSample, Stretch};
+use terrarium_model::playback::Player;
+use terrarium_model::scene::{AssignmentStatus, GroupState, GroupView, Scene};
+use terrarium_model::stage::Selection;
+use terrarium_model::text::quoted;
+use web_sys::{HtmlInputElement, HtmlSelectElement};
+use yew::prelude::*;
+
+/// The maximum number of charts. The partitions with the most lag get them.
+const CHARTS: usize = 12;
+
+/// The maximum number of rows in the lag table.
+const ROWS: usize = 200;
+
+const WIDTH: f64 = 190.0;
+
+const HEIGHT: f64 = 88.0;
+
+/// Returns the group to show: the chosen one if it still exists, or the selection's group, or else the first.
+pub(crate) fn chosen(app: &App) -> Option<Arc<str>> {
+    let selected = app.selected();
+    let find = |player: &Player| {
+        let scene = player.scene();
+        let known = |group: &Arc<str>| scene.groups.contains_key(group);
+        let of_selection = || {
+            if let Some(Selection::Group(id)) = &selected {
+                return Some(id.clone());
+            }
+            let host = selected.as_ref()?.host(scene)?;
+            scene.consumers.values().find(|consumer| consumer.host == host)?.group.clone()
+        };
+        let first = || scene.groups.keys().next().cloned();
+        app.choice.group.clone().filter(known).or_else(|| of_selection().filter(known)).or_else(first)
+    };
+    app.session.with(find).flatten()
+}
+
+pub(crate) fn groups(app: &App, ctx: &Context<App>) -> Html {
+    let Some(group) = chosen(app) else {
+        let add = ctx.link().callback(|_| Msg::Add(terrarium_model::forms::Addition::Group));
+        return html! {
+            <div class="groups">
+                <p class="empty">{ "No groups yet. Starting a consumer with a group.id creates one." }</p>
+                <div class="acts row start"><button class="btn line" onclick={add}>{ "Add a group" }</button></div>
+            </div>
+        };
+    };
+    let look = |player: &Player| {
+        let scene = player.scene();
+        let view = scene.groups.get(&group)?;
+        Some(html! {
+            <>
+                { head(app, ctx, scene, &group, view) }
+                { charts(player, &group, view) }
+                { members(ctx, scene, view) }
+                { lags(player, &group, view) }
+                { for share_records(view, player.now(), &|_, _| true).as_ref().map(super::details::table) }
+            </>
+        })
+    };
+    let shown = app.session.with(look).flatten();
+    html! {
+        <div class="groups">
+            { shown }
+            { actions(app, ctx, &group) }
+            { rebalances(app, ctx, &group) }
+        </div>
+    }
+}
+
+fn head(app: &App, ctx: &Context<App>, scene: &Scene, group: &Arc<str>, view: &GroupView) -> Html {
+    let choice = |name: &Arc<str>| {
+        let (pressed, to) = ((name == group).to_string(), name.clone());
+        let choose = ctx.link().callback(move |_| Msg::Group(to.clone()));
+        html! { <button key={name.to_string()} aria-pressed={pressed} onclick={choose}>{ name.to_string() }</button> }
+    };
+    let coordinator = view.coordinator.map_or("no coordinator".into(), |id| format!("coordinator broker {id}"));
+    let generation = match view.state {
+        GroupState::Unknown => "generation unknown".to_owned(),
+        _ => view.generation_text(),
+    };
+    let kind = match (view.is_share(), view.is_of_consumers) {
+        (true, _) => "share group",
+        (_, true) => "consumer protocol",
+        _ => "classic",
+    };
+    let protocol = view.protocol.as_deref().map(|protocol| format!(", {protocol}")).unwrap_or_default();
+    let now = app.session.with(Player::now).unwrap_or_default();
+    let drain = app.session.with(|p| drain(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
+    html! {
+        <div class="bar">
+            <div class="seg" role="group" aria-label="Group">{ for scene.groups.keys().map(choice) }</div>
+            <span class={classes!("state", state_class(view.state))}>{ view.state.name() }</span>
+            <span>{ marked(&format!("{kind}{protocol}, {generation}, {coordinator}")) }</span>
+            <span>{ named("lag", "Lag") }{ format!(" {}. {drain}", scene.group_lag(view)) }</span>
+        </div>
+    }
+}
+
+fn state_class(state: GroupState) -> &'static str {
+    match state {
+        GroupState::Unknown => "bad",
+        GroupState::Stable => "",
+        GroupState::Empty => "q",
+        GroupState::PreparingRebalance
+        | GroupState::CompletingRebalance
+        | GroupState::Assigning
+        | GroupState::Reconciling => "moves",
+    }
+}
+
+fn drain(drain: Drain) -> String {
+    match drain {
+        Drain::Drained => "The group is caught up.".into(),
+        Drain::In(seconds) if seconds < 1.0 => "At this rate, the group will catch up in under a second.".into(),
+        Drain::In(seconds) => format!("At this rate, the group will catch up in {seconds:.0} s."),
+        Drain::Never { written, committed } => {
+            format!(
+                "The group isn’t catching up: producers write {written:.1} records per second, and it \
+                 finishes {committed:.1}."
+            )
+        }
+        Drain::Unknown => "It’s too early to tell whether the group is catching up.".into(),
+    }
+}
+
+fn charts(player: &Player, group: &str, view: &GroupView) -> Html {
+    let scene = player.scene();
+    let mut all: Vec<(TopicPartition, i64)> =
+        view.committed.iter().map(|(tp, at)| (tp.clone(), scene.lag_of(view, tp, *at).unwrap_or(0))).collect();
+    all.order_by_key(|(tp, lag)| (-lag, tp.clone()));
+    all.truncate(CHARTS);
+    all.order();
+    if all.is_empty() {
+        let words = if view.is_share() { "fetched any records" } else { "committed any offsets" };
+        return html! { <p class="q">{ format!("The group hasn’t {words} yet.") }</p> };
+    }
+    let one = |(tp, lag): &(TopicPartition, i64)| {
+        let class = format!("part p{}", tp.partition.rem_euclid(8));
+        html! {
+            <figure key={tp.to_string()}>
+                <figcaption><span {class}>{ format!("P{}", tp.partition) }</span>{ format!(" {} lag {lag}", tp.topic) }</figcaption>
+                { chart(&player.gauges().lags().history(group, tp), player.now(), player.end()) }
+            </figure>
+        }
+    };
+    html! {
+        <>
+            <div class="charts">{ for all.iter().map(one) }</div>
+            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { named("share group", "finished") } else { named("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip leaves a gap." }</p>
+        </>
+    }
+}
+
+/// Draws two step lines and the band between them for each sampled stretch, up to the current moment.
+fn chart(history: &[Stretch<'_, LagSample>], now: f64, end: f64) -> Html {
+    let shown = || history.iter().flat_map(|stretch| stretch.samples).filter(|sample| sample.at <= now);
+    let (Some(first), Some(last)) = (shown().next(), shown().next_back()) else {
+        return html! { <p class="q">{ "No data yet." }</p> };
+    };
+    let (low, high) = (shown().map(|s| s.committed.min(s.end)).min(), shown().map(|s| s.end).max());
+    let (low, high) = (low.unwrap_or(0), high.unwrap_or(0).max(low.unwrap_or(0) + 1));
+    let span = (end.max(last.at) - first.at).max(1.0);
+    let x = |at: f64| 34.0 + (at - first.at) / span * (WIDTH - 38.0);
+    let y = |value: i64| HEIGHT - 16.0 - (value - low) as f64 / (high - low) as f64 * (HEIGHT - 24.0);
+    let (mut ends, mut committed, mut band) = (String::new(), String::new(), String::new());
+    for stretch in history.iter().filter(|stretch| stretch.samples[0].at <= now) {
+        let (samples, right) = (stretch.samples.iter().filter(|sample| sample.at <= now), x(stretch.until.min(now)));
+        let upper = steps(samples.clone().map(|s| (x(s.at), y(s.end))), right);
+        committed += &steps(samples.clone().map(|s| (x(s.at), y(s.committed))), right);
+        let back: String = samples.rev().map(|s| format!("V{:.1}H{:.1}", y(s.committed), x(s.at))).collect();
+        band += &format!("{upper}{back}Z");
+        ends += &upper;
+    }
+    let label = |value: i64, y: f64| html! { <text x="30" y={format!("{y:.1}")} text-anchor="end">{ value }</text> };
+    let time = |at: f64, x: f64, anchor: &'static str| {
+        html! { <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>{ format!("{:.0} s", at / 1e6) }</text> }
+    };
+    html! {
+        <svg class="lagchart" width={WIDTH.to_string()} height={HEIGHT.to_string()} aria-hidden="true">
+            <path class="band" d={band} />
+            <path class="hw" d={ends} />
+            <path class="committed" d={committed} />
+            { label(high, y(high) + 4.0) }{ label(low, y(low) + 4.0) }
+            { time(first.at, 34.0, "start") }{ time(end.max(last.at), WIDTH - 2.0, "end") }
+        </svg>
+    }
+}
+
+fn members(ctx: &Context<App>, scene: &Scene, view: &GroupView) -> Html {
+    if view.members.is_empty() {
+        return html! { <p class="q">{ "The group has no members." }</p> };
+    }
+    let row = |member: &MemberInfo| {
+        let known = scene.consumer_of(member);
+        let name = known.map_or_else(|| member.client.clone(), |(name, _)| name.clone());
+        let see = known.map(|(_, consumer)| {
+            let host = consumer.host;
+            ctx.link().callback(move |_| SelectAction::This(Selection::Client(host)))
+        });
+        let holdings = match known {
+            Some((_, consumer)) => scene.holdings(consumer),
+            None => member.assigned.iter().map(|tp| (tp.clone(), AssignmentStatus::Owned)).collect(),
+        };
+        let leads = if view.leader.as_ref() == Some(&member.id) { ", leader" } else { "" };
+        let state = member_state(member, view);
+        html! {
+            <tr key={member.id.to_string()}>
+                <th scope="row">
+                    if let Some(see) = see { <button class="link" onclick={see}>{ name.to_string() }</button> } else { { name.to_string() } }
+                </th>
+                <td class="mono id">{ member.id.to_string() }</td>
+                <td>{ member.instance.as_deref().unwrap_or("–").to_owned() }</td>
+                <td>{ for holdings.iter().map(held) }</td>
+                <td>{ state }{ leads }</td>
+            </tr>
+        }
+    };
+    html! {
+        <table class="grid">
+            <caption>{ "Members" }</caption>
+            <thead><tr><th scope="col">{ "Member" }</th><th scope="col">{ marked("Member ID") }</th><th scope="col">{ marked("group.instance.id") }</th>
+                <th scope="col">{ crate::widgets::terms::named("Assignment", "Assignment") }</th><th scope="col">{ "State" }</th></tr></thead>
+            <tbody>{ for view.members.iter().map(row) }</tbody>
+        </table>
+    }
+}
+
+/// Describes a member's state. With the consumer protocol, each member has its own epoch and may not have reached its
+/// target assignment yet.
+fn member_state(member: &MemberInfo, view: &GroupView) -> Html {
+    if let Some((epoch, target)) = &member.target {
+        let is_there = target.iter().all(|tp| member.assigned.contains(tp)) && target.len() == member.assigned.len();
+        let target = target.iter().map(|tp| (tp.clone(), AssignmentStatus::Owned)).collect::<Vec<_>>();
+        return html! {
+            <>
+                { format!("epoch {epoch}, ") }
+                if is_there { { "has its assignment" } } else { { "reconciling to " }{ for target.iter().map(held) } }
+            </>
+        };
+    }
+    html! {
+        match (member.awaits_join, member.awaits_sync) {
+            (true, _) => "waiting for others to join",
+            (_, true) => "waiting for its assignment",
+            _ if view.state == GroupState::PreparingRebalance => "hasn’t rejoined yet",
+            _ if view.state == GroupState::CompletingRebalance => "hasn’t requested its assignment yet",
+            _ => "has its assignment",
+        }
+    }
+}
+
+fn held((tp, holding): &(TopicPartition, AssignmentStatus)) -> Html {
+    let (class, word) = match holding {
+        AssignmentStatus::Owned => ("owned", ""),
+        AssignmentStatus::Revoked => ("revoked", " revoked"),
+        AssignmentStatus::Assigned => ("next", " next"),
+    };
+    let part = format!("part p{}", tp.partition.rem_euclid(8));
+    html! {
+        <span class={classes!("held", class)} key={tp.to_string()} title={tp.to_string()}>
+            <span class={part}>{ format!("P{}", tp.partition) }</span>{ word }<span class="vh">{ format!(" of {}", tp.topic) }</span>
+        </span>
+    }
+}
+
+fn lags(player: &Player, group: &str, view: &GroupView) -> Html {
+    let scene = player.scene();
+    let row = |(tp, committed): &(TopicPartition, i64)| {
+        let owner = view.owner(tp);
+        let position = owner
+            .and_then(|member| scene.consumer_of(member))
+            .and_then(|(_, consumer)| consumer.positions.iter().find(|(of, _)| of == tp).map(|(_, at)| at.to_string()));
+        let end = scene.leader_replica(tp).map(|(_, replica)| replica.hw.to_string());
+        let lag = scene.lag_of(view, tp, *committed);
+        let none = || "–".to_owned();
+        let readers: Vec<&str> =
+            view.members.iter().filter(|it| it.assigned.contains(tp)).map(|it| &*it.client).collect();
+        html! {
+            <tr key={tp.to_string()} class={lag.is_none().then_some("alarm")}>
+                <th scope="row">{ tp.to_string() }</th>
+                <td class="r">{ *committed }</td>if !view.is_share() { <td class="r">{ position.unwrap_or_else(none) }</td> }
+                <td class="r">{ end.unwrap_or_else(none) }</td>
+                <td class="r">{ lag.map_or_else(none, |lag| lag.to_string()) }</td>
+                <td>{ if readers.is_empty() { none() } else { readers.join(", ") } }</td>
+            </tr>
+        }
+    };
+    let (term, label) = match view.is_share() {
+        true => ("share-partition start offset", "Start offset"),
+        false => ("committed offset", "Committed"),
+    };
+    html! {
+        <table class="grid">
+            <caption>{ format!("Offsets for {group}") }</caption>
+            <thead><tr><th scope="col">{ marked("Partition") }</th><th scope="col" class="r">{ named(term, label) }</th>if !view.is_share() { <th scope="col" class="r">{ marked("Position") }</th> }
+                <th scope="col" class="r">{ named("high watermark", "Log end") }</th><th scope="col" class="r">{ marked("Lag") }</th><th scope="col">{ "Read by" }</th></tr></thead>
+            <tbody>{ for view.committed.iter().take(ROWS).map(row) }</tbody>
+        </table>
+    }
+}
+
+/// The ways to reset offsets. A share group has only the first four.
+const RESETS: [(&str, &str); 6] = [
+    ("--to-earliest", "to earliest"),
+    ("--to-latest", "to latest"),
+    ("--to-offset", "to offset"),
+    ("--to-datetime", "to a date, such as 2026-01-01T00:00:00.000"),
+    ("--shift-by", "by a number, such as 5 or -5"),
+    ("--by-duration", "back by a duration, such as PT30S"),
+];
+
+fn actions(app: &App, ctx: &Context<App>, group: &Arc<str>) -> Html {
+    let topic = app.partition().map(|tp| tp.topic.to_string());
+    let member = app.session.with(|p| member_line(p.scene(), group, topic.as_deref())).flatten();
+    let act = |line: String| ctx.link().callback(move |_: MouseEvent| Msg::Do(line.clone()));
+    let tool = app.session.with(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
+    let is_share = app.session.with(|p| p.scene().is_share(group)).unwrap_or_default();
+    let describe = act(format!("{tool} --describe --group {}", quoted(group)));
+    let delete = act(format!("{tool} --delete --group {}", quoted(group)));
+    let run = ctx.link().callback(Msg::Do);
+    let compare = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Rebalancing(MemberChange::Joins)));
+    html! {
+        <>
+            <div class="acts row start">
+                if let Some(member) = member { <button class="btn line" onclick={act(member)}>{ "Add a member" }</button> }
+                <button class="btn line" onclick={describe}>{ "Describe" }</button>
+                if !is_share { <button class="btn line" onclick={compare}>{ "Compare how groups rebalance" }</button> }
+                <button class="btn line fault" onclick={delete}>{ "Delete the group" }</button>
+            </div>
+            <Reset group={group.clone()} {tool} ways={if is_share { 4 } else { RESETS.len() }} {run} />
+            { answer(app, group) }
+        </>
+    }
+}
+
+#[derive(Properties, PartialEq)]
+struct ResetProps {
+    group: Arc<str>,
+    tool: &'static str,
+    /// How many of `RESETS` the tool supports.
+    ways: usize,
+    run: Callback<String>,
+}
+
+/// The form that resets a group's committed offsets.
+#[function_component(Reset)]
+fn reset(props: &ResetProps) -> Html {
+    let (how, what) = (use_node_ref(), use_node_ref());
+    let submit = {
+        let (how, what, group, run) = (how.clone(), what.clone(), props.group.clone(), props.run.clone());
+        let tool = props.tool;
+        Callback::from(move |event: SubmitEvent| {
+            event.prevent_default();
+            let how = how.cast::<HtmlSelectElement>().map(|s| s.value()).unwrap_or_default();
+            let value = what.cast::<HtmlInputElement>().map(|i| i.value()).unwrap_or_default();
+            let value = match how.as_str() {
+                "--to-earliest" | "--to-latest" => String::new(),
+                _ => format!(" {}", value.trim()),
+            };
+            let group = quoted(&group);
+            run.emit(format!("{tool} --group {group} --reset-offsets {how}{value} --all-topics --execute"));
+        })
+    };
+    let option = |(n, (flag, label)): (usize, &(&'static str, &'static str))| {
+        html! { <option value={*flag} selected={n == 0}>{ *label }</option> }
+    };
+    html! {
+        <form class="bar" onsubmit={submit} aria-label="Reset offsets">
+            <label>{ "Reset offsets" }<select ref={how}>{ for RESETS.iter().take(props.ways).enumerate().map(option) }</select></label>
+            <label>{ "value" }<input ref={what} class="mono" autocomplete="off" /></label>
+            <button class="btn line" type="submit">{ "Reset" }</button>
+            <span class="q">{ "You can reset or delete a group only when it has no members." }</span>
+        </form>
+    }
+}
+
+/// Renders the output of the last command for this group.
+fn answer(app: &App, group: &str) -> Html {
+    let about = |line: &str| {
+        let mut words = line.split_whitespace();
+        words
+            .next()
+            .is_some_and(|tool| matches!(tool.trim_end_matches(".sh"), "kafka-consumer-groups" | "kafka-share-groups"))
+            && words.any(|word| word == group)
+    };
+    let typed = app.session.typed();
+    let Some(last) = typed.iter().rev().find(|typed| about(&typed.line)) else { return Html::default() };
+    let text = match &last.answer {
+        None => "…".to_owned(),
+        Some(Ok(text)) => text.trim_end().to_owned(),
+        Some(Err(refusal)) => refusal.message.clone(),
+    };
+    html! { <pre class="answer" role="status" tabindex="0">{ format!("› {}\n{text}", last.line) }</pre> }
+}
+
+fn rebalances(app: &App, ctx: &Context<App>, group: &str) -> Html {
+    let Some(report) = app.session.rebalances().filter(|report| &*report.group == group) else {
+        return Html::default();
+    };
+    if report.rounds.is_empty() {
+        return Html::default();
+    }
+    let last = report.rounds.len() - 1;
+    let one = |(n, round): (usize, &Round)| self::round(ctx, n, round, n == last);
+    html! {
+        <section class="rounds">
+            <h3>{ "Rebalances" }</h3>
+            { for report.rounds.iter().enumerate().rev().map(one) }
+        </section>
+    }
+}
+
+fn round(ctx: &Context<App>, n: usize, round: &Round, open: bool) -> Html {
+    let word = if round.is_of_consumers { "Epoch" } else { "Generation" };
+    let generation = round.generation.map_or("Rebalance".into(), |generation| format!("{word} {generation}"));
+    let took = match round.to {
+        Some(to) => {
+            format!("{} s to {} s, {:.3} s", seconds(round.from.0), seconds(to.0), (to.0 - round.from.0) as f64 / 1e6)
+        }
+        None => format!("since {} s", seconds(round.from.0)),
+    };
+    let reason =
+        round.reason.as_deref().map(|reason| format!(": {}", reason.trim_end_matches('.'))).unwrap_or_default();
+    html! {
+        <details key={n} open={open}>
+            <summary><b>{ generation }</b>{ format!(", {took}{reason}") }</summary>
+            <ol class="log">{ for round.notes.iter().map(|note| noted(ctx, note)) }</ol>
+        </details>
+    }
+}
+
+fn noted(ctx: &Context<App>, note: &Note) -> Html {
+    let (at, id) = (note.at, note.id);
+    let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
+    let see = ctx.link().callback(move |_| SelectAction::Visit(id, at));
+    html! {
+        <li key={id.0} class={(!note.is_message).then_some("notable")}>
+            <button class="link" onclick={go} title="Go to this moment"><time>{ seconds(at.0) }</time></button>
+            if note.is_message { <button class="link" onclick={see} title="Go to this message and inspect it">{ &note.text }</button> } else { { &note.text } }
+        </li>
+    }
+}

@@ -1,0 +1,144 @@
+//! The Metrics tab: charts and totals for the whole run, and metrics under Kafka's JMX names.
+
+use super::charts::{Charts, Column, Plot};
+use crate::app::{App, Msg};
+use crate::base::SimTime;
+use crate::base::reports::{Measure, RunMetrics, Series, Unit};
+use crate::browser::download;
+use crate::widgets::stage::export::file_name;
+use crate::widgets::terms::marked;
+use std::rc::Rc;
+use terrarium_model::experiment::csv_rows;
+use terrarium_model::metrics::{Axes, Metric};
+use terrarium_model::playback::{Goal, Player};
+use yew::prelude::*;
+
+const WIDTH: f64 = 132.0;
+
+const HEIGHT: f64 = 26.0;
+
+pub(crate) fn metrics(app: &App, ctx: &Context<App>) -> Html {
+    let look = |p: &Player| {
+        let metrics = p.gauges().metrics(p.scene(), p.now());
+        let starts = metrics.iter().filter_map(|metric| Some(metric.history.first()?.samples[0].0));
+        let time = Time { start: starts.fold(p.now(), f64::min), now: p.now(), end: p.end() };
+        metrics.iter().map(|metric| row(metric, time)).collect::<Html>()
+    };
+    let rows = app.session.with(look).unwrap_or_default();
+    html! {
+        <>
+            <div>{ app.session.metrics().map(|runs| whole_run(&runs, app, ctx)) }</div>
+            <p class="q">{ "The JMX metrics below are sampled four times per simulated second during playback, so time that you skip leaves a gap. Rates cover up to the last two seconds. Kafka has many more metrics than these." }</p>
+            <table class="grid metrics">
+                <thead><tr><th scope="col">{ marked("MBean") }</th><th scope="col">{ "Source" }</th><th scope="col">{ "Attribute" }</th>
+                    <th scope="col" class="r">{ "Now" }</th><th scope="col">{ "Over time" }</th></tr></thead>
+                <tbody>{ rows }</tbody>
+            </table>
+        </>
+    }
+}
+
+fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html {
+    use Series::{Acknowledged, EndToEnd, Errors, Lag, Offline, Processed, Produce, UnderReplicated, Unowned};
+    let (run, session) = (&runs[0], app.session.clone());
+    let column = |series| {
+        let plot = Plot { axes: Axes::of(series, &[run]), runs: runs.clone(), line: 0, color: "key-0" };
+        Column { head: Html::default(), plots: vec![plot], foot: Html::default() }
+    };
+    let all = [Lag, Produce, UnderReplicated, Acknowledged, EndToEnd, Processed, Errors, Unowned, Offline];
+    let has = |series: Series| run.samples.iter().any(|sample| sample[series as usize] > 0);
+    let has_consumers = has(Lag) || has(Processed) || has(Unowned);
+    let shown = all.into_iter().filter(|it| has_consumers || !matches!(it, Lag | EndToEnd | Processed | Unowned));
+    // Real clients don't report their latency or their work, so a 0 would be wrong.
+    let has_real = app.session.with(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false);
+    let is_measured = |series: &Series| !has_real || has(*series) || matches!(series, UnderReplicated | Offline);
+    let shown = shown.filter(is_measured);
+    let is_unknown = |measure: Measure| {
+        let is_complete = !has_real
+            || matches!(
+                measure,
+                Measure::Lost | Measure::Rebalances | Measure::UnderReplicatedTime | Measure::OfflineTime
+            );
+        !is_complete && run.total(measure) == 0
+    };
+    let value = |measure: Measure| {
+        if is_unknown(measure) { "unknown".to_owned() } else { measure.quantity().unit.format(run.total(measure)) }
+    };
+    let now = SimTime(session.with(Player::now).unwrap_or(0.0) as u64);
+    let playback = Some((now, Callback::from(move |at| session.seek(Goal::Time(at)))));
+    let total = |label: &str, value: String| html! { <span>{ label }{ " " }<b>{ value }</b></span> };
+    let (name, exported) = (file_name(&app.session.title(), "csv"), runs.clone());
+    let unknown_totals =
+        Measure::ALL.into_iter().filter(|measure| is_unknown(*measure)).map(|measure| measure.quantity().name);
+    let unknown_series = all.into_iter().filter(|series| !is_measured(series)).map(|series| series.quantity().name);
+    let unknown: Vec<&str> = unknown_totals.chain(unknown_series).collect();
+    let csv = move |_| {
+        let mut text = "metric,time_s,value\n".to_owned();
+        csv_rows(&mut text, "", &exported[0], &unknown);
+        download::offer(&name, text.as_bytes());
+    };
+    html! {
+        <>
+            if has_real { <p class="q">{ "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t see when a real client waits, fails, or processes a record." }</p> }
+            <Charts columns={shown.map(column).collect::<Vec<_>>()} width={app.canvas.center_width() - 20.0} height={96.0} {playback} />
+            <p class="run-totals">
+                <button class="btn line" onclick={csv}>{ "CSV" }</button>
+                <button class="btn line" onclick={ctx.link().callback(|_| Msg::CompareRuns)}>{ "Compare runs" }</button>
+                { for Measure::ALL.map(|it| total(it.quantity().label, value(it))) }
+                { for run.errors.iter().map(|(kind, count)| total(kind, Unit::Count.format(*count))) }
+            </p>
+        </>
+    }
+}
+
+/// The time axis that all sparklines share, in microseconds.
+#[derive(Clone, Copy)]
+struct Time {
+    start: f64,
+    now: f64,
+    end: f64,
+}
+
+fn row(metric: &Metric<'_>, time: Time) -> Html {
+    let (bean, of, attribute) = &metric.name;
+    html! {
+        <tr key={format!("{bean} {attribute} {of}")}>
+            <th scope="row" class="mono">{ bean }</th><td>{ of }</td><td>{ *attribute }</td>
+            <td class="r">{ metric.now.map_or("–".into(), number) }</td><td>{ chart(metric, time) }</td>
+        </tr>
+    }
+}
+
+fn number(value: f64) -> String {
+    if value.fract() == 0.0 { format!("{value:.0}") } else { format!("{value:.1}") }
+}
+
+/// Draws a step line for each sampled stretch. The part after the current moment is pale.
+fn chart(metric: &Metric<'_>, Time { start, now, end }: Time) -> Html {
+    let top = metric.history.iter().flat_map(|stretch| stretch.samples).map(|(_, value)| *value).fold(1.0, f64::max);
+    let x = |at: f64| (at - start) / (end - start).max(1.0) * WIDTH;
+    let y = |value: f64| HEIGHT - 2.0 - value / top * (HEIGHT - 4.0);
+    let line =
+        |samples: &[(f64, f64)], until: f64| steps(samples.iter().map(|(at, value)| (x(*at), y(*value))), x(until));
+    let (mut past, mut rest) = (String::new(), String::new());
+    for stretch in &metric.history {
+        let (before, after) = stretch.samples.split_at(stretch.samples.partition_point(|(at, _)| *at <= now));
+        past += &line(before, stretch.until.min(now));
+        rest += &line(after, stretch.until);
+    }
+    html! {
+        <svg class="chart" width={WIDTH.to_string()} height={HEIGHT.to_string()} aria-hidden="true">
+            if !past.is_empty() { <path d={past} /> }
+            if !rest.is_empty() { <path class="rest" d={rest} /> }
+        </svg>
+    }
+}
+
+/// Returns the SVG path of a step line through `points` that continues to `right`. It's empty if there are no points.
+pub(crate) fn steps(points: impl Iterator<Item = (f64, f64)>, right: f64) -> String {
+    let mut path = String::new();
+    for (x, y) in points {
+        path += &if path.is_empty() { format!("M{x:.1} {y:.1}") } else { format!("H{x:.1}V{y:.1}") };
+    }
+    if path.is_empty() { path } else { format!("{path}H{right:.1}") }
+}

@@ -1,0 +1,200 @@
+//! The timeline: a scrubber for the whole session, markers for notable events, and a lane for each partition.
+
+use crate::app::{App, Msg};
+use crate::base::{SimTime, TopicPartition};
+use crate::browser::icons::icon;
+use crate::session::actions::PlaybackAction;
+use terrarium_model::playback::{Piece, Player};
+use terrarium_model::scene::Health;
+use terrarium_model::timeline::{Lane, MarkGroup, MarkKind, MemberLane, MemberSpan, Span, Timeline, timeline};
+use wasm_bindgen::JsCast;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+/// The width of the labels to the left of the tracks, in CSS pixels.
+const LABELS: f64 = 104.0;
+
+/// The timeline, with the positions of the playhead and the end of the history as fractions of its width.
+pub(crate) type TimelineLayout = (Timeline, f64, f64);
+
+/// Lays out the timeline for the page's width.
+pub(crate) fn made(app: &App) -> Option<TimelineLayout> {
+    let width = (app.canvas.center_width() - LABELS).max(200.0);
+    let longest = app.session.branches().all.iter().map(|branch| branch.end.0).max().unwrap_or(0) as f64;
+    let make = |p: &Player| {
+        let whole = timeline(p.chronicle(), p.scene(), p.end().max(longest), width);
+        let (now, tip) = (p.now() / whole.end, p.end() / whole.end);
+        (whole, now, tip)
+    };
+    app.session.with(make)
+}
+
+/// Renders the scrubber, with the markers above it and a ruler below.
+pub(crate) fn track(app: &App, ctx: &Context<App>, made: Option<&TimelineLayout>) -> Html {
+    let Some((whole, now, tip)) = made else { return Html::default() };
+    let (now, tip) = (*now, *tip);
+    let ribbon = app.session.with(|p| p.ribbon().pieces(whole.end, PIECES)).unwrap_or_default();
+    let scrub = ctx.link().batch_callback(|event: InputEvent| {
+        let input = event.target()?.dyn_into::<HtmlInputElement>().ok()?;
+        Some(Msg::from(PlaybackAction::Seek(SimTime((input.value_as_number().max(0.0) * 1e3) as u64))))
+    });
+    // On the scrubber, the arrow keys scrub instead of stepping.
+    let keys = Callback::from(|event: KeyboardEvent| {
+        if event.key().starts_with("Arrow") && !event.shift_key() {
+            event.stop_propagation();
+        }
+    });
+    let ms = |us: f64| format!("{:.0}", us / 1e3);
+    let text = format!("{:.3} seconds", now * whole.end / 1e6);
+    html! {
+        <div class="scrub" role="group" aria-label="Timeline">
+            <span class="lab" aria-hidden="true">{ "Session" }</span>
+            <div class="tracks">
+                <div class="rail" aria-hidden="true"><i class="done" style={wide(0.0, now)}></i><i class="rest" style={wide(now, tip)}></i></div>
+                <input type="range" min="0" max={ms(whole.end)} step="1" value={ms(now * whole.end)} oninput={scrub} onkeydown={keys}
+                    aria-label="Moment" aria-valuetext={text} />
+                { for whole.marks.iter().map(|marks| self::marks(ctx, marks, now)) }
+                <div class="tempo" aria-hidden="true" title="Playback speed">{ for ribbon.iter().map(piece) }</div>
+                <div class="ruler" aria-hidden="true">{ for whole.ticks.iter().map(|(x, label)| html! { <span style={at(*x)}>{ label }</span> }) }</div>
+            </div>
+        </div>
+    }
+}
+
+/// The maximum number of pieces in the speed ribbon.
+const PIECES: usize = 160;
+
+/// Renders a piece of the speed ribbon. Faster playback makes it thicker.
+fn piece(piece: &Piece) -> Html {
+    html! { <i style={format!("{}; height: {:.0}px", wide(piece.from, piece.to), 1.0 + piece.thickness * 8.0)}></i> }
+}
+
+fn marks(ctx: &Context<App>, marks: &MarkGroup, now: f64) -> Html {
+    let (name, class) = face(marks.kind);
+    let moment = marks.at;
+    let go = ctx.link().callback(move |_| PlaybackAction::Seek(moment));
+    let many = if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
+    let label = format!("{many}{:.3} s: {}", moment.0 as f64 / 1e6, marks.text);
+    let ahead = (marks.x > now).then_some("ahead");
+    html! {
+        <button class={classes!("knot", class, ahead)} style={at(marks.x)} onclick={go} title={label.clone()} aria-label={label}>
+            { icon(name, 12) }if marks.count > 1 { <b>{ marks.count }</b> }
+        </button>
+    }
+}
+
+/// Returns a marker's icon and shape.
+pub(crate) fn face(kind: MarkKind) -> (&'static str, &'static str) {
+    match kind {
+        MarkKind::Command => ("you", "square"),
+        MarkKind::Repair => ("check", "square"),
+        MarkKind::Fault => ("warn", "square broke"),
+        MarkKind::IsrGrows | MarkKind::Compacted | MarkKind::Dropped => ("shrink", "round"),
+        MarkKind::Moving | MarkKind::Moved => ("swap", "round"),
+        MarkKind::Resumed => ("check", "round"),
+        MarkKind::Transaction => ("check", "round"),
+        MarkKind::TransactionTimedOut | MarkKind::ProducerFenced => ("lock", "round warned"),
+        MarkKind::LockExpired => ("clock", "round warned"),
+        MarkKind::Archived => ("x", "round warned"),
+        MarkKind::Registered => ("book", "round"),
+        MarkKind::WrongSchema => ("book", "round warned"),
+        MarkKind::Controller | MarkKind::ZooKeeperLeader => ("target", "round"),
+        MarkKind::Unfenced => ("check", "round"),
+        MarkKind::Rebalance => ("swap", "round rebalance"),
+        MarkKind::Assigned => ("check", "round rebalance"),
+        MarkKind::IsrShrinks => ("expand", "round warned"),
+        MarkKind::Election => ("elect", "shield"),
+        MarkKind::UncleanElection => ("elect", "shield warned"),
+        MarkKind::LogDirFailed => ("disk", "round warned"),
+        MarkKind::Fenced => ("lock", "round warned"),
+        MarkKind::Crash | MarkKind::Halted => ("x", "octagon"),
+        MarkKind::NoLeader => ("elect", "octagon"),
+        MarkKind::Cut => ("lost", "diamond"),
+        MarkKind::Broken => ("lost", "diamond broke"),
+    }
+}
+
+/// Renders a lane for each partition and each group member.
+pub(crate) fn lanes(made: Option<&TimelineLayout>) -> Html {
+    let Some((whole, now, tip)) = made else { return Html::default() };
+    let (now, tip) = (*now, *tip);
+    if whole.lanes.is_empty() {
+        return html! { <p class="empty">{ "Each partition gets a lane here that shows its leader over time." }</p> };
+    }
+    html! {
+        <div class="lanes">
+            { for whole.lanes.iter().map(lane) }
+            { for whole.members.iter().map(member) }
+            <div class="over" aria-hidden="true"><i class="veil" style={wide(now, tip)}></i><i class="head" style={at(now)}></i></div>
+            if whole.more > 0 { <p class="q">{ format!("Showing the partitions that changed most, with {} more hidden.", whole.more) }</p> }
+        </div>
+    }
+}
+
+fn lane(lane: &Lane) -> Html {
+    let p = lane.tp.partition;
+    html! {
+        <div class="lane" key={lane.tp.to_string()}>
+            <span class="lab"><span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span><span>{ &*lane.tp.topic }</span></span>
+            <div class="spans">{ for lane.spans.iter().map(span) }</div>
+        </div>
+    }
+}
+
+/// Renders a member's lane: a stripe for each of its partitions, dashed while the group is rebalancing.
+fn member(lane: &MemberLane) -> Html {
+    let span = |span: &MemberSpan| {
+        let names: Vec<String> = span.partitions.iter().map(ToString::to_string).collect();
+        let state = if span.rebalances { ", while its group is rebalancing" } else { "" };
+        let stripe = |tp: &TopicPartition| html! { <i class={format!("p{}", tp.partition.rem_euclid(8))}></i> };
+        let chip = |tp: &TopicPartition| html! { <span class={format!("part p{}", tp.partition.rem_euclid(8))}>{ format!("P{}", tp.partition) }</span> };
+        html! {
+            <span class={classes!("spell", span.rebalances.then_some("deals"))} style={wide(span.from, span.to)} title={format!("{}{state}", names.join(", "))}>
+                <span class="stripes">{ for span.partitions.iter().take(6).map(stripe) }</span>
+                if !span.rebalances { <span class="chips">{ for span.partitions.iter().take(6).map(chip) }</span> }
+            </span>
+        }
+    };
+    html! {
+        <div class="lane" key={format!("{}/{}", lane.group, lane.name)}>
+            <span class="lab" title={format!("group {}", lane.group)}><span class="of">{ "[ ]" }</span><span>{ &*lane.name }</span></span>
+            <div class="spans">{ for lane.spans.iter().map(span) }</div>
+        </div>
+    }
+}
+
+fn span(span: &Span) -> Html {
+    let (class, text) = match (span.leader, span.down) {
+        (None, _) => ("none".to_owned(), "no leader".to_owned()),
+        (Some(id), true) => ("gone".into(), format!("B{id} is down")),
+        (Some(id), false) => {
+            let health = match span.health {
+                Health::BelowMinIsr => " below",
+                Health::UnderReplicated => " under",
+                Health::Whole | Health::Offline => "",
+            };
+            (format!("b{}{health}", (id - 1).rem_euclid(5) + 1), format!("B{id} e{}", span.epoch))
+        }
+    };
+    let state = match span.health {
+        Health::BelowMinIsr => ", below min ISR",
+        Health::UnderReplicated => ", under-replicated",
+        Health::Whole | Health::Offline => "",
+    };
+    let below = span.health == Health::BelowMinIsr && !span.down;
+    html! {
+        <span class={classes!("span", class)} style={wide(span.from, span.to)} title={format!("{text}{state}")}>
+            <span class="tag">{ text }</span>if below { <span class="tag why">{ "below min ISR" }</span> }
+        </span>
+    }
+}
+
+/// Returns the style that positions an element at a fraction of the width.
+pub(crate) fn at(x: f64) -> String {
+    format!("left: {:.3}%", x * 100.0)
+}
+
+/// Returns the style for an element that spans two fractions of the width.
+pub(crate) fn wide(from: f64, to: f64) -> String {
+    format!("left: {:.3}%; width: {:.3}%", from * 100.0, (to - from).max(0.0) * 100.0)
+}

@@ -1,0 +1,110 @@
+//! The drawer's playback controls: play, pause, step, speed, and the simulated clock.
+
+use crate::app::App;
+use crate::browser::icons::icon;
+use crate::session::actions::PlaybackAction;
+use crate::widgets::stage::breakpoints;
+use terrarium_model::playback::{Player, Speed};
+use yew::prelude::*;
+
+pub(crate) fn transport(app: &App, ctx: &Context<App>) -> Html {
+    let playing = app.session.playing();
+    let (name, label) = if playing { ("pause", "Pause") } else { ("play", "Play") };
+    let step_main = app.preferences.still && !playing;
+    let button = |msg: fn() -> PlaybackAction, name, label: &'static str, hint, key: &'static str, class| {
+        let act = ctx.link().callback(move |_| msg());
+        html! {
+            <button class={classes!("tbtn", class)} onclick={act} aria-label={label} title={format!("{label} ({hint})")}
+                aria-keyshortcuts={key}>{ icon(name, 20) }</button>
+        }
+    };
+    html! {
+        <div class="transport" role="group" aria-label="Playback">
+            { button(|| PlaybackAction::Mark(false), "first", "Previous notable event", "Shift ←", "Shift+ArrowLeft", Some("far")) }
+            { button(|| PlaybackAction::StepBack, "stepb", "Step back one event", "←", "ArrowLeft", None) }
+            { button(|| PlaybackAction::Toggle, name, label, "Space", "Space", (!step_main).then_some("main")) }
+            { button(|| PlaybackAction::Step, "stepf", "Step forward one event", "→", "ArrowRight", step_main.then_some("main")) }
+            { button(|| PlaybackAction::Mark(true), "live", "Next notable event", "Shift →", "Shift+ArrowRight", Some("far")) }
+            { clock(app) }
+            { speeds(app, ctx) }
+            { auto_tempo(app, ctx) }
+            <span class="grow"></span>
+            { undo(app, ctx) }
+            { breakpoints::button(app, ctx) }
+        </div>
+    }
+}
+
+fn clock(app: &App) -> Html {
+    let (now, events) = app.session.with(|p: &Player| (p.now(), p.position().steps)).unwrap_or_default();
+    let of = app.session.with(|p| p.tip().map(|tip| tip.steps)).flatten();
+    html! {
+        <>
+            <span class="clock" role="timer" aria-label="Simulated time, in seconds" aria-live="off">
+                { format!("{:.3}", now / 1e6) }<small>{ " s" }</small>
+            </span>
+            <span class="evn">{ format!("event {events}") }{ of.map(|of| format!(" of {of}")) }</span>
+        </>
+    }
+}
+
+fn speeds(app: &App, ctx: &Context<App>) -> Html {
+    let chosen = app.session.speed();
+    let one = |n: usize| {
+        let speed = Speed::nth(n)?;
+        let choose = ctx.link().callback(move |_| PlaybackAction::Speed(speed));
+        let label = format!("Speed {}", speed.label());
+        let title = app.session.with(|p| speed_text(p, speed));
+        Some(html! {
+            <button onclick={choose} aria-pressed={(speed == chosen).to_string()} aria-label={label} {title}>{ speed.label() }</button>
+        })
+    };
+    html! { <div class="seg" role="group" aria-label="Speed" aria-keyshortcuts="[ ]">{ for (0..Speed::ALL.len()).filter_map(one) }</div> }
+}
+
+/// Returns the tooltip for a speed.
+fn speed_text(player: &Player, speed: Speed) -> String {
+    let hop = if speed == Speed::ONE { "A message is in flight for 0.7 s. " } else { "" };
+    match player.seconds_at(speed) {
+        s if s < 1.0 => format!("{hop}One simulated second takes {:.0} s to play.", (1.0 / s).max(1.0)),
+        s => format!("{hop}{s:.1} simulated seconds take 1 s to play."),
+    }
+}
+
+/// Describes how fast simulated time is passing, such as `1 s takes 28 s` or `3 s per second`.
+fn tempo(seconds_per_second: f64) -> String {
+    match seconds_per_second {
+        s if s <= 0.0 => String::new(),
+        s if s < 0.95 => format!("1 s takes {:.0} s", (1.0 / s).max(2.0)),
+        s => format!("{s:.0} s per second"),
+    }
+}
+
+fn auto_tempo(app: &App, ctx: &Context<App>) -> Html {
+    let (auto, seconds) = app.session.with(|p| (p.auto_tempo(), p.seconds_per_second())).unwrap_or((true, 0.0));
+    let switch = ctx.link().callback(|_| PlaybackAction::AutoTempo);
+    html! {
+        <button class="auto" role="switch" aria-checked={auto.to_string()} onclick={switch} aria-keyshortcuts="A" aria-label="Auto-tempo"
+            title="Speed up quiet stretches and slow down for important events (A)">
+            <i aria-hidden="true"></i><span>{ "Auto-tempo" }</span>
+            <small aria-hidden="true">{ tempo(seconds) }</small>
+        </button>
+    }
+}
+
+fn undo(app: &App, ctx: &Context<App>) -> Html {
+    let undoable = app.session.undoable();
+    let button = |line: Option<String>, name, label: &'static str, key: &'static str, msg: fn() -> PlaybackAction| {
+        let act = ctx.link().callback(move |_| msg());
+        let title = line.as_ref().map_or(format!("{label} (unavailable)"), |line| format!("{label}: {line} ({key})"));
+        html! {
+            <button class="tbtn" onclick={act} disabled={line.is_none()} aria-label={label} {title}>{ icon(name, 18) }</button>
+        }
+    };
+    html! {
+        <>
+            { button(undoable.undo, "undo", "Undo the last command", "Ctrl Z", || PlaybackAction::Undo) }
+            { button(undoable.redo, "redo", "Redo", "Ctrl Shift Z", || PlaybackAction::Redo) }
+        </>
+    }
+}

@@ -1,0 +1,196 @@
+//! The selection's action menu. Each entry runs a script command, which its tooltip shows.
+
+use super::choice::SelectAction;
+use super::suggestions::{acks_question, consumer_line};
+use crate::app::panels::Panel;
+use crate::app::{App, Msg};
+use crate::base::Sort;
+use crate::browser::icons::icon;
+use crate::course::lesson::panel::plain_prose;
+use crate::widgets::stage;
+use terrarium_model::scene::{Scene, is_real};
+use terrarium_model::stage::{Rect, Selection, StageAction, Tool, offers};
+use wasm_bindgen::JsCast;
+use web_sys::HtmlElement;
+use yew::prelude::*;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Menu {
+    /// The menu's subject.
+    pub(crate) of: Selection,
+    /// Where on the canvas the menu was opened, in CSS pixels.
+    pub(crate) x: f64,
+    pub(crate) y: f64,
+}
+
+/// The menu's width in CSS pixels.
+const WIDTH: f64 = 288.0;
+
+/// Renders the menu, if one is open.
+pub(crate) fn menu(app: &App, ctx: &Context<App>) -> Html {
+    let Some(menu) = &app.choice.menu else { return Html::default() };
+    let look = |scene: &Scene| (menu.of.name(scene), ranked(&menu.of, scene), what_if(app, ctx, &menu.of, scene));
+    let (name, offers, what_if) = app.session.with(|player| look(player.scene())).unwrap_or_default();
+    let run = ctx.link().callback(Msg::Do);
+    let mut entries: Vec<Html> = offers.iter().map(|offer| entry(&run, offer)).collect();
+    let inspect = app
+        .has_panels()
+        .then(|| plain_entry(ctx.link().callback(|_| Msg::Panel(Panel::Inspector, true)), "search", "Inspect"));
+    // A broker has a dozen faults, so these come right after the first action.
+    let second = entries.len().min(1);
+    entries.splice(second..second, what_if.into_iter().chain(inspect));
+    let scale = if app.address.present { 1.4 } else { 1.0 };
+    let at = app.canvas.in_window(Rect::new(menu.x, menu.y, 0.0, 0.0));
+    let place = Place { at, window: (app.canvas.width, app.canvas.height), scale, canvas: app.canvas.node.clone() };
+    popup(name, &[], entries, place, ctx.link().callback(|()| SelectAction::CloseMenu))
+}
+
+/// Where a menu opens.
+pub(crate) struct Place {
+    /// The position in the window.
+    pub(crate) at: Rect,
+    /// The window's size.
+    pub(crate) window: (f64, f64),
+    pub(crate) scale: f64,
+    /// The canvas that gets the focus back.
+    pub(crate) canvas: NodeRef,
+}
+
+/// Renders a menu, with some notes below its name.
+pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, place: Place, close: Callback<()>) -> Html {
+    let Place { at, window, scale, canvas } = place;
+    let (width, height) = (WIDTH * scale, ((entries.len() + notes.len()) as f64 * 34.0 + 48.0) * scale);
+    let (x, y) = (at.x.min(window.0 - width - 8.0).max(8.0), at.y.min(window.1 - height - 8.0).max(8.0));
+    let style =
+        format!("left: {x:.0}px; top: {y:.0}px; width: {width:.0}px; max-height: calc(100dvh - {:.0}px)", y + 8.0);
+    let (close, escape) = (close.reform(drop::<MouseEvent>), close);
+    let keys = move |event: KeyboardEvent| keys(&event, &canvas).into_iter().for_each(|()| escape.emit(()));
+    html! {
+        <>
+            <div class="shade" onclick={close} oncontextmenu={Callback::from(|e: MouseEvent| e.prevent_default())}></div>
+            // For screen readers, all content must be inside a landmark.
+            <section aria-label="Menu"><div class="menu" role="menu" aria-label={format!("Actions for {name}")} {style} tabindex="-1" onkeydown={keys}>
+                <h2 aria-hidden="true">{ name }</h2>
+                { for notes.iter().map(|note| html! { <p class="menu-note">{ plain_prose(note) }</p> }) }
+                if entries.is_empty() && notes.is_empty() {
+                    <p class="empty">{ "No actions available." }</p>
+                } else {
+                    { for entries }
+                }
+            </div></section>
+        </>
+    }
+}
+
+/// The actions for a selection, with the most useful one first.
+pub(crate) fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
+    let mut all = offers(of, scene);
+    let is_running = all.iter().any(|offer| offer.tool == Some(Tool::Crash));
+    let group = match of {
+        Selection::Client(host) => scene.consumers.values().find(|it| it.host == *host).and_then(|it| it.group.clone()),
+        _ => None,
+    };
+    if let Some((group, line)) = group.and_then(|group| Some((group.clone(), consumer_line(scene, Some(&group))?))) {
+        all.push(StageAction {
+            label: format!("Add a consumer to {group}"),
+            icon: "plus",
+            tool: None,
+            line,
+            breaks: false,
+        });
+    }
+    all.order_by_key(|offer| match offer.tool {
+        None if offer.icon == "plus" && matches!(of, Selection::Group(_)) => 0,
+        Some(Tool::Pause) if !offer.breaks => 0,
+        Some(Tool::Restart) if !is_running => 0,
+        Some(Tool::Crash) => 1,
+        None if offer.icon == "plus" => 2,
+        _ => 3,
+    });
+    all
+}
+
+/// For a producer, the entry that compares its `acks` setting with another one.
+fn what_if(app: &App, ctx: &Context<App>, of: &Selection, scene: &Scene) -> Option<Html> {
+    let is_it = |host| *of == Selection::Client(host) && !is_real(host) && !app.session.is_for_lessons();
+    let (name, _) = scene.producers.iter().find(|(_, producer)| is_it(producer.host))?;
+    let (question, label) = acks_question(scene, name)?;
+    Some(plain_entry(ctx.link().callback(move |_| Msg::Suggest(question.clone())), "branch", &label))
+}
+
+fn plain_entry(onclick: Callback<MouseEvent>, name: &str, label: &str) -> Html {
+    html! { <button class="entry" role="menuitem" {onclick}>{ icon(name, 18) }<span>{ label }</span></button> }
+}
+
+/// Renders an entry that passes its script line to `run`.
+pub(crate) fn entry(run: &Callback<String>, offer: &StageAction) -> Html {
+    let line = offer.line.clone();
+    let act = run.reform(move |_| line.clone());
+    let key = offer.tool.map(|t| t.key().to_string());
+    html! {
+        <button class={classes!("entry", offer.breaks.then_some("fault"))} role="menuitem" onclick={act}
+            title={offer.line.clone()} aria-keyshortcuts={key.clone()}>
+            { icon(offer.icon, 18) }<span>{ &offer.label }</span>
+            if let Some(key) = key { <kbd aria-hidden="true">{ key }</kbd> }
+        </button>
+    }
+}
+
+/// Handles a key in the menu. Returns `Some` if it closes the menu.
+fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
+    let entries = gloo::utils::document().query_selector_all(".menu .entry").ok()?;
+    let all: Vec<HtmlElement> = (0..entries.length()).filter_map(|n| entries.get(n)?.dyn_into().ok()).collect();
+    let focused = gloo::utils::document().active_element();
+    let at = all.iter().position(|e| Some(e.as_ref()) == focused.as_ref()).unwrap_or(0);
+    let to = match event.key().as_str() {
+        "ArrowDown" => (at + 1) % all.len().max(1),
+        "ArrowUp" => (at + all.len().max(1) - 1) % all.len().max(1),
+        "Home" => 0,
+        "End" => all.len().saturating_sub(1),
+        "Escape" | "Tab" => {
+            event.prevent_default();
+            stage::focus(canvas);
+            return Some(());
+        }
+        key => {
+            // The menu's own shortcuts apply here, not the page's.
+            event.stop_propagation();
+            let has_key = |entry: &&HtmlElement| {
+                entry.get_attribute("aria-keyshortcuts").is_some_and(|own| own.eq_ignore_ascii_case(key))
+            };
+            if let Some(entry) = all.iter().find(has_key).filter(|_| !event.ctrl_key() && !event.meta_key()) {
+                event.prevent_default();
+                entry.click();
+            }
+            return None;
+        }
+    };
+    event.prevent_default();
+    event.stop_propagation();
+    if let Some(entry) = all.get(to) {
+        // A removed element doesn't need focus.
+        let _ = entry.focus();
+    }
+    None
+}
+
+/// Focuses the open menu's first entry, or the menu itself if it has none.
+pub(crate) fn focus_first() {
+    let first = gloo::utils::document().query_selector(".menu .entry, .menu:not(:has(.entry))").ok().flatten();
+    if let Some(first) = first.and_then(|e| e.dyn_into::<HtmlElement>().ok()) {
+        // A removed element doesn't need focus.
+        let _ = first.focus();
+    }
+}
+
+/// Explains why a tool did nothing.
+pub(crate) fn no_use(tool: Tool, name: &str) -> String {
+    match tool {
+        Tool::Crash => format!("{name} isn’t running, so it can’t crash."),
+        Tool::Restart => format!("{name} can’t restart. If it’s paused, resume it first."),
+        Tool::Pause => format!("{name} isn’t running, so it can’t be paused."),
+        Tool::Cut | Tool::Slow => {
+            format!("{name} isn’t a link. Select a link, or select one machine and then another.")
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! The toolbox: buttons that add or break things. Each one runs a script command.
+
+use super::choice::SelectAction;
+use crate::app::preferences::Preference;
+use crate::app::{App, Msg};
+use crate::browser::icons::icon;
+use terrarium_model::address::Dialog;
+use terrarium_model::forms::Addition;
+use terrarium_model::stage::Tool;
+use terrarium_model::terms::term;
+use yew::prelude::*;
+
+pub(crate) fn tools(app: &App, ctx: &Context<App>) -> Html {
+    let add = |addition: Addition| {
+        let (label, key) = (addition.label(), addition.key().to_string());
+        let name = picture(addition);
+        let add = ctx.link().callback(move |_| Msg::Add(addition));
+        html! {
+            <button class="tool" onclick={add} aria-keyshortcuts={key.clone()} data-term={term(label).map(|term| term.name)}>
+                { icon(name, 22) }<kbd aria-hidden="true">{ key }</kbd><span class="vh">{ "Add " }</span><span>{ label }</span>
+            </button>
+        }
+    };
+    let broken = |tool: Tool| {
+        let act = ctx.link().callback(move |_| SelectAction::Tool(tool));
+        let armed = app.choice.armed.is_some_and(|(armed, _)| armed == tool);
+        let key = tool.key().to_string();
+        html! {
+            <button class={classes!("tool", "fault", armed.then_some("armed"))} onclick={act} aria-keyshortcuts={key.clone()}
+                aria-pressed={tool.wants_link().then(|| armed.to_string())} title={title(app, tool)}>
+                { icon(tool.icon(), 22) }<kbd aria-hidden="true">{ key }</kbd><span>{ tool.label() }</span>
+            </button>
+        }
+    };
+    let letters = app.preferences.keys.letters.get();
+    let switch = ctx.link().callback(|_| Msg::Preference(Preference::Letters));
+    let compose = ctx.link().callback(|_| Msg::Open(Dialog::New));
+    let menu = ctx.link().callback(|_| SelectAction::Menu(None));
+    html! {
+        <nav class={classes!("tools", (!letters).then_some("mute"))} aria-label="Toolbox">
+            <h2>{ "Add" }</h2>
+            { for Addition::ALL.map(add) }
+            <button class="tool" onclick={compose} aria-keyshortcuts="N" aria-haspopup="dialog" title="Add something with custom settings (N)">
+                { icon("plus", 22) }<kbd aria-hidden="true">{ "N" }</kbd><span>{ "New…" }</span>
+            </button>
+            <h2 class="rule">{ "Break" }</h2>
+            { for Tool::ALL.map(broken) }
+            <button class="tool more" onclick={menu} aria-haspopup="menu" title="Show all actions for the selection (Enter on the stage)">
+                { icon("menu", 22) }<span>{ "More" }</span>
+            </button>
+            <button class="tool keys" onclick={switch} aria-pressed={letters.to_string()} title="Turn single-letter shortcuts on or off">
+                { icon("keys", 22) }<span>{ "Letters" }</span>
+            </button>
+        </nav>
+    }
+}
+
+fn title(app: &App, tool: Tool) -> String {
+    let selected = app.selected();
+    let name = selected.and_then(|s| app.session.with(|p| s.name(p.scene()))).unwrap_or_default();
+    let key = tool.key();
+    if tool.wants_link() {
+        format!("{} from {name} ({key})", tool.label())
+    } else {
+        format!("{} {name} ({key})", tool.label())
+    }
+}
+
+/// Shows what a tool is waiting for, or why it did nothing.
+pub(crate) fn hint(app: &App) -> Html {
+    let armed = app.choice.armed.and_then(|(tool, host)| {
+        let name = app.session.with(|p| p.scene().host_name(host))?;
+        Some(format!("{}: choose the other end of the link from {name}. Press Esc to cancel.", tool.label()))
+    });
+    match armed.or_else(|| app.choice.hint.clone()) {
+        Some(text) => html! { <p class="hint" role="status">{ text }</p> },
+        None => Html::default(),
+    }
+}
+
+fn picture(addition: Addition) -> &'static str {
+    match addition {
+        Addition::Broker => "broker",
+        Addition::Topic => "topic",
+        Addition::Producer => "producer",
+        Addition::Consumer => "consumer",
+        Addition::Group | Addition::ShareGroup => "group",
+    }
+}

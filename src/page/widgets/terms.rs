@@ -1,0 +1,227 @@
+//! Glossary terms on the page. Each has a dotted underline, and hovering, clicking, or pressing E opens its card.
+//!
+//! Any element with `data-term` is a term, so no callbacks have to be passed down to it. Only one card is open at a
+//! time. It's rendered in the same layer as its term, so that it's reachable from inside a dialog.
+
+pub(crate) mod card;
+pub(crate) mod figure;
+pub(crate) mod list;
+pub(crate) mod pointer;
+
+use crate::app::{App, Msg};
+use crate::widgets::panels::groups;
+use crate::widgets::stage::canvas::Canvas;
+pub(crate) use card::card;
+use gloo::utils::{document, window};
+pub(crate) use list::list;
+use terrarium_model::address::Tab;
+use terrarium_model::forms::Owner;
+use terrarium_model::link::Question;
+use terrarium_model::playback::Player;
+use terrarium_model::stage::{Rect, Selection};
+use terrarium_model::terms::{Moment as TermMoment, Term, beside, term, term_of_law, with_terms_of};
+use wasm_bindgen::JsCast;
+use web_sys::{Element, HtmlElement};
+use yew::prelude::*;
+
+/// A glossary card action.
+#[derive(Clone, Debug)]
+pub(crate) enum CardAction {
+    /// Show this element's card.
+    Element(HtmlElement, OpenedBy),
+    /// Show the card for the label at a position on the stage.
+    Stage(f64, f64, OpenedBy),
+    /// Show the card for whatever has the focus.
+    Focused,
+    Close,
+}
+
+/// How a card was opened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum OpenedBy {
+    /// By hovering. The card closes when the pointer leaves.
+    Rest,
+    /// By a click, a tap, or a key.
+    Press,
+}
+
+/// The open card.
+struct OpenCard {
+    term: &'static Term<'static>,
+    by: OpenedBy,
+    /// The term's area in the window, and the area that the card must not cover.
+    place: (Rect, Rect),
+    /// What the card's live values describe.
+    about: Option<Selection>,
+    /// The owner of the setting that the card shows.
+    owner: Option<Owner>,
+    /// The element to focus when the card closes.
+    from: Option<HtmlElement>,
+    /// The element that the card is rendered into.
+    layer: Element,
+}
+
+pub(crate) struct Terms {
+    open: Option<OpenCard>,
+    card: NodeRef,
+    line: NodeRef,
+    /// The card's size when it was last positioned.
+    placed: (i32, i32),
+    pointer: pointer::Pointer,
+}
+
+impl Terms {
+    /// Starts listening to the pointer and the keyboard.
+    pub(crate) fn new(ctx: &Context<App>, canvas: &Canvas) -> Self {
+        let pointer = pointer::Pointer::new(ctx.link().callback(Msg::Explain), canvas);
+        Self { open: None, card: NodeRef::default(), line: NodeRef::default(), placed: (0, 0), pointer }
+    }
+
+    /// Closes the card. Returns whether one was open.
+    fn close(&mut self) -> bool {
+        let Some(open) = self.open.take() else { return false };
+        let card = self.card.cast::<Element>();
+        let inside = card.is_some_and(|card| card.contains(document().active_element().as_deref()));
+        if let (true, Some(from)) = (inside, open.from) {
+            // A removed element doesn't need focus.
+            let _ = from.focus();
+        }
+        self.pointer.tell(None);
+        true
+    }
+
+    fn show(&mut self, open: OpenCard) {
+        self.pointer.tell(Some(open.by));
+        (self.open, self.placed) = (Some(open), (0, 0));
+    }
+
+    /// Positions the card next to its term, once its size is known. In a narrow window, it's a bottom sheet instead.
+    pub(crate) fn settle(&mut self) {
+        let (Some(open), Some(card)) = (&self.open, self.card.cast::<HtmlElement>()) else { return };
+        let size = (card.offset_width(), card.offset_height());
+        if size == self.placed {
+            return;
+        }
+        self.placed = size;
+        let side = |value: Result<wasm_bindgen::JsValue, _>| value.ok().and_then(|v| v.as_f64()).unwrap_or(0.0);
+        let room = (side(window().inner_width()), side(window().inner_height()));
+        let placed = beside(open.place.0, open.place.1, (f64::from(size.0), f64::from(size.1)), room);
+        // This fails only for a read-only style.
+        let set = |name: &str, value: f64| drop(card.style().set_property(name, &format!("{value:.0}px")));
+        set("--x", placed.x);
+        set("--y", placed.y);
+        if let Some(line) = self.line.cast::<Element>() {
+            let path = placed.line.map(|[a, b]| format!("M{:.0} {:.0}L{:.0} {:.0}", a.0, a.1, b.0, b.1));
+            // This fails only for an invalid attribute name.
+            let _ = line.set_attribute("d", &path.unwrap_or_default());
+        }
+    }
+}
+
+impl App {
+    /// Handles a glossary card action.
+    pub(crate) fn explain(&mut self, action: CardAction) {
+        let open = match action {
+            CardAction::Element(element, by) => self.of_element(&element, by),
+            CardAction::Stage(x, y, by) => self.on_stage(x, y, by),
+            CardAction::Focused => self.of_focus(),
+            CardAction::Close => None,
+        };
+        self.terms.close();
+        if let Some(open) = open {
+            self.terms.show(open);
+            self.ask_for_setting();
+        }
+    }
+
+    /// Requests the current value of the card's setting.
+    pub(crate) fn ask_for_setting(&self) {
+        let open = self.terms.open.as_ref();
+        if let Some((Some(owner), Some((_, name)))) = open.map(|open| (&open.owner, open.term.setting)) {
+            self.session.question(Question::Setting(owner.clone(), name.to_owned()));
+        }
+    }
+
+    fn of_element(&self, element: &HtmlElement, by: OpenedBy) -> Option<OpenCard> {
+        let term = term(&element.get_attribute("data-term")?)?;
+        let rect = rect_of(element);
+        let in_groups = self.address.tab == Tab::Groups && element.closest(".groups").ok().flatten().is_some();
+        let about = if in_groups { groups::chosen(self).map(Selection::Group) } else { self.selected() };
+        Some(self.card(term, by, (rect, rect.grown(6.0)), about, Some(element.clone())))
+    }
+
+    fn on_stage(&self, x: f64, y: f64, by: OpenedBy) -> Option<OpenCard> {
+        let (name, area) = self.canvas.screen.term_at(x, y)?;
+        let about = self.canvas.screen.actor_at(x, y);
+        let around = about.as_ref().and_then(|about| self.canvas.screen.area_of(about));
+        let place =
+            (self.canvas.in_window(area), self.canvas.in_window(around.map_or(area, |around| area.around(&around))));
+        Some(self.card(term(name)?, by, place, about, self.canvas.node.cast()))
+    }
+
+    /// Returns the card for the focused term, or else for the selection on the stage.
+    fn of_focus(&self) -> Option<OpenCard> {
+        let focused = document().active_element();
+        let marked = focused.as_ref().and_then(|element| element.closest("[data-term]").ok().flatten());
+        if let Some(element) = marked.and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
+            return self.of_element(&element, OpenedBy::Press);
+        }
+        let about = self.selected()?;
+        let term = term(self.session.with(|p| about.term(p.scene())).flatten()?)?;
+        let place = self.canvas.in_window(self.canvas.screen.area_of(&about).unwrap_or_default());
+        Some(self.card(term, OpenedBy::Press, (place, place), Some(about), Some(self.canvas.node.cast()?)))
+    }
+
+    fn card(
+        &self,
+        term: &'static Term<'static>,
+        by: OpenedBy,
+        place: (Rect, Rect),
+        about: Option<Selection>,
+        from: Option<HtmlElement>,
+    ) -> OpenCard {
+        let term = self.session.with(|p| term.in_scene(p.scene())).unwrap_or(term);
+        let holder = term.setting.map(|(holder, _)| holder);
+        let owner = holder.and_then(|holder| self.session.with(|p| holder.owner(&moment(p, about.as_ref()))));
+        let dialog = from.as_ref().and_then(|element| element.closest(".dialog").ok().flatten());
+        let layer = dialog.or_else(|| document().body().map(Into::into)).expect("the document has a body");
+        OpenCard { term, by, place, about, owner, from, layer }
+    }
+}
+
+fn moment<'a>(player: &'a Player, selected: Option<&'a Selection>) -> TermMoment<'a> {
+    TermMoment { scene: player.scene(), now: player.now(), messages: player.flights().len(), selected }
+}
+
+fn rect_of(element: &Element) -> Rect {
+    let rect = element.get_bounding_client_rect();
+    Rect::new(rect.x(), rect.y(), rect.width(), rect.height())
+}
+
+/// Renders text with its glossary terms linked.
+pub(crate) fn marked(text: &str) -> Html {
+    marked_for(text, &[])
+}
+
+/// Like [`marked`], but for a lesson that teaches these terms.
+pub(crate) fn marked_for(text: &str, taught: &[String]) -> Html {
+    let piece = |(text, term): (&str, Option<&'static Term<'static>>)| match term {
+        Some(term) => mark(term, text),
+        None => html! { { text } },
+    };
+    with_terms_of(text, taught).into_iter().map(piece).collect()
+}
+
+/// Renders `text` as a link to the term `name`. Panics if there's no such term.
+pub(crate) fn named(name: &str, text: &str) -> Html {
+    mark(term(name).unwrap_or_else(|| panic!("unknown term `{name}`")), text)
+}
+
+/// Renders a guarantee's title, linked to its card.
+pub(crate) fn law(name: &str, title: &str) -> Html {
+    term_of_law(name).map_or_else(|| html! { { title } }, |term| mark(term, title))
+}
+
+fn mark(term: &'static Term<'static>, text: &str) -> Html {
+    html! { <button type="button" class="explained" data-term={term.name} aria-haspopup="dialog">{ text }</button> }
+}
