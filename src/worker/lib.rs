@@ -27,6 +27,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_base as base;
+use terrarium_model::detour::Request;
 use terrarium_model::link::{Parsed, Question, ToPage, ToWorker, decode, encode};
 use terrarium_sim::{explore, script, session, sim};
 use terrarium_watch::history::Judging;
@@ -51,6 +52,8 @@ struct Worker {
     /// Whether the lesson is a troubleshooting case, where only Kafka's tools are allowed before the prediction.
     is_case: Cell<bool>,
     saver: RefCell<Option<Rc<Saver>>>,
+    /// The link to the session that a temporary worker continues.
+    resumed: Cell<Option<String>>,
     journal: Journal,
     pairing: branches::Pairing,
     /// The lesson that is being edited.
@@ -76,6 +79,7 @@ pub fn start() {
         aside: RefCell::new(None),
         is_case: Cell::new(false),
         saver: RefCell::new(None),
+        resumed: Cell::new(None),
         journal: Journal::default(),
         pairing: branches::Pairing::default(),
         maker: making::Maker::default(),
@@ -88,7 +92,9 @@ pub fn start() {
         Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
             let bytes = js_sys::Uint8Array::new(&event.data()).to_vec();
             match decode(&bytes) {
-                Some(message) => worker.clone().handle(message),
+                Some(Request::Session(message)) => worker.clone().handle(*message),
+                Some(Request::Fork { title }) => worker.fork(&title),
+                Some(Request::Resume { link }) => worker.resumed.set(Some(link)),
                 None => worker.tell(&ToPage::Failed {
                     message: "The worker received a message it can’t read. Reload the page.".into(),
                 }),

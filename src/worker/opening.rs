@@ -29,11 +29,11 @@ impl Worker {
         self.early.borrow_mut().as_mut().is_some_and(|early| early.pop_if(is_removal).is_some())
     }
 
-    /// Opens the saved session if there's a readable one, and otherwise starts a new one. With `alone`, it always
-    /// starts a new one and leaves the browser's storage untouched. With `skips_save`, it sets the saved session aside.
+    /// Opens the saved session if there's a readable one, and otherwise starts a new one. With `alone`, it
+    /// leaves the browser's storage untouched. With `skips_save`, it sets the saved session aside.
     pub(super) async fn open(self: Rc<Self>, script: String, seed: Option<u64>, alone: bool, skips_save: bool) {
         let saver = Rc::new(if alone { in_memory() } else { self.storage().await });
-        let saved = self.resume(&saver, skips_save).await;
+        let saved = if alone { self.resume_link().await } else { self.resume(&saver, skips_save).await };
         self.saver.replace(Some(saver.clone()));
         match saved {
             Some((run, mark)) => {

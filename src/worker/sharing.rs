@@ -6,15 +6,37 @@ use crate::run::Run;
 use crate::session::{link_of, save_of_link};
 use std::rc::Rc;
 use terrarium_model::link::{Notice, SaveStatus, Shared, ToPage};
-use terrarium_model::save::{FOLLOWED, when_followed};
+use terrarium_model::save::{FOLLOWED, Mark, when_followed};
+use terrarium_watch::detour::fork;
 
 impl Worker {
     /// Sends the page a link that opens the session at the current time.
     pub(super) fn share(&self) {
-        let shared = self.run.borrow().as_ref().map(|run| (link_of(&run.to_save().2), run.position().at));
-        if let Some((Ok(link), at)) = shared {
-            self.tell(&ToPage::Shared(Shared { link, at }));
+        self.send_link(|run| run.to_save().2);
+    }
+
+    /// Sends the page a link to a copy of the session that ends at the current time.
+    pub(super) fn fork(&self, title: &str) {
+        self.send_link(|run| fork(run.branches.open().watch.session(), title).to_save());
+    }
+
+    fn send_link(&self, save: impl FnOnce(&Run) -> Vec<u8>) {
+        self.finish_seeking();
+        if let Some(run) = self.run.borrow().as_ref() {
+            let link = link_of(&save(run)).expect("the engine can read its own save");
+            self.tell(&ToPage::Shared(Shared { link, at: run.position().at }));
         }
+    }
+
+    /// Replays the session that the page asked this worker to continue, if there is one.
+    pub(super) async fn resume_link(&self) -> Option<(Run, Mark)> {
+        let replayed = match save_of_link(&self.resumed.take()?) {
+            Ok(save) => self.replay(&save).await.map(|run| (run, save)),
+            Err(error) => Err(error.to_string()),
+        };
+        let (mut run, save) = replayed.map_err(|reason| self.not_followed(reason)).ok()?;
+        look_again(&mut run, &save);
+        Some((run, self.new_mark()))
     }
 
     /// Opens the session in a link at the link's time. If that fails, nothing changes.

@@ -1,31 +1,5 @@
-//! Parses and formats the URL query that says what is open on the page, so that links, reloads, and the back button all
-//! restore the same view.
-//!
-//! | Parameter | Meaning |
-//! |---|---|
-//! | none, or `course` | the course |
-//! | `sandbox` | the sandbox, which is also the default if any parameter below appears without a view |
-//! | `lab` | the code lab; `lab=avro` opens an example in it |
-//! | `experiments` | the experiments; `experiments=zone-outage` opens a built-in question |
-//! | `live=TOKEN` | the live view of the gateway that serves the page; without a token, how to start one |
-//! | `lesson=6.1` | a lesson |
-//! | `teach`, `class` | the page for teachers |
-//! | `playlist=6.1,6.3` | the playlist that **Next** follows; without a view, its overview |
-//! | `handout=6` | a printable course module; `handout=0` prints the playlist |
-//! | `summary=6` | a module's summary |
-//! | `exam=final` | an assessment: `final` or `core` |
-//! | `path=core` | the path that **Next** follows: `core`, `build`, or `run` |
-//! | `make=my-1` | the editor for a custom lesson |
-//! | `step=bet` | the lesson's step; a learner who hasn't reached it gets the prediction first |
-//! | `tab=log` | the tab below the stage |
-//! | `dialog=keys` | the open dialog; `dialog=configs:topic:orders` shows a topic's configs |
-//! | `t=12.5` | the time to start at, in simulated seconds |
-//! | `present`, `embed` | presentation mode, or embedded in another page |
-//! | `notes` | the speaker notes for a presentation of the view |
-//! | `seed=7` | the seed for a new session or for the lesson's run |
-//! | `scenario=leader-crash` | the scenario that the sandbox starts with; nothing from it is saved |
-//!
-//! Unknown parameters are preserved.
+//! The released form of the page's URL query. These types can't change, so the page uses [`crate::route`], which
+//! lists the parameters.
 
 use crate::base::SimTime;
 use crate::base::reports::MemberChange;
@@ -245,7 +219,7 @@ impl Dialog {
     }
 }
 
-/// A parsed URL query. The module documentation lists the parameters.
+/// A parsed URL query.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Address {
     pub view: View,
@@ -374,17 +348,17 @@ impl Address {
 }
 
 /// The steps of a lesson that an address can name.
-const STEPS: [&str; 6] = ["set-up", "bet", "run", "look", "why", "task"];
+pub(crate) const STEPS: [&str; 6] = ["set-up", "bet", "run", "look", "why", "task"];
 
 /// The latest time that an address can name: one year, in seconds.
 const LAST: f64 = 366.0 * 86_400.0;
 
-fn moment(text: &str) -> Option<SimTime> {
+pub(crate) fn moment(text: &str) -> Option<SimTime> {
     let seconds: f64 = text.parse().ok()?;
     (0.0..=LAST).contains(&seconds).then(|| SimTime((seconds * 1e6).round() as u64))
 }
 
-fn seconds(at: SimTime) -> String {
+pub(crate) fn seconds(at: SimTime) -> String {
     let text = format!("{}.{:06}", at.0 / 1_000_000, at.0 % 1_000_000);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
@@ -402,7 +376,7 @@ pub fn encoded(text: &str) -> String {
 }
 
 /// Decodes a percent-encoded URL component. Invalid escapes are kept as they are.
-fn decoded(part: &str) -> String {
+pub(crate) fn decoded(part: &str) -> String {
     let hex = |byte: Option<&u8>| byte.and_then(|b| char::from(*b).to_digit(16));
     let (bytes, mut out, mut at) = (part.as_bytes(), Vec::new(), 0);
     while let Some(byte) = bytes.get(at) {

@@ -5,6 +5,7 @@
 
 pub mod branches;
 pub mod compare;
+pub mod detour;
 pub mod export;
 pub mod history;
 pub mod lesson;

@@ -58,6 +58,8 @@ pub(super) enum Part {
 pub(super) enum ScriptCommand {
     /// `partition orders-0 --leader 2 --isr 2,3`.
     SetPartition(TopicPartition, Box<PartitionState>),
+    /// `cancel script`.
+    CancelScript,
     /// `heal partition orders-0`.
     HealPartition(TopicPartition),
     /// `limit memory 4GB`, in bytes.

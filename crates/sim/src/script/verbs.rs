@@ -419,6 +419,7 @@ pub const VERBS: &[Verb] = &[
         &["input hello", "input --end"],
         &[("--end", "ends the input, like Ctrl+D")],
     ),
+    verb("cancel", "skips the rest of the script, and leaves the cluster running", &["cancel script"], &[]),
     verb("interrupt", "sends Ctrl+C to the running tool", &["interrupt"], &[]),
     verb("fg", "chooses which running tool receives input", &["fg console-producer"], &[]),
 ];

@@ -144,7 +144,9 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
         if session.next_line() > script || over {
             open.take().into_iter().for_each(|n: usize| deeds[n].over = now);
         }
-        while script < session.next_line() {
+        // The lines that a cancellation skipped never ran.
+        let canceled = session.log().iter().skip(typed).find(|command| is_cancellation(&command.line));
+        while script < canceled.map_or(session.next_line(), |command| command.script as usize) {
             let line = &lines[script];
             script += 1;
             let text = written(&source, line.at.line as usize - 1);
@@ -158,10 +160,12 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
                 deeds.push(deed);
             }
         }
+        script = session.next_line();
         for line in session.log().iter().skip(typed) {
             typed += 1;
             let kind = Line::parse(&line.line).ok().filter(|_| line.refused.is_none()).map(|line| line.kind);
             match kind {
+                _ if is_cancellation(&line.line) => {}
                 Some(Statement::Input(input)) => write(&mut deeds, input),
                 Some(kind) => deeds.extend(deed(&kind, &line.line, line.at, true, with_checks).map(|deed| {
                     let origin = Origin::Typed(typed as u32 - 1);
@@ -175,6 +179,10 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
             return deeds;
         }
     }
+}
+
+fn is_cancellation(line: &str) -> bool {
+    line.split_whitespace().eq(terrarium_model::detour::CANCEL_SCRIPT.split(' '))
 }
 
 /// Returns a command as written, including its continuation lines.

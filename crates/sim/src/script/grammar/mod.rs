@@ -251,6 +251,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "status" => cursor.end("the `status` command").map(|()| Statement::Status),
         "expect" => looking::expect(cursor),
         "break" => breaks::command(cursor).map(Statement::Break),
+        "cancel" => cancel(cursor),
         "limit" => limit(cursor),
         "allow" => looking::allow(cursor),
         "cluster" => Err(verb
@@ -286,6 +287,15 @@ fn limit(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         || size.error(format!("invalid size `{}`: expected a whole number of MB or GB, such as `4GB`", size.text));
     let bytes = bytes.ok_or_else(invalid)?;
     cursor.end("the `limit` command").map(|()| shell::ScriptCommand::LimitMemory(bytes).into_statement())
+}
+
+/// Parses `cancel script`.
+fn cancel(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    let what = cursor.expect_word("`script`, as in `cancel script`")?;
+    if what.text != "script" {
+        return Err(what.error(format!("cannot cancel `{}`: expected `script`", what.text)));
+    }
+    cursor.end("the `cancel` command").map(|()| shell::ScriptCommand::CancelScript.into_statement())
 }
 
 fn unknown(verb: &Word) -> Error {

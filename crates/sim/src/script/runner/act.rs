@@ -196,6 +196,10 @@ impl Runner {
 
     pub(super) fn run_script_command(&mut self, command: &ScriptCommand, by: CommandSource) -> Result<(), Error> {
         match command {
+            ScriptCommand::CancelScript => {
+                self.cancel_script();
+                Ok(())
+            }
             ScriptCommand::SetPartition(tp, state) => self.set_partition(tp, state, &by),
             ScriptCommand::Settle { within, jitter } => self.start_settling(*within, *jitter, by),
             ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &by),

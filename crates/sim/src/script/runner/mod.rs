@@ -229,6 +229,16 @@ impl Runner {
         (self.next_line, self.wait) = (self.script.lines.len(), Wait::Nothing);
     }
 
+    /// Skips the script's remaining lines, and the commands that it scheduled with `at`.
+    fn cancel_script(&mut self) {
+        self.end_lines();
+        let is_scripted = |command: &Scheduled| !matches!(command.origin, Origin::Typed(_));
+        let keys: Vec<_> = self.scheduled.iter().filter(|(_, it)| is_scripted(it)).map(|(key, _)| *key).collect();
+        for key in keys {
+            self.scheduled.remove(&key);
+        }
+    }
+
     /// Summarizes the run so far.
     pub fn summary(&self) -> Summary {
         Summary {

@@ -1,0 +1,21 @@
+//! What the page and the worker exchange for a detour: a copy of a cluster that the user can change freely.
+
+use crate::link::ToWorker;
+use serde::{Deserialize, Serialize};
+
+/// The command that keeps a lesson's or a scenario's later lines from running in the copy.
+pub const CANCEL_SCRIPT: &str = "cancel script";
+
+/// Everything that the page sends to the worker. [`ToWorker`] is released, so new requests go here.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum Request {
+    Session(Box<ToWorker>),
+    /// Asks for a copy of the session that ends at the playhead. The response is `ToPage::Shared`.
+    Fork {
+        title: String,
+    },
+    /// Makes the next [`ToWorker::Open`] continue the session in this link instead of running its script.
+    Resume {
+        link: String,
+    },
+}

@@ -1,0 +1,423 @@
+//! Parses and formats the URL query that says what is open on the page, so that links, reloads, and the back button all
+//! restore the same view.
+//!
+//! | Parameter | Meaning |
+//! |---|---|
+//! | none, or `course` | the course |
+//! | `sandbox` | the sandbox, which is also the default if any parameter below appears without a view |
+//! | `lab` | the code lab; `lab=avro` opens an example in it |
+//! | `experiments` | the experiments; `experiments=zone-outage` opens a built-in question |
+//! | `live=TOKEN` | the live view of the gateway that serves the page; without a token, how to start one |
+//! | `lesson=6.1` | a lesson |
+//! | `oncall` | the incidents |
+//! | `teach`, `class` | the page for teachers |
+//! | `playlist=6.1,6.3` | the playlist that **Next** follows; without a view, its overview |
+//! | `handout=6` | a printable course module; `handout=0` prints the playlist |
+//! | `summary=6` | a module's summary |
+//! | `exam=final` | an assessment: `final` or `core` |
+//! | `path=core` | the path that **Next** follows: `core`, `build`, or `run` |
+//! | `make=my-1` | the editor for a custom lesson |
+//! | `step=bet` | the lesson's step; a learner who hasn't reached it gets the prediction first |
+//! | `tab=log` | the tab below the stage |
+//! | `dialog=keys` | the open dialog; `dialog=configs:topic:orders` shows a topic's configs |
+//! | `t=12.5` | the time to start at, in simulated seconds |
+//! | `present`, `embed` | presentation mode, or embedded in another page |
+//! | `detour` | the detour that this browser tab took from the view; other tabs get the view itself |
+//! | `notes` | the speaker notes for a presentation of the view |
+//! | `seed=7` | the seed for a new session or for the lesson's run |
+//! | `scenario=leader-crash` | the scenario that the sandbox starts with; nothing from it is saved |
+//!
+//! Unknown parameters are preserved.
+
+use crate::address::{STEPS, decoded, encoded, moment, seconds};
+use crate::base::SimTime;
+use crate::base::reports::MemberChange;
+use crate::compare::Sides;
+use crate::forms::Owner;
+
+/// The page's main view.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum View {
+    /// The course overview, which links to everything else.
+    #[default]
+    Course,
+    /// The page for teachers, which includes a class's results.
+    Teach,
+    /// The incidents.
+    OnCall,
+    Sandbox,
+    /// The lesson with this number.
+    Lesson(String),
+    /// The printable handout for the module with this number.
+    Handout(u32),
+    /// The editor for a custom lesson, identified by its name in this browser.
+    Make(String),
+    /// The live view, with the gateway's token (may be empty).
+    Live(String),
+    /// The code lab, with the name of the example to open (may be empty).
+    Lab(String),
+    /// The summary of the module with this number.
+    Summary(u32),
+    /// The assessment with this keyword.
+    Exam(String),
+    /// The experiments, with the name of a built-in question (may be empty).
+    Experiments(String),
+}
+
+impl View {
+    fn of(name: &str, value: &str) -> Option<Self> {
+        match name {
+            "course" => Some(Self::Course),
+            "class" | "teach" => Some(Self::Teach),
+            "oncall" => Some(Self::OnCall),
+            "sandbox" => Some(Self::Sandbox),
+            "lesson" if !value.is_empty() => Some(Self::Lesson(value.to_owned())),
+            "live" => Some(Self::Live(value.to_owned())),
+            "lab" => Some(Self::Lab(value.to_owned())),
+            "experiments" => Some(Self::Experiments(value.to_owned())),
+            "handout" => value.parse().ok().map(Self::Handout),
+            "summary" => value.parse().ok().map(Self::Summary),
+            "exam" => Some(Self::Exam(value.to_owned())),
+            "make" if !value.is_empty() => Some(Self::Make(value.to_owned())),
+            _ => None,
+        }
+    }
+}
+
+/// A tab below the stage.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Tab {
+    /// Leadership over time.
+    #[default]
+    Timeline,
+    /// The inspector, when there's no room for it at the side.
+    Inspector,
+    /// The event log.
+    Log,
+    Messages,
+    /// ZooKeeper's znodes and sessions, in ZooKeeper mode.
+    ZooKeeper,
+    /// Consumer groups.
+    Groups,
+    /// Applications with their processes and tasks.
+    Applications,
+    Records,
+    /// The schema registry's subjects, if there is a registry.
+    Schemas,
+    Metrics,
+    /// The stage's content as tables.
+    Tables,
+    Terminal,
+}
+
+impl Tab {
+    /// All tabs, in display order.
+    pub const ALL: [Self; 12] = [
+        Self::Timeline,
+        Self::ZooKeeper,
+        Self::Inspector,
+        Self::Log,
+        Self::Messages,
+        Self::Groups,
+        Self::Applications,
+        Self::Records,
+        Self::Schemas,
+        Self::Metrics,
+        Self::Tables,
+        Self::Terminal,
+    ];
+
+    /// Returns the tab's URL keyword.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Timeline => "timeline",
+            Self::Inspector => "inspector",
+            Self::Log => "log",
+            Self::Messages => "messages",
+            Self::ZooKeeper => "zookeeper",
+            Self::Groups => "groups",
+            Self::Applications => "applications",
+            Self::Records => "records",
+            Self::Schemas => "schemas",
+            Self::Metrics => "metrics",
+            Self::Tables => "tables",
+            Self::Terminal => "terminal",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Dialog {
+    /// Keyboard shortcuts.
+    Keys,
+    /// The glossary.
+    Terms,
+    /// The saved sessions.
+    Sessions,
+    /// A link to the session.
+    Share,
+    /// The guarantees, and whether each one holds.
+    Guarantees,
+    /// A Jepsen-style analysis of the history.
+    HistoryCheck,
+    /// The conditions that pause the simulation.
+    Breakpoints,
+    /// The search for faults that break the setup.
+    Explorer,
+    /// Shows how groups rebalance after this membership change.
+    Rebalancing(MemberChange),
+    Branches,
+    /// The form for changing the past.
+    WhatIf,
+    /// Two histories side by side, covering the whole view.
+    Compare(Sides),
+    /// The form for adding a broker, topic, client, or group.
+    Add,
+    /// The form for creating a new cluster.
+    NewCluster,
+    /// The configs of a topic, broker, or client.
+    Configs(Owner),
+}
+
+/// The URL keywords of the dialogs that have no argument.
+const DIALOGS: [(&str, Dialog); 18] = [
+    ("keys", Dialog::Keys),
+    ("terms", Dialog::Terms),
+    ("sessions", Dialog::Sessions),
+    ("share", Dialog::Share),
+    ("laws", Dialog::Guarantees),
+    ("judgement", Dialog::HistoryCheck),
+    ("breakpoints", Dialog::Breakpoints),
+    ("explorer", Dialog::Explorer),
+    ("rebalancing:joins", Dialog::Rebalancing(MemberChange::Joins)),
+    ("rebalancing:leaves", Dialog::Rebalancing(MemberChange::Leaves)),
+    ("rebalancing:dies", Dialog::Rebalancing(MemberChange::Dies)),
+    ("rebalancing:restarts", Dialog::Rebalancing(MemberChange::Restarts)),
+    ("branches", Dialog::Branches),
+    ("what-if", Dialog::WhatIf),
+    ("compare:modes", Dialog::Compare(Sides::Modes)),
+    ("new", Dialog::Add),
+    ("cluster", Dialog::NewCluster),
+    ("configs:brokers", Dialog::Configs(Owner::Brokers)),
+];
+
+impl Dialog {
+    /// Whether the dialog is the same in every view, and needs no cluster.
+    pub fn is_global(&self) -> bool {
+        matches!(self, Self::Keys | Self::Terms)
+    }
+
+    fn word(&self) -> String {
+        match self {
+            Self::Compare(Sides::Branches([left, right])) => format!("compare:{left}:{right}"),
+            Self::Compare(Sides::Bet(option)) => format!("compare:bet:{option}"),
+            Self::Configs(Owner::Broker(id)) => format!("configs:broker:{id}"),
+            Self::Configs(Owner::Topic(name)) => format!("configs:topic:{name}"),
+            Self::Configs(Owner::Producer(name)) => format!("configs:producer:{name}"),
+            Self::Configs(Owner::Consumer(name)) => format!("configs:consumer:{name}"),
+            Self::Configs(Owner::Group(name)) => format!("configs:group:{name}"),
+            _ => DIALOGS.iter().find(|(_, dialog)| dialog == self).expect("`DIALOGS` lists it").0.to_owned(),
+        }
+    }
+
+    fn of(word: &str) -> Option<Self> {
+        let parts: Vec<&str> = word.splitn(3, ':').collect();
+        Some(match parts[..] {
+            [kind @ "rebalancing", of, _] | [kind, of, ""] => return Self::of(&format!("{kind}:{of}")),
+            ["compare", "bet", option] => Self::Compare(Sides::Bet(option.parse().ok()?)),
+            ["compare", left, right] => Self::Compare(Sides::Branches([left.parse().ok()?, right.parse().ok()?])),
+            ["configs", "broker", id] => Self::Configs(Owner::Broker(id.parse().ok()?)),
+            ["configs", "topic", name] => Self::Configs(Owner::Topic(name.into())),
+            ["configs", "producer", name] => Self::Configs(Owner::Producer(name.into())),
+            ["configs", "consumer", name] => Self::Configs(Owner::Consumer(name.into())),
+            ["configs", "group", name] => Self::Configs(Owner::Group(name.into())),
+            _ => DIALOGS.into_iter().find(|(keyword, _)| *keyword == word)?.1,
+        })
+    }
+}
+
+/// A parsed URL query. The module documentation lists the parameters.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Route {
+    pub view: View,
+    /// The step to open the lesson at.
+    pub step: Option<String>,
+    /// The path through the course that the learner is following.
+    pub path: Option<String>,
+    pub tab: Tab,
+    pub dialog: Option<Dialog>,
+    /// The time to start at.
+    pub moment: Option<SimTime>,
+    /// Whether presentation mode is on.
+    pub present: bool,
+    /// Whether a detour covers the view. The tab and the dialog then belong to the detour.
+    pub detour: bool,
+    /// Whether the page is embedded in another page.
+    pub embed: bool,
+    /// Whether to show the speaker notes.
+    pub notes: bool,
+    /// The seed for a new session.
+    pub seed: Option<u64>,
+    /// The name of the scenario that the sandbox starts with.
+    pub scenario: Option<String>,
+    /// Unrecognized parameters, verbatim.
+    pub rest: Vec<String>,
+}
+
+impl From<View> for Route {
+    fn from(view: View) -> Self {
+        Self { view, ..Self::default() }
+    }
+}
+
+impl Route {
+    /// Parses a URL query, with or without its `?`.
+    pub fn parse(query: &str) -> Self {
+        let (mut route, mut view, mut implies_sandbox) = (Self::default(), None, false);
+        for part in query.strip_prefix('?').unwrap_or(query).split('&').filter(|part| !part.is_empty()) {
+            let (name, value) = part.split_once('=').unwrap_or((part, ""));
+            let (name, value) = (decoded(name), decoded(value));
+            if let Some(named) = View::of(&name, &value) {
+                view = Some(named);
+            } else if route.take(&name, &value).is_some() {
+                implies_sandbox = true;
+            } else {
+                implies_sandbox |= name == "scene";
+                route.rest.push(part.to_owned());
+            }
+        }
+        // Links that predate the course refer to the sandbox without naming it.
+        implies_sandbox &= route.other("playlist").is_none();
+        route.view = view.unwrap_or(if implies_sandbox { View::Sandbox } else { View::Course });
+        route
+    }
+
+    /// Returns the value of a parameter in [`Self::rest`].
+    pub fn other(&self, name: &str) -> Option<String> {
+        let mut parts = self.rest.iter().map(|part| part.split_once('=').unwrap_or((part, "")));
+        parts.find(|(other, _)| *other == name).map(|(_, value)| decoded(value))
+    }
+
+    /// Applies one parameter. Returns `None` if its name or value isn't recognized.
+    fn take(&mut self, name: &str, value: &str) -> Option<()> {
+        match name {
+            "tab" => self.tab = Tab::ALL.into_iter().find(|tab| tab.word() == value)?,
+            "step" if STEPS.contains(&value) => self.step = Some(value.to_owned()),
+            "path" if ["core", "build", "run"].contains(&value) => self.path = Some(value.to_owned()),
+            "dialog" => self.dialog = Some(Dialog::of(value)?),
+            "t" => self.moment = Some(moment(value)?),
+            "present" => self.present = true,
+            "detour" => self.detour = true,
+            "embed" => self.embed = true,
+            "notes" => self.notes = true,
+            "seed" => self.seed = Some(value.parse().ok()?),
+            "scenario" if !value.is_empty() => self.scenario = Some(value.to_owned()),
+            _ => return None,
+        }
+        Some(())
+    }
+
+    /// Returns the route for a session opened from a link. Whatever was open belonged to the previous session and is
+    /// closed, except for a comparison, which the link may ask for.
+    pub fn of_session(before: &Self) -> Self {
+        let Self { present, embed, rest, dialog, .. } = before.clone();
+        let dialog = dialog.filter(|dialog| matches!(dialog, Dialog::Compare(Sides::Branches(_) | Sides::Modes)));
+        // The code lab shows the same session, and a link created there is about its programs.
+        let view = if matches!(before.view, View::Lab(_)) { View::Lab(String::new()) } else { View::Sandbox };
+        Self { view, dialog, present, embed, rest, ..Self::default() }
+    }
+
+    /// Formats the route as a URL query, including the `?`. Returns an empty string if everything has its default
+    /// value.
+    pub fn query(&self) -> String {
+        let mut parts = Vec::new();
+        match &self.view {
+            View::Course => {}
+            View::Teach => parts.push("teach".to_owned()),
+            View::OnCall => parts.push("oncall".to_owned()),
+            View::Sandbox => parts.push("sandbox".to_owned()),
+            View::Live(token) if token.is_empty() => parts.push("live".to_owned()),
+            View::Live(token) => parts.push(format!("live={}", encoded(token))),
+            View::Lab(example) if example.is_empty() => parts.push("lab".to_owned()),
+            View::Lab(example) => parts.push(format!("lab={}", encoded(example))),
+            View::Experiments(name) if name.is_empty() => parts.push("experiments".to_owned()),
+            View::Experiments(name) => parts.push(format!("experiments={}", encoded(name))),
+            View::Lesson(id) => parts.push(format!("lesson={}", encoded(id))),
+            View::Handout(number) => parts.push(format!("handout={number}")),
+            View::Summary(number) => parts.push(format!("summary={number}")),
+            View::Exam(kind) => parts.push(format!("exam={}", encoded(kind))),
+            View::Make(name) => parts.push(format!("make={}", encoded(name))),
+        }
+        let views = parts.len();
+        parts.extend(self.step.iter().map(|step| format!("step={step}")));
+        parts.extend(self.path.iter().map(|path| format!("path={path}")));
+        if self.tab != Tab::default() {
+            parts.push(format!("tab={}", self.tab.word()));
+        }
+        parts.extend(self.dialog.as_ref().map(|dialog| format!("dialog={}", encoded(&dialog.word()))));
+        parts.extend(self.moment.map(|at| format!("t={}", seconds(at))));
+        parts.extend(self.present.then(|| "present".to_owned()));
+        parts.extend(self.detour.then(|| "detour".to_owned()));
+        parts.extend(self.embed.then(|| "embed".to_owned()));
+        parts.extend(self.notes.then(|| "notes".to_owned()));
+        parts.extend(self.seed.map(|seed| format!("seed={seed}")));
+        parts.extend(self.scenario.as_ref().map(|name| format!("scenario={}", encoded(name))));
+        parts.extend(self.rest.iter().cloned());
+        if views == 0 && !parts.is_empty() {
+            parts.insert(0, "course".to_owned());
+        }
+        if parts.is_empty() { String::new() } else { format!("?{}", parts.join("&")) }
+    }
+
+    /// Returns the number of overlays on top of the view. The back button closes them one at a time.
+    pub fn depth(&self) -> u32 {
+        u32::from(self.present) + u32::from(self.detour) + u32::from(self.dialog.is_some())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::address::{self, Address};
+    use crate::base::Rng;
+
+    /// Every released parameter, with valid and invalid values.
+    fn released_parameters() -> Vec<String> {
+        let plain = "course class teach sandbox lab lab=avro experiments experiments=zone-outage live live=a%2Bb \
+            lesson=6.1 lesson= handout=6 handout=x summary=3 exam=final make=my-1 step=bet step=task step=x path=core \
+            playlist=6.1,6.3 t=12.5 t=-1 present embed notes seed=7 scenario=leader-crash scene=x hand-in end é=%";
+        let dialogs = "keys terms sessions share laws judgement breakpoints explorer rebalancing:joins \
+            rebalancing:leaves rebalancing:dies rebalancing:restarts branches what-if compare:modes compare:bet:1 \
+            compare:0:2 new cluster configs:brokers configs:broker:2 configs:topic:a%20b configs:producer:p \
+            configs:consumer:c configs:group:g configs:topic compare";
+        let mut all: Vec<String> = plain.split_whitespace().map(str::to_owned).collect();
+        for ending in ["", ":", ":x"] {
+            all.extend(dialogs.split_whitespace().map(|word| format!("dialog={word}{ending}")));
+        }
+        all.extend(address::Tab::ALL.map(|tab| format!("tab={}", tab.word())));
+        all
+    }
+
+    #[test]
+    fn every_released_url_means_what_it_meant() {
+        let (all, mut rng) = (released_parameters(), Rng::stream(7, "routes"));
+        let mixed = (0..5_000).map(|_| {
+            let parts: Vec<&str> = (0..rng.below(6)).map(|_| &*all[rng.below(all.len() as u64) as usize]).collect();
+            parts.join("&")
+        });
+        for query in all.iter().cloned().chain(mixed) {
+            let (route, released) = (Route::parse(&query), Address::parse(&query));
+            assert_eq!((route.query(), &route.rest), (released.query(), &released.rest), "{query}");
+            assert_eq!(Route::parse(&route.query()), route, "{query}");
+        }
+    }
+
+    #[test]
+    fn a_detour_is_a_layer_between_the_presentation_and_a_dialog() {
+        let query = "?lesson=3.2&step=run&dialog=what-if&present&detour";
+        let route = Route::parse(query);
+        assert_eq!((route.detour, route.depth(), route.query()), (true, 3, query.to_owned()));
+        assert_eq!(Route::parse("?oncall"), View::OnCall.into());
+        assert_eq!(Route::from(View::OnCall).query(), "?oncall");
+    }
+}
