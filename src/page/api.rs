@@ -1,6 +1,7 @@
 //! `window.terrarium`: the JavaScript API for teachers, embedding pages, and tests.
 //!
 //! It takes and returns plain JavaScript values, and it can't do anything that the page's own controls can't.
+//! It controls the sandbox's cluster, or the detour or the playlist's scenario that's on screen.
 //!
 //! | Call | Description |
 //! |---|---|
@@ -44,6 +45,7 @@ use crate::base::{SimTime, TopicPartition};
 use crate::session::{Event, Session};
 use js_sys::{Error, Function, Object, Promise, Reflect};
 use serde::Serialize;
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 use terrarium_model::compare::BranchView;
@@ -271,13 +273,42 @@ fn partition(scene: &Scene, tp: &TopicPartition) -> PartitionState {
     }
 }
 
-/// Installs the API as `window.terrarium`.
-pub(super) fn install(session: &Rc<Session>) {
+thread_local! {
+    /// The sandbox's session, and then the scenario and the detour that are on screen in its place.
+    static SESSIONS: RefCell<Vec<Rc<Session>>> = const { RefCell::new(Vec::new()) };
+    /// Each event's name and listener.
+    static LISTENERS: RefCell<Vec<(String, Function)>> = const { RefCell::new(Vec::new()) };
+}
+
+/// The session that the API controls.
+fn current() -> Rc<Session> {
+    SESSIONS.with_borrow(|all| all.last().cloned()).expect("the sandbox's session is never unregistered")
+}
+
+/// Makes the API control a session until [`unregister`] is called. The first call installs `window.terrarium`.
+pub(crate) fn register(session: &Rc<Session>) {
+    if SESSIONS.with_borrow(Vec::is_empty) {
+        install();
+    }
+    SESSIONS.with_borrow_mut(|all| all.push(session.clone()));
+    let source = Rc::downgrade(session);
+    session.listen(move |event| {
+        if source.as_ptr() == Rc::as_ptr(&current()) {
+            notify(event);
+        }
+    });
+}
+
+pub(crate) fn unregister(session: &Rc<Session>) {
+    SESSIONS.with_borrow_mut(|all| all.retain(|other| other != session));
+}
+
+fn install() {
     let api = Object::new();
-    looking(&api, session);
-    acting(&api, session);
-    travelling(&api, session);
-    listening(&api, session);
+    looking(&api);
+    acting(&api);
+    travelling(&api);
+    listening(&api);
     set(&gloo::utils::window(), "terrarium", &api);
 }
 
@@ -291,50 +322,44 @@ fn function(api: &Object, name: &str, f: impl Fn() -> JsValue + 'static) {
     set(api, name, &Closure::<dyn Fn() -> JsValue>::new(f).into_js_value());
 }
 
-fn looking(api: &Object, session: &Rc<Session>) {
-    let at = session.clone();
+fn looking(api: &Object) {
     function(api, "state", move || {
         // An API caller counts as a viewer, so the session runs even while the page is showing the course.
-        at.watch(true);
-        let state = at.with(|player| state(&at, player));
+        current().watch(true);
+        let state = current().with(|player| state(&current(), player));
         let serializer = serde_wasm_bindgen::Serializer::json_compatible();
         state.and_then(|s| s.serialize(&serializer).ok()).unwrap_or(JsValue::NULL)
     });
 }
 
-fn acting(api: &Object, session: &Rc<Session>) {
+fn acting(api: &Object) {
     for (name, play) in [("play", true), ("pause", false)] {
-        let at = session.clone();
         function(api, name, move || {
-            at.play(play);
+            current().play(play);
             JsValue::UNDEFINED
         });
     }
-    let at = session.clone();
-    let restart = move |script: Option<String>, seed: Option<f64>| at.begin(script, seed.map(|seed| seed as u64));
+    let restart =
+        move |script: Option<String>, seed: Option<f64>| current().begin(script, seed.map(|seed| seed as u64));
     set(api, "restart", &Closure::<dyn Fn(Option<String>, Option<f64>)>::new(restart).into_js_value());
-    let at = session.clone();
     function(api, "step", move || {
-        at.step();
-        until_done(&at)
+        current().step();
+        until_done(&current())
     });
-    let at = session.clone();
     function(api, "save", move || {
-        let id = at.save();
-        promise(&at, id)
+        let id = current().save();
+        promise(&current(), id)
     });
-    let at = session.clone();
     let advance = move |seconds: f64| {
-        at.advance(seconds);
-        until_done(&at)
+        current().advance(seconds);
+        until_done(&current())
     };
     set(api, "advance", &Closure::<dyn Fn(f64) -> JsValue>::new(advance).into_js_value());
-    let at = session.clone();
-    let command = move |line: String, anew: JsValue| promise(&at, at.run_awaited(&line, anew.is_truthy()));
+    let command =
+        move |line: String, anew: JsValue| promise(&current(), current().run_awaited(&line, anew.is_truthy()));
     set(api, "command", &Closure::<dyn Fn(String, JsValue) -> JsValue>::new(command).into_js_value());
-    let at = session.clone();
     let speed = move |factor: f64| match Speed::of(factor) {
-        Some(speed) => at.set_speed(speed),
+        Some(speed) => current().set_speed(speed),
         None => {
             wasm_bindgen::throw_val(Error::new("invalid speed: expected 0.0625, 0.25, 0.5, 1, 4, 16, or 64").into())
         }
@@ -343,41 +368,35 @@ fn acting(api: &Object, session: &Rc<Session>) {
 }
 
 /// Adds the functions that move through time.
-fn travelling(api: &Object, session: &Rc<Session>) {
-    let at = session.clone();
+fn travelling(api: &Object) {
     function(api, "stepBack", move || {
-        at.step_back();
-        until_done(&at)
+        current().step_back();
+        until_done(&current())
     });
     for (name, goal) in [("undo", Goal::Undo), ("redo", Goal::Redo)] {
-        let at = session.clone();
         function(api, name, move || {
-            at.seek(goal);
-            until_done(&at)
+            current().seek(goal);
+            until_done(&current())
         });
     }
-    let at = session.clone();
     let seek = move |seconds: f64| {
-        at.seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64)));
-        until_done(&at)
+        current().seek(Goal::Time(SimTime((seconds.max(0.0) * 1e6) as u64)));
+        until_done(&current())
     };
     set(api, "seek", &Closure::<dyn Fn(f64) -> JsValue>::new(seek).into_js_value());
-    let at = session.clone();
     let open = move |name: String| {
-        let found = at.branches().all.into_iter().find(|view| view.branch.name == name);
+        let found = current().branches().all.into_iter().find(|view| view.branch.name == name);
         let found = found.ok_or_else(|| Error::new(&format!("unknown branch `{name}`")))?;
-        at.seek(Goal::Branch(found.branch.id));
-        Ok(until_done(&at))
+        current().seek(Goal::Branch(found.branch.id));
+        Ok(until_done(&current()))
     };
     set(api, "openBranch", &Closure::<dyn Fn(String) -> Result<JsValue, JsValue>>::new(open).into_js_value());
-    let at = session.clone();
     let mark = move |next: JsValue| {
-        at.seek_mark(next != JsValue::FALSE);
-        until_done(&at)
+        current().seek_mark(next != JsValue::FALSE);
+        until_done(&current())
     };
     set(api, "seekMark", &Closure::<dyn Fn(JsValue) -> JsValue>::new(mark).into_js_value());
-    let at = session.clone();
-    let tempo = move |on: bool| at.set_auto_tempo(on);
+    let tempo = move |on: bool| current().set_auto_tempo(on);
     set(api, "autoTempo", &Closure::<dyn Fn(bool)>::new(tempo).into_js_value());
 }
 
@@ -389,21 +408,20 @@ fn promise(session: &Rc<Session>, id: u32) -> JsValue {
     Promise::new(&mut |done, refused| session.promise(id, done, refused)).into()
 }
 
-fn listening(api: &Object, session: &Rc<Session>) {
-    let at = session.clone();
-    let on = move |name: String, listener: Function| {
-        at.listen(move |event| {
-            let said = match event {
-                Event::Opened => ("opened", JsValue::UNDEFINED),
-                Event::Advanced => ("advanced", JsValue::UNDEFINED),
-                Event::Notice(notice) => ("notice", crate::app::notices::sentence(notice).into()),
-                Event::Changed | Event::Branched | Event::Crashed | Event::Download(..) | Event::Recorded(_) => return,
-            };
-            if said.0 == name {
-                // Ignore exceptions from the caller's listener.
-                let _ = listener.call1(&JsValue::NULL, &said.1);
-            }
-        });
-    };
+fn listening(api: &Object) {
+    let on = |name: String, listener: Function| LISTENERS.with_borrow_mut(|all| all.push((name, listener)));
     set(api, "on", &Closure::<dyn Fn(String, Function)>::new(on).into_js_value());
+}
+
+fn notify(event: &Event) {
+    let (name, value) = match event {
+        Event::Opened => ("opened", JsValue::UNDEFINED),
+        Event::Advanced => ("advanced", JsValue::UNDEFINED),
+        Event::Notice(notice) => ("notice", crate::widgets::notices::sentence(notice).into()),
+        Event::Changed | Event::Branched(_) | Event::Crashed | Event::Download(..) | Event::Recorded(_) => return,
+    };
+    for (_, listener) in LISTENERS.with_borrow(Vec::clone).iter().filter(|(wanted, _)| wanted == name) {
+        // Ignore exceptions from the caller's listener.
+        let _ = listener.call1(&JsValue::NULL, &value);
+    }
 }

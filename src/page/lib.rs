@@ -1,4 +1,7 @@
-//! The web page: Yew components around a canvas. The folders are named after what users see.
+//! The web page: Yew components around a canvas.
+//!
+//! Imports point one way: from `app` (the root) to `views`, `widgets`, `session` (the worker's client), `store`, and
+//! `browser`. No view imports another.
 //!
 //! The page owns playback and never waits for the engine, which runs in a worker. The two exchange the messages in
 //! [`terrarium_model::link`]. Plain JavaScript values appear only in the public API, which [`api`] documents.
@@ -6,16 +9,11 @@
 pub mod api;
 mod app;
 mod browser;
-mod course;
-mod experiments;
-mod lab;
-mod live;
-mod present;
 mod session;
+mod store;
+mod views;
 mod widgets;
 
-use app::navigation;
-use present::notes;
 use terrarium_base as base;
 
 /// Starts the page.
@@ -24,9 +22,9 @@ pub fn start() {
     while let Ok(Some(sheet)) = gloo::utils::document().query_selector("link[disabled]") {
         sheet.remove_attribute("disabled").expect("the attribute name is valid");
     }
-    course::hero::keep_first_frame();
-    if navigation::asks_for_notes() {
-        yew::Renderer::<notes::Notes>::new().render();
+    views::learn::keep_first_frame();
+    if browser::url::asks_for_notes() {
+        yew::Renderer::<views::notes::Notes>::new().render();
     } else {
         yew::Renderer::<app::App>::new().render();
     }

@@ -1,12 +1,13 @@
-//! The session: the page's state for one session, and every operation on it.
+//! The session client: the page's state for one session, and every operation on it.
 //!
-//! Components read from it. Buttons, keyboard shortcuts, and the JavaScript API call it. Only the session talks to the
-//! worker. Each submodule covers one subject and owns its state.
+//! Widgets read from it. Buttons, keyboard shortcuts, and the JavaScript API call it. Nothing else talks to the
+//! session's worker. Each submodule covers one subject and owns its state.
 
 pub(crate) mod actions;
 pub(crate) mod branches;
 pub(crate) mod breakpoints;
 pub(crate) mod commands;
+mod copies;
 pub(crate) mod exploring;
 pub(crate) mod exporting;
 pub(crate) mod host;
@@ -22,16 +23,19 @@ pub(crate) mod queries;
 mod steps;
 pub(crate) mod switching;
 
-use crate::app::navigation;
-use crate::widgets::dialog::scenarios::FIRST;
+use crate::browser::url;
 use host::Host;
 use making::{LessonCheckProgress, LessonSearchProgress};
 pub(crate) use parsing::use_parsed;
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
+pub(crate) use steps::is_inside;
 use terrarium_model::link::{Notice, Opened, ToPage, ToWorker};
 use terrarium_model::playback::Player;
 use terrarium_model::scenarios::Scenario;
+
+/// The scenario of a visitor's first session.
+const FIRST: &str = include_str!("../../www/scenarios/first.terra");
 
 /// The session's loading state.
 #[derive(Clone, Debug, PartialEq)]
@@ -61,6 +65,9 @@ pub(crate) struct Session {
     queries: queries::Answers,
     branching: branches::Branching,
     breakpoints: breakpoints::Breakpoints,
+    copies: copies::Copies,
+    /// Set if the session is stored in the browser tab.
+    tab: Option<copies::TabSession>,
     explorer: exploring::Explorer,
     exported: exporting::Exported,
     lifecycle: lifecycle::WorkerHealth,
@@ -99,8 +106,8 @@ pub(crate) enum Event {
     Opened,
     /// A step or a fast-forward has finished and is on screen.
     Advanced,
-    /// A what-if has finished, and its branch is open.
-    Branched,
+    /// A what-if has finished. These are the branch that it started from, and the new one.
+    Branched([u32; 2]),
     /// The worker failed, and the pending requests will get no response.
     Crashed,
     Notice(Notice),
@@ -124,6 +131,8 @@ impl Session {
             phase: RefCell::new(Phase::Starting),
             wanted,
             teaches: None,
+            copies: copies::Copies::default(),
+            tab: None,
             metadata: metadata::SessionMetadata::default(),
             queries: queries::Answers::default(),
             branching: branches::Branching::default(),
@@ -239,6 +248,7 @@ impl Session {
             }
             ToPage::Sought { goal, sought } => self.sought(goal, sought.map(|sought| *sought)),
             ToPage::Forgot { events } => {
+                self.on_fork();
                 self.queries.renumber();
                 if let Some(player) = self.player.borrow_mut().as_mut() {
                     player.forget_after(events);
@@ -260,14 +270,14 @@ impl Session {
             ToPage::Explored(progress) => self.explored(progress),
             ToPage::Saves { kept, trouble } => self.has_kept(kept, trouble),
             ToPage::Renamed { title } => self.renamed(title),
-            ToPage::Shared(shared) => self.is_shared(shared),
+            ToPage::Shared(shared) => self.on_link(shared),
             ToPage::Followed { over } => {
                 self.lifecycle.follows_link.set(false);
                 if over {
-                    navigation::leave_link();
+                    url::leave_link();
                 }
             }
-            ToPage::Export { key, bytes } => self.emit(&Event::Download(key, bytes)),
+            ToPage::Export { key, bytes } => self.on_file(key, bytes),
             ToPage::Failed { message } => self.fail(message),
         }
     }
@@ -278,15 +288,18 @@ impl Session {
             return teaching.wanted();
         }
         let SessionOptions { seed, scenario, alone, .. } = self.wanted;
-        let script = scenario.map_or(FIRST, |scenario| scenario.script).into();
+        let script = match &self.tab {
+            Some(tab) => tab.script.clone(),
+            None => scenario.map_or(FIRST, |scenario| scenario.script).into(),
+        };
         Some(ToWorker::Open { script, seed: seed.or_else(|| scenario?.seed()), alone })
     }
 
     fn open(&self, opened: Opened) {
         self.lifecycle.stage.set(lifecycle::WorkerStage::Opened);
         self.metadata.begin(&opened);
-        let opened_to_stand = opened.stands;
-        self.branching.computes.set(false);
+        let opened_to_stand = opened.stands && !self.wanted.is_aside;
+        self.branching.begin();
         self.prompt.begin();
         self.breakpoints.begin();
         self.queries.begin();

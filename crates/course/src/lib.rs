@@ -13,6 +13,7 @@ mod path;
 mod playlist;
 mod progress;
 mod results;
+pub mod search;
 mod spoilers;
 mod summary;
 

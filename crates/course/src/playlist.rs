@@ -9,8 +9,9 @@
 
 use crate::code::ALPHABET;
 use crate::lesson;
-use terrarium_model::address::{Address, View, encoded};
+use terrarium_model::address::encoded;
 use terrarium_model::lesson::{lesson_of_link, link_of_lesson};
+use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 
 /// The maximum number of items in a playlist.
@@ -39,22 +40,22 @@ pub struct Playlist {
 }
 
 impl Playlist {
-    /// Reads the playlist in an address, if it has one. The error is a message for the person who opened the link.
-    pub fn of(address: &Address) -> Option<Result<Self, String>> {
-        let list = address.other("playlist")?;
-        let title = address.other("title").unwrap_or_default();
+    /// Reads the playlist in a route, if it has one. The error is a message for the person who opened the link.
+    pub fn of(route: &Route) -> Option<Result<Self, String>> {
+        let list = route.other("playlist")?;
+        let title = route.other("title").unwrap_or_default();
         let title: String = title.trim().chars().filter(|c| !c.is_control()).take(LONGEST_TITLE).collect();
         let title = if title.is_empty() { "Kafka class".to_owned() } else { title };
         Some(items(&list).map(|items| Self { title, items }))
     }
 
-    /// Returns `address` with this playlist's items in place of the ones that it has.
-    pub fn put_in(&self, address: &Address) -> Address {
+    /// Returns `route` with this playlist's items in place of the ones that it has.
+    pub fn put_in(&self, route: &Route) -> Route {
         let items: Vec<String> = self.items.iter().map(|item| encoded(item)).collect();
-        let mut address = address.clone();
-        address.rest.retain(|part| !part.starts_with("playlist"));
-        address.rest.insert(0, format!("playlist={}:{}", items.len(), items.join(",")));
-        address
+        let mut route = route.clone();
+        route.rest.retain(|part| !part.starts_with("playlist"));
+        route.rest.insert(0, format!("playlist={}:{}", items.len(), items.join(",")));
+        route
     }
 
     /// Returns the position of the item that a view shows.
@@ -173,7 +174,7 @@ mod tests {
     use terrarium_base::Rng;
 
     fn read(query: &str) -> Result<Playlist, String> {
-        Playlist::of(&Address::parse(query)).expect("it names a playlist")
+        Playlist::of(&Route::parse(query)).expect("it names a playlist")
     }
 
     #[test]
@@ -181,13 +182,13 @@ mod tests {
         let list = read("?playlist=6.1,leader-crash,1.4,1.2,own-4f9k2a").unwrap();
         assert_eq!(list.items, ["6.1", "leader-crash", "1.2", "own-4f9k2a"]);
         assert_eq!((list.title.as_str(), list.position(&View::Lesson("1.2".into()))), ("Kafka class", Some(2)));
-        assert_eq!(Address::parse("?embed&playlist=6.1").view, View::Course);
+        assert_eq!(Route::parse("?embed&playlist=6.1").view, View::Course);
         assert_eq!(read("?playlist=6.1&title=%3Cb%3E+%26%0A").unwrap().title, "<b> &");
     }
 
     #[test]
     fn every_truncation_of_the_list_is_reported() {
-        let query = read("?playlist=6.1,leader-crash,3.3,own-4f9k2a").unwrap().put_in(&Address::default()).query();
+        let query = read("?playlist=6.1,leader-crash,3.3,own-4f9k2a").unwrap().put_in(&Route::default()).query();
         assert_eq!(query, "?course&playlist=4:6.1,leader-crash,3.3,own-4f9k2a");
         for end in "?course&playlist".len()..query.len() {
             assert!(read(&query[..end]).is_err(), "{}", &query[..end]);
@@ -208,7 +209,7 @@ mod tests {
         let (mut rng, mut accepted) = (Rng::stream(7, "playlists"), 0);
         for _ in 0..5_000 {
             let text: String = (0..rng.below(6)).map(|_| pieces[rng.below(pieces.len() as u64) as usize]).collect();
-            let address = Address::parse(&format!("?playlist={text}"));
+            let address = Route::parse(&format!("?playlist={text}"));
             if let Some(Ok(list)) = Playlist::of(&address) {
                 assert_eq!(read(&list.put_in(&address).query()), Ok(list), "{text}");
                 accepted += 1;

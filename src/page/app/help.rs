@@ -1,7 +1,5 @@
-//! The dialog that lists the keyboard shortcuts, and the link to the manual.
+//! The dialog that lists the keyboard shortcuts.
 
-use super::{App, Msg};
-use crate::browser::icons::icon;
 use crate::widgets::dialog;
 use terrarium_model::stage::Tool;
 use yew::prelude::*;
@@ -25,7 +23,7 @@ const STAGE: [(&str, &str); 7] = [
     ("+ − 0", "Zoom in, zoom out, or fit"),
     ("B T P C G", "Add a broker, topic, producer, consumer, or group"),
     ("N", "Add something with custom settings"),
-    ("Esc", "Close a menu or dialog, cancel a tool, or exit presenter mode"),
+    ("Esc", "Close a menu or dialog, cancel a tool, leave a detour, or exit presenter mode"),
 ];
 
 const PAGE: [(&str, &str); 8] = [
@@ -42,11 +40,13 @@ const PAGE: [(&str, &str); 8] = [
     ("?", "Show these shortcuts"),
 ];
 
-const LESSON: [(&str, &str); 8] = [
+const LESSON: [(&str, &str); 10] = [
     ("A to D", "Choose an answer"),
     ("Space", "Continue. During the run, play or pause"),
     ("← →", "Previous or next step of the run. PageUp and PageDown work too"),
     ("F", "Start or exit presenter mode"),
+    ("T", "Try it here: change a copy of the cluster, and come back with Esc"),
+    ("C W /", "While presenting: add a consumer, ask a what-if, or type a command, in a copy of the cluster"),
     ("1 to 4", "While presenting: mark or unmark an answer for a show of hands"),
     ("H", "While presenting: enter the number of hands for each answer, and show them as bars"),
     ("Q", "While presenting: show a QR code for this lesson"),
@@ -56,9 +56,8 @@ const LESSON: [(&str, &str); 8] = [
     ),
 ];
 
-pub(crate) fn help(ctx: &Context<App>) -> Html {
-    let close = ctx.link().callback(|()| Msg::Close);
-    let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
+pub(super) fn help(close: Callback<()>) -> Html {
+    let shut = close.reform(drop);
     let tools: Vec<(String, &str)> = Tool::ALL.map(|tool| (tool.key().to_string(), tool.label())).into();
     let rows = |list: &[(&str, &str)]| -> Html { list.iter().map(|(key, what)| row(key, what)).collect() };
     let body = html! {
@@ -68,7 +67,7 @@ pub(crate) fn help(ctx: &Context<App>) -> Html {
             <h3>{ "Stage" }</h3><dl>{ rows(&STAGE) }</dl>
             <h3>{ "Faults (applied to the selection)" }</h3><dl>{ for tools.iter().map(|(key, what)| row(key, what)) }</dl>
             <h3>{ "Page" }</h3><dl>{ rows(&PAGE) }</dl>
-            <p class="q">{ "You can turn off single-letter shortcuts in the toolbox." }</p>
+            <p class="q">{ "You can turn off single-letter shortcuts under Help." }</p>
         </div>
     };
     dialog::frame(
@@ -77,20 +76,6 @@ pub(crate) fn help(ctx: &Context<App>) -> Html {
         body,
         html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> },
     )
-}
-
-/// Returns the URL of the manual, if this build has one.
-pub(crate) fn manual() -> Option<String> {
-    gloo::utils::document().query_selector("link[rel=help]").ok()??.get_attribute("href")
-}
-
-/// A link to the manual, for a top bar.
-pub(crate) fn manual_button() -> Html {
-    html! {
-        if let Some(href) = manual() {
-            <a class="btn minor" {href} target="_blank" title="Open the manual in a new tab">{ icon("list", 18) }<span>{ "Manual" }</span></a>
-        }
-    }
 }
 
 fn row(key: &str, what: &str) -> Html {

@@ -1,110 +1,123 @@
-//! The top bar: the session's title and save status, navigation, and the theme.
+//! The top bar, which is the same in every view. On a phone, the views become a menu.
 
-use super::panels::Panel;
-use super::preferences::Preference;
-use super::{App, Msg};
+use super::search::Search;
 use crate::browser::icons::icon;
-use crate::widgets::stage::guarantees;
-use terrarium_model::address::{Dialog, View};
-use terrarium_model::link::SaveStatus;
-use terrarium_model::picture::Detail;
+use crate::browser::url;
+use crate::store::preferences::Preference;
+use crate::widgets::rail::{Tool, use_popup};
+use crate::widgets::shell::{ShellAction, ViewProps, href};
+use terrarium_model::route::{Dialog, Route};
 use yew::prelude::*;
 
-pub(crate) fn topbar(app: &App, ctx: &Context<App>) -> Html {
-    let cluster = ctx.link().callback(|_| Msg::Open(Dialog::Cluster));
-    let theme = ctx.link().callback(|_| Msg::Preference(Preference::Theme));
-    let present = ctx.link().callback(|_| Msg::Present);
-    let sessions = ctx.link().callback(|_| Msg::Open(Dialog::Sessions));
-    let share = ctx.link().callback(|_| Msg::Open(Dialog::Share));
-    let terms = ctx.link().callback(|_| Msg::Open(Dialog::Terms));
-    let help = ctx.link().callback(|_| Msg::Open(Dialog::Keys));
-    let (other, other_icon, other_name, other_title) = match app.address.view {
-        View::Lab(_) => (View::Sandbox, "left", "Sandbox", "Open this cluster with the toolbox and inspector"),
-        _ => (View::Lab(String::new()), "code", "Code lab", "Run your own KafkaJS code against this cluster"),
-    };
-    let go = ctx.link().callback(move |_| Msg::Go(other.clone()));
-    let dark = app.preferences.dark;
-    let has_toolbox = app.panels.toolbox;
-    let add = ctx.link().callback(move |_| Msg::Panel(Panel::Toolbox, !has_toolbox));
-    let send = ctx.link().callback(|msg| msg);
-    html! {
-        <header class="topbar crowded">
-            <h1 class="brand">{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></h1>
-            <span class="sep"></span>
-            <button class="btn scen" onclick={sessions} aria-haspopup="dialog" title="Saved sessions (S)"><b>{ app.session.title() }</b>{ icon("down", 14) }</button>
-            if !matches!(app.address.view, View::Lab(_)) {
-                <button class="btn line add" onclick={add} aria-expanded={has_toolbox.to_string()} title="Open or close the toolbox">{ "+ Add" }</button>
-            }
-            { saved(app) }
-            { guarantees::chip(app, ctx) }
-            <span class="grow"></span>
-            { levels(app.preferences.detail, &send) }
-            <More open={app.panels.more} {send}>
-            <button class="btn" onclick={ctx.link().callback(|_| Msg::Go(View::Course))} title="Back to the course">{ icon("book", 18) }<span>{ "Course" }</span></button>
-            <button class="btn to-lab" onclick={go} title={other_title}>{ icon(other_icon, 18) }<span>{ other_name }</span></button>
-            { crate::course::experiments_button(app, ctx) }
-            { crate::live::top_button(app, ctx) }
-            <button class="btn" onclick={cluster} aria-haspopup="dialog" title="Start over with a different cluster">
-                { icon("broker", 18) }<span>{ "New cluster" }</span>
-            </button>
-            <button class="btn" onclick={share} aria-haspopup="dialog" title="Share a link to this moment (U)">{ icon("share", 18) }<span>{ "Share" }</span></button>
-            <button class="btn minor" onclick={terms} aria-haspopup="dialog" title="Kafka glossary">{ icon("search", 18) }<span>{ "Terms" }</span></button>
-            <button class="btn hall" onclick={present} title="Start presenter mode (F)">{ icon("screen", 18) }<span>{ "Present" }</span></button>
-            <button class="btn minor" title="Theme" onclick={theme} aria-pressed={dark.to_string()} aria-label="Dark theme">
-                { icon("theme", 18) }<span>{ "Theme" }</span>
-            </button>
-            <button class="btn minor map" onclick={help} aria-haspopup="dialog" title="Keyboard shortcuts (?)">{ icon("keys", 18) }<span>{ "Keys" }</span></button>
-            { super::help::manual_button() }
-            </More>
-        </header>
-    }
+/// An entry in the top bar.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Section {
+    Learn,
+    Sandbox,
+    Experiments,
+    OnCall,
+    Teach,
 }
 
-/// The control for the level of detail: three buttons, or one that cycles on a phone.
-pub(crate) fn levels(current: Detail, send: &Callback<Msg>) -> Html {
-    const LEVELS: [(Detail, &str); 3] =
-        [(Detail::Simple, "Simple"), (Detail::Standard, "Standard"), (Detail::Expert, "Expert")];
-    let choose = |detail| send.reform(move |_: MouseEvent| Msg::Preference(Preference::Detail(detail)));
-    let one = |(detail, name): (Detail, &'static str)| {
-        html! { <button onclick={choose(detail)} aria-pressed={(detail == current).to_string()}>{ name }</button> }
-    };
-    let (name, next) = (LEVELS[current as usize].1, LEVELS[(current as usize + 1) % LEVELS.len()].0);
-    html! {
-        <>
-            <div class="levels" role="group" aria-label="Level of detail">{ for LEVELS.map(one) }</div>
-            <button class="level" onclick={choose(next)} aria-label={format!("Level of detail: {name}")}>{ name }</button>
-        </>
-    }
+/// Each section's name, icon, and description.
+const SECTIONS: [(&str, &str, &str); 5] = [
+    ("Learn", "book", "Short lessons, from the basics up"),
+    ("Sandbox", "broker", "Build a cluster and break it"),
+    ("Experiments", "pulse", "Compare settings with numbers"),
+    ("On call", "bell", "Diagnose and fix incidents"),
+    ("Teach", "screen", "Prepare and present a class"),
+];
+
+#[derive(Clone, Copy, PartialEq)]
+enum Menu {
+    Views,
+    Help,
 }
 
 #[derive(PartialEq, Properties)]
-pub(crate) struct MoreProps {
-    pub(crate) open: bool,
-    pub(crate) send: Callback<Msg>,
-    pub(crate) children: Html,
+pub(super) struct Props {
+    pub(super) page: ViewProps,
+    pub(super) section: Section,
+    /// Where each section leads.
+    pub(super) routes: [Route; 5],
 }
 
-/// Buttons that are in the top bar if there is room, and behind a More button on a phone.
-#[function_component(More)]
-pub(crate) fn more(props: &MoreProps) -> Html {
-    let open = props.open;
-    let toggle = props.send.reform(move |_| Msg::Panel(Panel::More, !open));
+#[function_component(TopBar)]
+pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
+    let (shell, open) = (&page.shell, use_state_eq(|| None::<Menu>));
+    let setter = open.setter();
+    let set_open = Callback::from(move |menu| setter.set(menu));
+    let close = set_open.reform(|()| None);
+    let shade = use_popup(open.is_some(), ".topbar.open [aria-current]", close.clone());
+    let is_open = |menu| *open == Some(menu);
+    let toggle = |menu| {
+        let next = (!is_open(menu)).then_some(menu);
+        set_open.reform(move |_: MouseEvent| next)
+    };
+    let entry = |(n, (name, symbol, description)): (usize, (&'static str, &str, &'static str))| {
+        html! {
+            <a class="item" href={href(&routes[n])} onclick={shell.follow(routes[n].clone())} aria-label={name}
+                aria-current={(n == *section as usize).then_some("page")}>
+                { icon(symbol, 22) }<b>{ name }</b><small>{ description }</small>
+            </a>
+        }
+    };
+    let home = html! { <>{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></> };
     html! {
         <>
-            <button class="tbtn to-more" onclick={toggle} aria-label="More options" aria-expanded={open.to_string()}>{ icon("menu", 20) }</button>
-            <div class={classes!("more-buttons", open.then_some("open"))}>{ props.children.clone() }</div>
+            { shade }
+            <header class={classes!("topbar", is_open(Menu::Views).then_some("open"))}>
+                { shell.link(Route::default(), "brand", home) }
+                <button class="views-toggle" onclick={toggle(Menu::Views)} aria-expanded={is_open(Menu::Views).to_string()}>
+                    { SECTIONS[*section as usize].0 }{ icon("down", 16) }
+                </button>
+                <nav class="views" aria-label="Views" onclick={close.reform(drop)}>
+                    { for SECTIONS.into_iter().enumerate().map(entry) }
+                </nav>
+                <Search shell={shell.clone()} glossary={open_dialog(page, Dialog::Terms)} />
+                <div class="utilities">
+                    <button class="btn" onclick={shell.prefer(Preference::Theme)} aria-label="Dark theme"
+                        aria-pressed={page.preferences.dark.to_string()}>{ icon("theme", 18) }{ "Theme" }</button>
+                    <button class="btn" onclick={toggle(Menu::Help)} aria-expanded={is_open(Menu::Help).to_string()}>
+                        { icon("help", 18) }{ "Help" }
+                    </button>
+                </div>
+                if is_open(Menu::Help) { { help(page, &close) } }
+            </header>
         </>
     }
 }
 
-fn saved(app: &App) -> Html {
-    let (name, text) = match app.session.save_status() {
-        Some(SaveStatus::Saved) => {
-            ("check", html! { <>{ "Saved" }<span class="long">{ " in this browser" }</span></> })
-        }
-        Some(SaveStatus::MemoryOnly) => ("warn", html! { "Not saved" }),
-        Some(SaveStatus::Failing) => ("warn", html! { "Can’t save" }),
-        None => return Html::default(),
+fn open_dialog(page: &ViewProps, dialog: Dialog) -> Callback<()> {
+    let route = Route { dialog: Some(dialog), ..page.route.clone() };
+    page.shell.callback(move |shell| shell.send(ShellAction::Update(route.clone())))
+}
+
+fn help(page: &ViewProps, close: &Callback<()>) -> Html {
+    let ViewProps { shell, preferences, .. } = page;
+    let switches = [
+        ("say", "Announcements", "Screen readers read each new caption.", Preference::Mute, !preferences.muted),
+        ("keys", "Letter shortcuts", "Single letters add and break things.", Preference::Letters, preferences.letters),
+        (
+            "flag",
+            "Suggestions",
+            "The sandbox offers things to try.",
+            Preference::Suggestions(!preferences.suggestions),
+            preferences.suggestions,
+        ),
+    ];
+    let switch = |(symbol, label, description, change, is_on)| {
+        Tool::new(symbol, label, description, shell.prefer(change)).pressed(is_on).button(&Callback::noop())
     };
-    html! { <span class="saved">{ icon(name, 14) }<span>{ text }</span></span> }
+    html! {
+        <div class="popup help" role="group" aria-label="Help">
+            if let Some(href) = url::manual() {
+                <a class="item" {href} target="_blank" aria-label="Manual" onclick={close.reform(drop)}>
+                    { icon("book", 20) }<b>{ "Manual" }</b><small>{ "Opens in a new tab." }</small>
+                </a>
+            }
+            { Tool::new("list", "Keyboard shortcuts", "Or press ? at any time.", open_dialog(page, Dialog::Keys)).button(close) }
+            { for switches.map(switch) }
+        </div>
+    }
 }

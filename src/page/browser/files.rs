@@ -3,6 +3,8 @@
 use js_sys::Promise;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::{Event, File, HtmlInputElement};
+use yew::TargetCast;
 
 #[wasm_bindgen]
 extern "C" {
@@ -24,7 +26,7 @@ pub(crate) fn course_file(name: &str, then: impl FnOnce(Result<String, String>) 
 
 /// Like [`course_file`], but for a path in `www`.
 pub(crate) fn static_file(path: &str, then: impl FnOnce(Result<String, String>) + 'static) {
-    download(format!("www/{path}{}", crate::session::host::version()), Box::new(then));
+    download(format!("www/{path}{}", version()), Box::new(then));
 }
 
 fn download(url: String, then: Box<dyn FnOnce(Result<String, String>)>) {
@@ -42,4 +44,19 @@ async fn text(url: &str) -> Option<String> {
         return None;
     }
     JsFuture::from(response.text()).await.ok()?.as_string()
+}
+
+/// Returns the query string that a hosted build adds to each file's URL, so that files from two versions are never
+/// mixed.
+pub(crate) fn version() -> String {
+    let version = gloo::utils::document().query_selector("meta[name=version]").ok().flatten();
+    version.and_then(|meta| meta.get_attribute("content")).map(|it| format!("?v={it}")).unwrap_or_default()
+}
+
+/// Returns the file that was chosen in a file input, and resets the input so that the same file can be chosen again.
+pub(crate) fn chosen(event: &Event) -> Option<File> {
+    let input: HtmlInputElement = event.target_dyn_into()?;
+    let file = input.files()?.get(0);
+    input.set_value("");
+    file
 }

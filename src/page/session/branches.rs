@@ -1,23 +1,71 @@
 //! The session's branches, what-ifs, and comparisons.
 
 use super::{Event, Session};
+use crate::base::SimTime;
 use std::cell::{Cell, RefCell};
 use terrarium_model::compare::{BranchEdit, BranchList, PairRequest, PairResponse, WhatIf};
+use terrarium_model::detour::CANCEL_SCRIPT;
 use terrarium_model::link::ToWorker;
-use terrarium_model::playback::Player;
+use terrarium_model::playback::{Goal, Player};
 use yew::Callback;
 
 /// The worker's latest report on the branches.
 #[derive(Default)]
 pub(super) struct Branching {
     list: RefCell<BranchList>,
-    /// Whether a what-if is being computed.
-    pub(super) computes: Cell<bool>,
+    /// The branch and the time that the user was at, while a what-if is being computed.
+    origin: Cell<Option<(u32, SimTime)>>,
+    /// When the scenario's steps end, if the open branch interrupted them and their script is still running.
+    scripted_until: Cell<Option<SimTime>>,
     /// The comparison view's callback.
     comparer: RefCell<Callback<Option<PairResponse>>>,
 }
 
+impl Branching {
+    /// Resets the state for a new session or worker.
+    pub(super) fn begin(&self) {
+        self.origin.take();
+        self.scripted_until.take();
+    }
+}
+
 impl Session {
+    /// Notes that a command in the past is starting a branch.
+    pub(super) fn on_fork(&self) {
+        if let Some(tour) = self.tour() {
+            self.branching.scripted_until.set(Some(tour.end()));
+        }
+    }
+
+    /// Whether a scenario's script will go on acting, although this branch doesn't show its steps.
+    pub(crate) fn has_hidden_script(&self) -> bool {
+        !self.has_tour() && self.branching.scripted_until.get().is_some_and(|end| self.playhead() < end.0 as f64)
+    }
+
+    pub(crate) fn cancel_script(&self) {
+        self.branching.scripted_until.take();
+        self.command(CANCEL_SCRIPT);
+    }
+
+    /// Whether the user has changed the cluster.
+    pub(crate) fn has_changes(&self) -> bool {
+        self.has_commands() || self.branches().all.len() > 1
+    }
+
+    /// Goes to a moment in a branch.
+    pub(crate) fn open_branch(&self, id: u32, at: SimTime) {
+        self.seek(Goal::Branch(id));
+        self.seek(Goal::Time(at));
+    }
+
+    /// Handles the end of a what-if. The worker has opened its branch if it `succeeded`, so this goes back.
+    pub(super) fn on_what_if(&self, succeeded: bool) {
+        if let Some((branch, at)) = self.branching.origin.take().filter(|_| succeeded) {
+            self.emit(&Event::Branched([branch, self.branches().open]));
+            self.open_branch(branch, at);
+        }
+    }
+
     /// Returns the branches. The open one grows during playback.
     pub(crate) fn branches(&self) -> BranchList {
         let mut list = self.branching.list.borrow().clone();
@@ -59,17 +107,17 @@ impl Session {
         }
     }
 
-    /// Computes a what-if, and opens its branch.
+    /// Computes a what-if in a new branch. The user stays where they are.
     pub(crate) fn what_if(&self, what: WhatIf) {
         self.stand_still();
-        self.branching.computes.set(true);
+        self.branching.origin.set(Some((self.branches().open, SimTime(self.playhead() as u64))));
         self.ask(&ToWorker::WhatIf(what));
         self.emit(&Event::Changed);
     }
 
     /// Whether a what-if is being computed.
     pub(crate) fn computes_what_if(&self) -> bool {
-        self.branching.computes.get()
+        self.branching.origin.get().is_some()
     }
 
     /// Cancels the what-if in progress.

@@ -113,10 +113,9 @@ impl Session {
         self.begin(Some(found.script.clone()), Some(found.seed));
     }
 
-    /// Opens one of an experiment's runs as a new session, paused just before its first fault.
-    pub(crate) fn open_paused(&self, script: String, seed: u64, title: String, first_fault: SimTime) {
+    /// Makes a session that hasn't started open with this title, paused just before its first fault.
+    pub(crate) fn open_before(&self, first_fault: SimTime, title: String) {
         self.explorer.first_fault.set(Some((first_fault, false)));
-        self.begin(Some(script), Some(seed));
         self.ask(&ToWorker::Rename { key: None, title });
     }
 

@@ -5,10 +5,12 @@ mod engine;
 mod journal;
 pub(crate) mod release;
 
+use crate::browser::files::version;
 use crate::browser::keep;
 use journal::Journal;
 use std::cell::RefCell;
 use std::rc::Rc;
+use terrarium_model::detour::Request;
 use terrarium_model::link::{ToPage, ToWorker, decode_plain, encode};
 use terrarium_model::save::CURRENT;
 use wasm_bindgen::prelude::*;
@@ -103,6 +105,11 @@ impl Host {
     }
 
     fn post(&self, message: &ToWorker) {
+        self.send(&Request::Session(Box::new(message.clone())));
+    }
+
+    /// Sends a request immediately, without journaling it.
+    pub(super) fn send(&self, message: &Request) {
         let bytes = js_sys::Uint8Array::from(encode(message).as_slice());
         let handed_over = js_sys::Array::of1(&bytes.buffer());
         // This fails only for a value that isn't transferable, and an `ArrayBuffer` is.
@@ -121,11 +128,4 @@ fn error_message(event: &Event) -> String {
         true => "The simulator crashed, probably because it ran out of memory.".into(),
         false => format!("The simulator crashed ({}).", error.trim_start_matches("Uncaught ")),
     }
-}
-
-/// Returns the query string that a hosted build adds to each file's URL, so that files from two versions are never
-/// mixed.
-pub(crate) fn version() -> String {
-    let version = gloo::utils::document().query_selector("meta[name=version]").ok().flatten();
-    version.and_then(|meta| meta.get_attribute("content")).map(|it| format!("?v={it}")).unwrap_or_default()
 }

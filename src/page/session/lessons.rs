@@ -4,7 +4,7 @@ use super::making::MakerReports;
 use super::{Event, Phase, Session, SessionOptions};
 use crate::base::{SimDuration, SimTime};
 use crate::browser::files::course_file;
-use crate::course::own;
+use crate::store::own;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;

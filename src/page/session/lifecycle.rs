@@ -2,10 +2,11 @@
 
 use super::host::Host;
 use super::{Event, Phase, Session};
-use crate::app::navigation;
+use crate::browser::url;
 use gloo::timers::callback::Timeout;
 use std::cell::Cell;
 use std::rc::Rc;
+use terrarium_model::detour::Request;
 use terrarium_model::link::{Notice, ToWorker};
 use wasm_bindgen::JsValue;
 
@@ -98,7 +99,7 @@ impl Session {
     }
 
     /// Whether the session is saved in the browser.
-    fn is_stored(&self) -> bool {
+    pub(super) fn is_stored(&self) -> bool {
         self.teaches.is_none() && !self.wanted.alone
     }
 
@@ -107,6 +108,10 @@ impl Session {
         self.lifecycle.stage.set(WorkerStage::Opening);
         if self.lifecycle.skips_save.take() {
             self.host.borrow().iter().for_each(Host::skip_saved_session);
+        }
+        let link = self.tab.as_ref().and_then(|tab| tab.link.borrow().clone());
+        if let (Some(host), Some(link)) = (&*self.host.borrow(), link) {
+            host.send(&Request::Resume { link });
         }
         if let Some(message) = self.opening() {
             self.ask(&message);
@@ -125,10 +130,10 @@ impl Session {
         let stage = self.lifecycle.stage.get();
         // A reload must not open the same link again.
         if stage == WorkerStage::Opened && self.lifecycle.follows_link.take() {
-            navigation::leave_link();
+            url::leave_link();
         }
         let was_request = stage == WorkerStage::Opened || stage == WorkerStage::Opening && self.parsing.is_waiting();
-        if !was_request || !self.is_stored() || too_soon {
+        if !was_request || !(self.is_stored() || self.tab.is_some()) || too_soon {
             self.let_play(false);
             self.abandon_requests(&message);
             self.enter(Phase::Failed(message));
@@ -186,6 +191,7 @@ impl Session {
         self.host.replace(None);
         self.lifecycle.stage.take();
         self.parsing.forget();
+        self.copies.forget();
         if let Some(teaching) = &self.teaches {
             teaching.making.listens.set(false);
         }
@@ -197,7 +203,7 @@ impl Session {
     fn abandon_requests(&self, reason: &str) {
         self.lifecycle.owes.set(None);
         self.stay();
-        self.branching.computes.set(false);
+        self.branching.begin();
         for (_, refused) in self.commands.forget(reason).into_iter().chain(self.playback.forget()) {
             // A promise's reject function doesn't throw.
             let _ = refused.call1(&JsValue::NULL, &js_sys::Error::new(reason).into());

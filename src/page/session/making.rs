@@ -90,7 +90,7 @@ impl Session {
     pub(super) fn is_checked(&self, checked: LessonCheckProgress) {
         if let Some(teaching) = &self.teaches {
             if checked.over && checked.wrong.is_empty() {
-                crate::course::own::pass(&teaching.making.checking.borrow());
+                crate::store::own::pass(&teaching.making.checking.borrow());
             }
             teaching.making.checked.replace(Some(Rc::new(checked)));
         }

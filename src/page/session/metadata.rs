@@ -1,17 +1,19 @@
 //! The session's metadata (title, seed, save status, and notices), and the list of saved sessions.
 
+use super::FIRST;
 use super::{Event, Session};
 use crate::base::SortedSet;
-use crate::widgets::dialog::scenarios::FIRST;
 use gloo::timers::callback::Timeout;
 use std::cell::{Cell, RefCell};
-use terrarium_model::link::{Notice, Opened, SaveStatus, SavedSessionEntry, Shared, ToWorker};
+use terrarium_model::link::{Notice, Opened, SaveStatus, SavedSessionEntry, ToWorker};
 use terrarium_model::save::REPLACED;
 use terrarium_model::scenarios::Scenario;
 use wasm_bindgen::JsValue;
 
 /// How long a notice about a passing event stays on screen, in milliseconds.
 const BRIEF_MS: u32 = 20_000;
+
+type ImportReply = Box<dyn FnOnce(Result<SaveStatus, String>)>;
 
 #[derive(Default)]
 pub(super) struct SessionMetadata {
@@ -22,8 +24,7 @@ pub(super) struct SessionMetadata {
     /// The indexes of the notices that are hidden.
     dismissed: RefCell<SortedSet<usize>>,
     kept: RefCell<(Vec<SavedSessionEntry>, Option<String>)>,
-    /// The session's share link, once it's ready.
-    shared: RefCell<Option<Shared>>,
+    importing: Cell<Option<ImportReply>>,
     /// The session that this one replaced.
     before: RefCell<Option<ReplacedSession>>,
     /// The session that's about to be replaced.
@@ -60,6 +61,7 @@ impl SessionMetadata {
 impl Session {
     pub(super) fn saved(&self, id: Option<u32>, status: SaveStatus) {
         self.metadata.save.set(Some(status));
+        self.store_in_tab();
         if id.is_some() && id == self.metadata.returns.get() {
             self.metadata.returns.take();
             self.ask(&ToWorker::OpenKept { key: REPLACED.into() });
@@ -129,23 +131,10 @@ impl Session {
         self.ask(action);
     }
 
-    /// Requests a link that opens the session at the playhead.
-    pub(crate) fn share(&self) {
-        self.metadata.shared.take();
-        if self.playing() {
-            self.pull_back();
-        }
-        self.ask(&ToWorker::Share);
-    }
-
-    pub(super) fn is_shared(&self, shared: Shared) {
-        self.metadata.shared.replace(Some(shared));
-        self.emit(&Event::Changed);
-    }
-
-    /// Returns the share link, once it's ready.
-    pub(crate) fn shared(&self) -> Option<Shared> {
-        self.metadata.shared.borrow().clone()
+    /// Adds a save file to the saved sessions, and calls `reply` with whether it will outlast the page.
+    pub(crate) fn import(&self, bytes: Vec<u8>, reply: impl FnOnce(Result<SaveStatus, String>) + 'static) {
+        self.metadata.importing.set(Some(Box::new(reply)));
+        self.ask(&ToWorker::Import { bytes });
     }
 
     /// Opens the session encoded in a link.
@@ -183,7 +172,7 @@ impl Session {
     }
 
     pub(crate) fn save_status(&self) -> Option<SaveStatus> {
-        self.metadata.save.get()
+        self.tab.as_ref().map_or(self.metadata.save.get(), |tab| tab.status.get())
     }
 
     /// Shows a notice.
@@ -208,6 +197,10 @@ impl Session {
 
     /// Updates the list of saved sessions.
     pub(super) fn has_kept(&self, kept: Vec<SavedSessionEntry>, trouble: Option<String>) {
+        if let Some(reply) = self.metadata.importing.take() {
+            let lasts = self.is_stored() && !self.notices().iter().any(|it| matches!(it, Notice::NoStorage { .. }));
+            reply(trouble.clone().map_or(Ok(if lasts { SaveStatus::Saved } else { SaveStatus::MemoryOnly }), Err));
+        }
         self.metadata.kept.replace((kept, trouble));
         self.emit(&Event::Changed);
     }

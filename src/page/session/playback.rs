@@ -5,6 +5,7 @@ use crate::base::{EventId, SimDuration, SimTime};
 use crate::browser::keep;
 use js_sys::Function;
 use std::cell::{Cell, RefCell};
+use terrarium_model::detour::CANCEL_SCRIPT;
 use terrarium_model::link::{CommandRejection, ToWorker};
 use terrarium_model::playback::{Goal, Player, SeekResult, Speed, ToolOutputUpdate, Undoable};
 use wasm_bindgen::JsValue;
@@ -232,16 +233,14 @@ impl Session {
             }
         }
         if goal == Goal::WhatIf {
-            self.branching.computes.set(false);
-            if switched {
-                self.emit(&Event::Branched);
-            }
+            self.on_what_if(switched);
         } else if !matches!(goal, Goal::Unseen(_)) {
             self.playback.seeking.set(self.playback.wanted.take());
             match self.playback.seeking.get() {
                 Some(goal) => self.ask(&ToWorker::Seek { goal }),
                 None => {
                     self.playback.visiting.take().into_iter().for_each(|id| self.dissect(id));
+                    self.store_in_tab();
                     self.arrived();
                 }
             }
@@ -276,7 +275,9 @@ impl Session {
     }
 
     /// Updates what can be undone and redone.
-    pub(super) fn can_undo(&self, undoable: Undoable) {
+    pub(super) fn can_undo(&self, mut undoable: Undoable) {
+        // A detour starts with this command, which isn't the user's.
+        undoable.undo.take_if(|line| line == CANCEL_SCRIPT && self.tab.is_some() && self.branches().open == 0);
         self.playback.undoable.replace(undoable);
         self.emit(&Event::Changed);
     }
@@ -294,7 +295,7 @@ impl Session {
 
     /// Undoes the last command. If there isn't one, goes back to the session that this one replaced.
     pub(crate) fn undo(&self) {
-        if self.has_commands() || !self.go_back() {
+        if self.has_commands() || !self.go_back() && self.tab.is_none() {
             self.seek(Goal::Undo);
         }
     }

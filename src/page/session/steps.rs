@@ -2,7 +2,6 @@
 
 use super::Session;
 use crate::base::SimTime;
-use crate::widgets::stage::screen::is_inside;
 use std::cell::Cell;
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::tour::Tour;
@@ -130,4 +129,9 @@ impl Session {
     pub(crate) fn ran_through(&self) -> bool {
         self.stepping.ran_through.get()
     }
+}
+
+/// Whether a time in microseconds is within a tour.
+pub(crate) fn is_inside(tour: &Tour, now: f64) -> bool {
+    (tour.start.0..=tour.end().0).contains(&(now as u64))
 }

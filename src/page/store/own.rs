@@ -3,20 +3,15 @@
 //! A lesson from a link is stored under its identity, so a corrected link replaces it. Editing one makes a copy, so a
 //! link never replaces the user's work.
 
-use crate::app::{App, Msg, navigation};
 use crate::base::TraceHasher;
 use crate::browser::keep;
-use crate::session::Session;
-use gloo::file::callbacks::{FileReader, read_as_bytes};
+use crate::browser::url;
 use std::cell::RefCell;
-use std::rc::Rc;
 use terrarium_course::{LOCAL_PREFIX, OWN_PREFIX, Playlist, identity, lesson, lessons_of_link, own_id};
-use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::case_seed;
 use terrarium_model::lesson::{Draft, Field};
-use terrarium_model::link::{Parse, Parsed};
+use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
-use yew::prelude::Context;
 
 const NAME: &str = "terrarium-lessons";
 
@@ -86,7 +81,7 @@ pub(crate) fn is_received(name: &str) -> bool {
 }
 
 /// Stores a lesson from a link or a file in place of its earlier version, and returns its name.
-fn receive(new: &str) -> String {
+pub(crate) fn receive(new: &str) -> String {
     ALL.set(stored());
     if let Some((name, _)) = all().into_iter().find(|(_, other)| other == new) {
         return name;
@@ -95,7 +90,7 @@ fn receive(new: &str) -> String {
     let options = |text: &str| text.lines().filter(|line| line.starts_with("option ")).collect::<String>();
     // A prediction means nothing once the answers have changed.
     if text(&name).is_some_and(|old| options(&old) != options(new)) {
-        super::lesson::forget(&name);
+        super::progress::update(|progress| progress.forget(&name));
     }
     put(&name, new);
     name
@@ -147,65 +142,36 @@ pub(crate) fn title(text: &str) -> (String, u32) {
     (title.unwrap_or_else(|| "Untitled lesson".into()), draft.get(Field::Minutes).parse().unwrap_or(5))
 }
 
-/// An action on the user's own lessons.
-pub(crate) enum OwnLessonAction {
-    /// Read a lesson file.
-    Read(gloo::file::File),
-    /// Show a lesson.
-    Open(View),
-    /// Create a lesson from the sandbox's recorded commands.
-    Make(String),
-    Remove(String),
-}
-
-/// Reads a lesson file and opens it.
-pub(crate) fn read(ctx: &Context<App>, session: Rc<Session>, file: gloo::file::File) -> FileReader {
-    let (link, name) = (ctx.link().clone(), file.name());
-    read_as_bytes(&file, move |bytes| {
-        let fail = move |reason: &str| gloo::dialogs::alert(&format!("Cannot open {name}: {reason}."));
-        match bytes {
-            Err(error) => fail(&error.to_string()),
-            Ok(bytes) => session.parse(Parse::Lesson(bytes), move |parsed| match parsed {
-                Parsed::Lesson(Ok(text)) => {
-                    link.send_message(Msg::Own(OwnLessonAction::Open(View::Lesson(receive(&text)))))
-                }
-                Parsed::Lesson(Err(reason)) => fail(&reason),
-                _ => {}
-            }),
-        }
-    })
-}
-
-/// Stores the lessons in the page's URL, if it has any, and points `address` at them. Returns whether it had any.
-pub(crate) fn follow_link(address: &mut Address) -> bool {
-    let texts = match (navigation::lessons_link(), navigation::lesson_link()) {
+/// Stores the lessons in the page's URL, if it has any, and points `route` at them. Returns whether it had any.
+pub(crate) fn follow_link(route: &mut Route) -> Result<bool, String> {
+    let texts = match (url::lessons_link(), url::lesson_link()) {
         (Some(link), _) => lessons_of_link(&link),
         (_, Some(link)) => lessons_of_link(&link).inspect(|texts| {
-            *address = Address { view: View::Lesson(identity(&texts[0])), embed: address.embed, ..Address::default() }
+            *route = Route { view: View::Lesson(identity(&texts[0])), embed: route.embed, ..Route::default() }
         }),
-        _ => return false,
+        _ => return Ok(false),
     };
     // The link is no longer needed: the lessons are either stored now or invalid.
-    navigation::leave_link();
-    if let Err(reason) = &texts {
-        gloo::dialogs::alert(&format!("Cannot open the lesson: {reason}."));
-        address.view = View::Course;
-    }
-    receive_all(texts.unwrap_or_default(), address);
-    true
+    url::leave_link();
+    let texts = texts.map_err(|reason| {
+        route.view = View::Course;
+        format!("Cannot open the lesson: {reason}.")
+    })?;
+    receive_all(texts, route);
+    Ok(true)
 }
 
-/// Stores the lessons from a link, and makes `address` use the names that they have in this browser.
-pub(crate) fn receive_all(texts: Vec<String>, address: &mut Address) {
+/// Stores the lessons from a link, and makes `route` use the names that they have in this browser.
+pub(crate) fn receive_all(texts: Vec<String>, route: &mut Route) {
     for text in texts {
         // The author already has the lesson under another name.
         let (id, name) = (identity(&text), receive(&text));
-        if address.view == View::Lesson(id.clone()) {
-            address.view = View::Lesson(name.clone());
+        if route.view == View::Lesson(id.clone()) {
+            route.view = View::Lesson(name.clone());
         }
-        if let Some(Ok(mut list)) = Playlist::of(address) {
+        if let Some(Ok(mut list)) = Playlist::of(route) {
             list.items.iter_mut().filter(|item| **item == id).for_each(|item| item.clone_from(&name));
-            *address = list.put_in(address);
+            *route = list.put_in(route);
         }
     }
 }

@@ -1,18 +1,14 @@
-//! The user's preferences: theme, level of detail, and single-letter shortcuts.
+//! The user's preferences.
 
-use super::keys::Keys;
 use crate::browser::keep;
 use gloo::utils::{document_element, window};
-use std::rc::Rc;
 use terrarium_model::picture::Detail;
 
 const THEME: &str = "terrarium-theme";
-
 const LETTERS: &str = "terrarium-letter-keys";
-
 const DETAIL: &str = "terrarium-detail";
-
 const GREETED: &str = "terrarium-greeted";
+const MUTED: &str = "terrarium-muted";
 
 /// A change to a preference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,9 +17,14 @@ pub(crate) enum Preference {
     Letters,
     /// Toggle the theme.
     Theme,
+    /// Toggle screen reader announcements.
+    Mute,
+    /// Show or hide the sandbox's suggestions.
+    Suggestions(bool),
     Detail(Detail),
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Preferences {
     /// Whether the dark theme is on. A separate script applies the theme before the first paint.
     pub(crate) dark: bool,
@@ -31,10 +32,12 @@ pub(crate) struct Preferences {
     pub(crate) still: bool,
     /// How much the stage shows.
     pub(crate) detail: Detail,
-    /// Whether the sandbox still shows its suggestions for a first visit.
-    pub(crate) greets: bool,
-    /// The keyboard shortcuts' current state.
-    pub(crate) keys: Rc<Keys>,
+    /// Whether the sandbox shows its suggestions.
+    pub(crate) suggestions: bool,
+    /// Whether single-letter shortcuts are enabled.
+    pub(crate) letters: bool,
+    /// Whether captions aren't announced to screen readers.
+    pub(crate) muted: bool,
 }
 
 impl Preferences {
@@ -45,17 +48,26 @@ impl Preferences {
             dark: document_element().get_attribute("data-theme").as_deref() == Some("dark"),
             still: still.is_some_and(|list| list.matches()),
             detail: keep::get(DETAIL).unwrap_or_default(),
-            greets: keep::get(GREETED) != Some(true),
-            keys: Rc::new(Keys::new(keep::get(LETTERS).unwrap_or(true))),
+            suggestions: keep::get(GREETED) != Some(true),
+            letters: keep::get(LETTERS).unwrap_or(true),
+            muted: keep::get(MUTED).unwrap_or(false),
         }
     }
 
     /// Applies a change and stores it.
-    pub(crate) fn update(&mut self, action: Preference) {
-        match action {
+    pub(crate) fn update(&mut self, change: Preference) {
+        match change {
             Preference::Letters => {
-                self.keys.letters.set(!self.keys.letters.get());
-                keep::set(LETTERS, self.keys.letters.get());
+                self.letters = !self.letters;
+                keep::set(LETTERS, self.letters);
+            }
+            Preference::Mute => {
+                self.muted = !self.muted;
+                keep::set(MUTED, self.muted);
+            }
+            Preference::Suggestions(on) => {
+                self.suggestions = on;
+                keep::set(GREETED, !on);
             }
             Preference::Detail(detail) => {
                 self.detail = detail;
@@ -69,20 +81,5 @@ impl Preferences {
                 keep::set(THEME, name);
             }
         }
-    }
-
-    /// Hides the suggestions permanently.
-    pub(crate) fn end_greeting(&mut self) {
-        if std::mem::take(&mut self.greets) {
-            keep::set(GREETED, true);
-        }
-    }
-
-    /// Turns presenter mode on or off. It uses larger type and handles a clicker's keys.
-    pub(crate) fn present(&self, present: bool) {
-        self.keys.presenting.set(present);
-        let root = document_element();
-        // This fails only for an invalid attribute name.
-        let _ = if present { root.set_attribute("data-mode", "presenter") } else { root.remove_attribute("data-mode") };
     }
 }

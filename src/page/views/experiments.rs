@@ -6,16 +6,21 @@ mod form;
 mod pool;
 mod report;
 
-use crate::app::{App, Msg, navigation};
 use crate::base::link::{packed, part_of, unpacked};
 use crate::base::reports::{Experiment, Measure, QUESTIONS};
+use crate::browser::url;
 use crate::browser::{clipboard, download};
-use crate::course::top;
+use crate::session::{Phase, Session, SessionOptions};
+use crate::widgets::detour::{Detour, Start};
+use crate::widgets::shell::{ShellAction, ViewProps};
 use crate::widgets::stage::export;
+use gloo::events::EventListener;
 use pool::Pool;
-use terrarium_model::address::{Address, View};
+use std::rc::Rc;
 use terrarium_model::experiment::{ClusterNumbers, Results};
 use terrarium_model::link::{Parse, Parsed, ToPage};
+use terrarium_model::route::{Route, View};
+use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
 /// A linked experiment runs automatically, unless it would take longer than this many seconds.
@@ -53,6 +58,9 @@ pub(crate) enum ExperimentAction {
     Png,
     CopyLink,
     Say(String),
+    /// The URL's fragment changed.
+    Linked,
+    ParserChanged,
 }
 
 /// What the user is editing as text.
@@ -66,7 +74,7 @@ pub(crate) enum Editor {
 /// A valid experiment, or the line and the message of its first error.
 type Verdict = Result<Experiment, (u32, String)>;
 
-/// The view's state. It outlives the view, so the results are still there after the user has watched a run.
+/// The view stays mounted while it's hidden, so its results are still there when the user comes back.
 #[derive(Default)]
 pub(crate) struct Experiments {
     /// The built-in question that the draft came from, if any.
@@ -82,19 +90,16 @@ pub(crate) struct Experiments {
     pool: Option<Pool>,
     selected: Option<usize>,
     metric: usize,
-    /// The title of the run that was last opened on the stage.
-    watched: String,
     editor: Option<(Editor, String)>,
     /// An error, or a confirmation of the last action.
     status: String,
+    parser: Option<Rc<Session>>,
+    /// Why the parser's worker stopped.
+    failure: Option<String>,
+    _links: Option<EventListener>,
 }
 
 impl Experiments {
-    /// Returns whether a session with this title is one of the results' runs.
-    pub(crate) fn has_run(&self, title: &str) -> bool {
-        self.results.is_some() && self.watched == title
-    }
-
     /// Returns the script of the draft, without any values that the user has only started to type.
     fn script(&self) -> Option<String> {
         let mut draft = self.draft.clone()?;
@@ -128,13 +133,13 @@ impl Experiments {
     }
 }
 
-fn send(ctx: &Context<App>) -> Callback<ExperimentAction> {
-    ctx.link().callback(Msg::Experiment)
+fn send(ctx: &Context<Experiments>) -> Callback<ExperimentAction> {
+    ctx.link().callback(|action: ExperimentAction| action)
 }
 
 /// Renders a button. `action` is called for each click.
 fn button(
-    ctx: &Context<App>,
+    ctx: &Context<Experiments>,
     class: &'static str,
     pressed: Option<bool>,
     content: Html,
@@ -148,166 +153,204 @@ fn button(
     html! { <button type="button" {class} aria-pressed={pressed.map(|it| it.to_string())} {onclick}>{ content }</button> }
 }
 
-pub(crate) fn experiments(app: &App, ctx: &Context<App>) -> Html {
-    html! {
-        <div class="experiments">
-            { top(app, ctx) }
-            <main>{ form::form(&app.experiments, ctx) }{ report::report(app, ctx) }</main>
-        </div>
+impl Component for Experiments {
+    type Message = ExperimentAction;
+    type Properties = ViewProps;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        ctx.props().shell.to.experiments.connect(ctx.link().callback(ExperimentAction::Prefill));
+        let link = ctx.link().clone();
+        let links = EventListener::new(&gloo::utils::window(), "hashchange", move |_| {
+            link.send_message(ExperimentAction::Linked)
+        });
+        let mut view = Self { _links: Some(links), ..Self::default() };
+        view.enter(ctx);
+        view
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, old: &ViewProps) -> bool {
+        if (ctx.props().is_shown, &ctx.props().route.view) != (old.is_shown, &old.route.view) {
+            self.enter(ctx);
+        }
+        true
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, action: ExperimentAction) -> bool {
+        self.apply(ctx, action);
+        ctx.props().is_shown
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        html! {
+            if ctx.props().is_shown {
+                <div class="experiments"><main>{ form::form(self, ctx) }{ report::report(self, ctx) }</main></div>
+            }
+        }
     }
 }
 
-impl App {
+impl Experiments {
+    /// Returns the session whose worker parses scripts, and starts it if necessary.
+    fn parser(&mut self, ctx: &Context<Self>) -> &Session {
+        self.parser.get_or_insert_with(|| {
+            let options =
+                SessionOptions { scenario: Scenario::named("empty"), alone: true, is_aside: true, seed: None };
+            let (session, link) = (Session::new(false, options), ctx.link().clone());
+            session.listen(move |_| link.send_message(ExperimentAction::ParserChanged));
+            session
+        })
+    }
+
     /// Loads the experiment that the URL names, unless it's already open.
-    pub(crate) fn enter_experiments(&mut self, ctx: &Context<Self>) {
-        let View::Experiments(name) = &self.address.view else { return };
+    fn enter(&mut self, ctx: &Context<Self>) {
+        let (View::Experiments(name), true) = (&ctx.props().route.view, ctx.props().is_shown) else { return };
         let hash = gloo::utils::window().location().hash().unwrap_or_default();
-        let (state, linked) = (&mut self.experiments, part_of(&hash, "#experiment").map(unpacked));
+        let linked = part_of(&hash, "#experiment").map(unpacked);
         let known = QUESTIONS.into_iter().map(|(known, _)| known).find(|known| known == name);
         if let Some(linked) = linked {
-            navigation::leave_link();
+            url::leave_link();
             match linked {
                 Ok(script) => {
-                    state.name.clear();
-                    return self.load_experiment(ctx, String::from_utf8_lossy(&script).into_owned(), true);
+                    self.name.clear();
+                    return self.load(ctx, String::from_utf8_lossy(&script).into_owned(), true);
                 }
-                Err(error) => gloo::dialogs::alert(&format!("Cannot open the experiment: {error}.")),
+                Err(error) => ctx.props().shell.error(format!("Cannot open the experiment: {error}.")),
             }
         }
-        if state.draft.is_none() || known.is_some_and(|known| known != state.name) {
-            state.name = known.unwrap_or(QUESTIONS[0].0).into();
-            state.status.clear();
-            (state.editor, state.pool, state.results) = (None, None, None);
-            let name = state.name.clone();
-            self.load_experiment(ctx, name, false);
+        if self.draft.is_none() || known.is_some_and(|known| known != self.name) {
+            self.name = known.unwrap_or(QUESTIONS[0].0).into();
+            self.status.clear();
+            (self.editor, self.pool, self.results) = (None, None, None);
+            let name = self.name.clone();
+            self.load(ctx, name, false);
         }
     }
 
     /// Continues after the worker has dropped this view's requests. They aren't repeated, because one of them may have
     /// crashed it.
-    pub(crate) fn resume_experiments(&mut self, ctx: &Context<Self>) {
-        let state = &mut self.experiments;
-        state.wants_run = false;
-        if state.draft.is_none() && !state.name.is_empty() {
-            self.enter_experiments(ctx);
-        } else if state.draft.is_none() {
-            state.status = "The simulator stopped before it had read this experiment.".into();
-        } else if state.checked.as_ref().is_none_or(|(edit, _)| *edit != state.edits) {
+    fn resume(&mut self) {
+        self.wants_run = false;
+        if self.draft.is_none() {
+            self.status = "The simulator stopped before it had read this experiment.".into();
+        } else if self.checked.as_ref().is_none_or(|(edit, _)| *edit != self.edits) {
             let message = "the simulator stopped while it was checking these settings. Change one to try again";
-            state.checked = Some((state.edits, Err((0, message.into()))));
+            self.checked = Some((self.edits, Err((0, message.into()))));
         }
     }
 
-    fn load_experiment(&self, ctx: &Context<Self>, text: String, is_linked: bool) {
+    fn load(&mut self, ctx: &Context<Self>, text: String, is_linked: bool) {
         let send = send(ctx);
-        self.session
+        self.parser(ctx)
             .parse(Parse::Experiment(text), move |parsed| send.emit(ExperimentAction::Loaded(parsed, is_linked)));
     }
 
-    pub(crate) fn experiment(&mut self, ctx: &Context<Self>, action: ExperimentAction) {
-        let (state, send) = (&mut self.experiments, send(ctx));
+    fn apply(&mut self, ctx: &Context<Self>, action: ExperimentAction) {
+        let send = send(ctx);
         match action {
             ExperimentAction::Loaded(Parsed::Experiment(Ok(mut draft)), is_linked) => {
                 draft
                     .vary
                     .iter_mut()
                     .for_each(|(_, values)| values.iter_mut().skip(1).for_each(|it| it.insert(0, ' ')));
-                state.status.clear();
-                if state.editor.take().is_some() {
-                    state.name.clear();
+                self.status.clear();
+                if self.editor.take().is_some() {
+                    self.name.clear();
                 } else if is_linked {
-                    state.prefill = None;
-                } else if let Some(numbers) = &state.prefill {
+                    self.prefill = None;
+                } else if let Some(numbers) = &self.prefill {
                     numbers.fill(&mut draft);
                 }
-                state.wants_run = is_linked && pool::seconds(&draft) <= AUTOMATIC;
-                (state.draft, state.checked) = (Some(*draft), None);
-                self.edit_experiment(ctx, &|_| {});
+                self.wants_run = is_linked && pool::seconds(&draft) <= AUTOMATIC;
+                (self.draft, self.checked) = (Some(*draft), None);
+                self.edit(ctx, &|_| {});
             }
             ExperimentAction::Loaded(Parsed::Experiment(Err((line, message))), _) => {
-                state.status = format!("Line {line}: {message}")
+                self.status = format!("Line {line}: {message}")
             }
             ExperimentAction::Checked(edit, Parsed::Experiment(checked)) => {
-                state.checked = Some((edit, checked.map(|it| *it)));
-                if edit == state.edits && std::mem::take(&mut state.wants_run) {
-                    self.experiment(ctx, ExperimentAction::Run);
+                self.checked = Some((edit, checked.map(|it| *it)));
+                if edit == self.edits && std::mem::take(&mut self.wants_run) {
+                    self.apply(ctx, ExperimentAction::Run);
                 }
             }
             ExperimentAction::Loaded(..) | ExperimentAction::Checked(..) => {}
             ExperimentAction::Set(nth, value) => {
-                self.edit_experiment(ctx, &|draft| draft.parameters[nth].value.clone_from(&value))
+                self.edit(ctx, &|draft| draft.parameters[nth].value.clone_from(&value))
             }
-            ExperimentAction::Vary(nth, name) => self.edit_experiment(ctx, &|draft| form::vary(draft, nth, &name)),
+            ExperimentAction::Vary(nth, name) => self.edit(ctx, &|draft| form::vary(draft, nth, &name)),
             ExperimentAction::Values(nth, list) => {
-                self.edit_experiment(ctx, &|draft| draft.vary[nth].1 = list.split(',').map(str::to_owned).collect())
+                self.edit(ctx, &|draft| draft.vary[nth].1 = list.split(',').map(str::to_owned).collect())
             }
-            ExperimentAction::Seeds(seeds) => self.edit_experiment(ctx, &|draft| draft.seeds = seeds),
-            ExperimentAction::Run => match &state.checked {
-                Some((edit, checked)) if *edit == state.edits => {
+            ExperimentAction::Seeds(seeds) => self.edit(ctx, &|draft| draft.seeds = seeds),
+            ExperimentAction::Run => match &self.checked {
+                Some((edit, checked)) if *edit == self.edits => {
                     let Ok(experiment) = checked else { return };
-                    (state.selected, state.metric, state.editor) = (None, 0, None);
-                    state.results = Some(Results::new(experiment.clone()));
-                    state.pool = Pool::start(experiment.runs(), &send);
-                    state.status =
-                        if state.pool.is_some() { "" } else { "Cannot start a web worker in this browser." }.into();
+                    (self.selected, self.metric, self.editor) = (None, 0, None);
+                    self.results = Some(Results::new(experiment.clone()));
+                    self.pool = Pool::start(experiment.runs(), &send);
+                    self.status =
+                        if self.pool.is_some() { "" } else { "Cannot start a web worker in this browser." }.into();
                     report::reveal();
                 }
-                _ => state.wants_run = true,
+                _ => self.wants_run = true,
             },
-            ExperimentAction::Stop => state.pool = None,
+            ExperimentAction::Stop => self.pool = None,
             ExperimentAction::Heard(worker, message) => {
-                let (Some(pool), Some(results)) = (&mut state.pool, &mut state.results) else { return };
+                let (Some(pool), Some(results)) = (&mut self.pool, &mut self.results) else { return };
                 match pool.hear(worker, message, results) {
                     Ok(()) if results.finished() < results.runs.len() => {}
-                    ended => (state.pool, state.status) = (None, ended.err().unwrap_or_default()),
+                    ended => (self.pool, self.status) = (None, ended.err().unwrap_or_default()),
                 }
             }
-            ExperimentAction::Select(variant) => state.selected = Some(variant),
-            ExperimentAction::Metric(nth) => state.metric = nth,
+            ExperimentAction::Select(variant) => self.selected = Some(variant),
+            ExperimentAction::Metric(nth) => self.metric = nth,
             ExperimentAction::Watch(variant, measure) => {
-                let Some(results) = &state.results else { return };
+                let Some(results) = &self.results else { return };
                 let Some((seed, run)) = results.median_run(variant, measure) else { return };
                 let title = format!("{}: {}", results.experiment.title, results.name(variant));
                 let from = run.faults.first().map_or(run.end, |fault| fault.at);
-                state.watched.clone_from(&title);
-                self.session.open_paused(results.experiment.variant_script(variant), seed, title, from);
-                self.address = Address { view: View::Sandbox, embed: self.address.embed, ..Address::default() };
+                let start =
+                    Start::Run { script: results.experiment.variant_script(variant), seed: Some(seed), at: Some(from) };
+                let description = format!("{title}, seed {seed}.");
+                let detour = Detour::new(&ctx.props().route, title, description, "Back to the results".into(), start);
+                ctx.props().shell.send(ShellAction::Detour(detour));
             }
             ExperimentAction::Edit(editor) => {
-                let text = state.script().filter(|_| editor == Some(Editor::Script)).unwrap_or_default();
-                (state.editor, state.status) = (editor.map(|editor| (editor, text)), String::new());
+                let text = self.script().filter(|_| editor == Some(Editor::Script)).unwrap_or_default();
+                (self.editor, self.status) = (editor.map(|editor| (editor, text)), String::new());
                 report::reveal();
             }
-            ExperimentAction::Type(text) => state.editor.iter_mut().for_each(|(_, typed)| typed.clone_from(&text)),
-            ExperimentAction::Apply => match state.editor.clone() {
-                Some((Editor::Script, text)) => self.load_experiment(ctx, text, false),
-                Some((Editor::Cluster, text)) => self.session.parse(Parse::Cluster(text), move |parsed| match parsed {
-                    Parsed::Cluster(Ok(numbers)) => send.emit(ExperimentAction::Prefill(Some(numbers))),
-                    Parsed::Cluster(Err(message)) => send.emit(ExperimentAction::Say(message)),
-                    _ => {}
-                }),
+            ExperimentAction::Type(text) => self.editor.iter_mut().for_each(|(_, typed)| typed.clone_from(&text)),
+            ExperimentAction::Apply => match self.editor.clone() {
+                Some((Editor::Script, text)) => self.load(ctx, text, false),
+                Some((Editor::Cluster, text)) => {
+                    self.parser(ctx).parse(Parse::Cluster(text), move |parsed| match parsed {
+                        Parsed::Cluster(Ok(numbers)) => send.emit(ExperimentAction::Prefill(Some(numbers))),
+                        Parsed::Cluster(Err(message)) => send.emit(ExperimentAction::Say(message)),
+                        _ => {}
+                    })
+                }
                 None => {}
             },
             ExperimentAction::Prefill(numbers) => {
-                (state.prefill, state.editor) = (numbers.clone(), None);
-                state.status.clear();
+                (self.prefill, self.editor) = (numbers.clone(), None);
+                self.status.clear();
                 if let Some(numbers) = numbers {
-                    self.edit_experiment(ctx, &|draft| numbers.fill(draft));
+                    self.edit(ctx, &|draft| numbers.fill(draft));
                 }
             }
             ExperimentAction::Csv | ExperimentAction::Png => {
-                let Some(results) = &state.results else { return };
+                let Some(results) = &self.results else { return };
                 match action {
                     ExperimentAction::Csv => {
                         download::offer(&export::file_name(&results.experiment.title, "csv"), results.csv().as_bytes())
                     }
-                    _ => drop(export::save_picture(results.poster(&state.charted(results)), &results.experiment.title)),
+                    _ => drop(export::save_picture(results.poster(&self.charted(results)), &results.experiment.title)),
                 }
             }
             ExperimentAction::CopyLink => {
-                let page =
-                    navigation::page_at(&Address { view: View::Experiments(String::new()), ..Address::default() });
-                let link = format!("{page}#experiment={}", packed(state.script().unwrap_or_default().as_bytes()));
+                let page = url::page_at(&Route { view: View::Experiments(String::new()), ..Route::default() });
+                let link = format!("{page}#experiment={}", packed(self.script().unwrap_or_default().as_bytes()));
                 wasm_bindgen_futures::spawn_local(async move {
                     let said = if clipboard::copy(&link).await {
                         "Copied a link that reruns this experiment.".into()
@@ -317,16 +360,27 @@ impl App {
                     send.emit(ExperimentAction::Say(said));
                 });
             }
-            ExperimentAction::Say(status) => state.status = status,
+            ExperimentAction::Linked => self.enter(ctx),
+            ExperimentAction::ParserChanged => match self.parser.as_ref().map(|parser| parser.phase()) {
+                Some(Phase::Failed(message)) => {
+                    // The next request gets a new worker.
+                    self.parser = None;
+                    self.failure = Some(message);
+                    self.resume();
+                }
+                Some(Phase::Open) => self.failure = None,
+                _ => {}
+            },
+            ExperimentAction::Say(status) => self.status = status,
         }
     }
 
     /// Changes the draft and has the engine check it.
-    fn edit_experiment(&mut self, ctx: &Context<Self>, change: &dyn Fn(&mut Experiment)) {
-        let state = &mut self.experiments;
-        state.draft.iter_mut().for_each(change);
-        state.edits += 1;
-        let (Some(script), edit, send) = (state.script(), state.edits, send(ctx)) else { return };
-        self.session.parse(Parse::Experiment(script), move |parsed| send.emit(ExperimentAction::Checked(edit, parsed)));
+    fn edit(&mut self, ctx: &Context<Self>, change: &dyn Fn(&mut Experiment)) {
+        self.draft.iter_mut().for_each(change);
+        self.edits += 1;
+        let (Some(script), edit, send) = (self.script(), self.edits, send(ctx)) else { return };
+        self.parser(ctx)
+            .parse(Parse::Experiment(script), move |parsed| send.emit(ExperimentAction::Checked(edit, parsed)));
     }
 }

@@ -7,20 +7,18 @@ mod panels;
 mod socket;
 mod stage;
 
-use crate::app::preferences::Preference;
-use crate::app::{App, Msg, topbar};
 use crate::base::SimTime;
 use crate::browser::clipboard;
-use crate::browser::icons::icon;
+use crate::widgets::rail::{Rail, Tool, tools_button};
+use crate::widgets::shell::ViewProps;
 use crate::widgets::stage::canvas::Canvas;
 use crate::widgets::stage::menu::{self, Menu};
 use crate::widgets::stage::screen::Screen;
 use gloo::render::{AnimationFrame, request_animation_frame};
 use panels::Tab;
 use socket::Socket;
-use terrarium_model::address::View;
 use terrarium_model::live::LivePlayer;
-use terrarium_model::picture::Detail;
+use terrarium_model::route::View;
 use terrarium_model::stage::{NavDirection, Selection};
 use yew::prelude::*;
 
@@ -28,46 +26,6 @@ use yew::prelude::*;
 /// application under test shares the CPU, so the stage skips every other frame.
 const DRAW_MS: f64 = 30.0;
 const REFRESH_MS: f64 = 250.0;
-
-/// Renders the live view, which fills the page.
-pub(super) fn page(app: &App, ctx: &Context<App>, token: &str) -> Html {
-    let preferences = &app.preferences;
-    let (dark, still, detail) = (preferences.dark, preferences.still, preferences.detail);
-    let (size, more) = ((app.canvas.width, app.canvas.height), app.panels.more);
-    let settings = Settings { token: token.to_owned(), dark, still, detail, size, more };
-    html! { <Live key={token} app={ctx.link().callback(|msg: Msg| msg)} {settings} /> }
-}
-
-/// A top bar's button for the live view.
-pub(super) fn top_button(app: &App, ctx: &Context<App>) -> Html {
-    let class = if app.live_token.is_empty() { "btn minor to-live" } else { "btn line to-live" };
-    let onclick = crate::course::go(ctx, View::Live(app.live_token.clone()));
-    html! { <button {class} {onclick} title="Watch your own application">{ icon("eye", 18) }<span>{ "Live" }</span></button> }
-}
-
-/// The state that comes from the rest of the page.
-#[derive(PartialEq)]
-struct Settings {
-    token: String,
-    dark: bool,
-    still: bool,
-    detail: Detail,
-    size: (f64, f64),
-    /// Whether the top bar's More menu is open.
-    more: bool,
-}
-
-#[derive(Properties)]
-struct Props {
-    app: Callback<Msg>,
-    settings: Settings,
-}
-
-impl PartialEq for Props {
-    fn eq(&self, other: &Self) -> bool {
-        self.settings == other.settings
-    }
-}
 
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Connection {
@@ -82,7 +40,7 @@ enum Connection {
 }
 
 #[derive(Clone)]
-enum LiveMsg {
+pub(crate) enum LiveMsg {
     Update(Vec<u8>),
     Closed,
     Frame(f64),
@@ -107,7 +65,7 @@ enum LiveMsg {
 }
 
 #[derive(Default)]
-struct Live {
+pub(crate) struct Live {
     socket: Option<Socket>,
     connection: Connection,
     player: LivePlayer,
@@ -131,10 +89,10 @@ struct Live {
 
 impl Component for Live {
     type Message = LiveMsg;
-    type Properties = Props;
+    type Properties = ViewProps;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let token = &ctx.props().settings.token;
+        let View::Live(token) = &ctx.props().route.view else { unreachable!("the route is the live view's") };
         if token.is_empty() {
             return Self::default();
         }
@@ -148,7 +106,7 @@ impl Component for Live {
         }
     }
 
-    fn changed(&mut self, _: &Context<Self>, _: &Props) -> bool {
+    fn changed(&mut self, _: &Context<Self>, _: &ViewProps) -> bool {
         self.canvas.screen.with(Screen::restyle);
         true
     }
@@ -207,9 +165,9 @@ impl Component for Live {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let has_cluster = matches!(self.connection, Connection::Open | Connection::Closed);
-        html! {
+        let view = html! {
             <div class={classes!("live-view", (!has_cluster).then_some("no-cluster"))}>
-                { self.top(ctx) }
+                { self.connection_bar(ctx) }
                 <main>
                     if self.has_had_clients { <h1 class="vh">{ "Live view" }</h1> } else { { self.steps(ctx) } }
                     { self.stage(ctx, has_cluster) }
@@ -217,7 +175,9 @@ impl Component for Live {
                 if has_cluster { { self.bottom(ctx) } }
                 { self.menu(ctx) }
             </div>
-        }
+        };
+        let ViewProps { shell, preferences, .. } = ctx.props();
+        html! { <>{ view }<Rail shell={shell.clone()} detail={preferences.detail} tools={vec![Tool::your_app(shell)]} /></> }
     }
 
     fn rendered(&mut self, _: &Context<Self>, _: bool) {
@@ -238,7 +198,7 @@ impl Live {
         if !self.has_had_clients && !self.player.present().scene.real.is_empty() {
             self.has_had_clients = true;
             // On a phone, the stage needs the room.
-            self.tab = self.tab.or((ctx.props().settings.size.0 >= 620.0).then_some(Tab::Clients));
+            self.tab = self.tab.or((ctx.props().size.0 >= 620.0).then_some(Tab::Clients));
         }
         // A menu's action can fail too.
         let printed = self.player.printed.last();
@@ -255,7 +215,7 @@ impl Live {
             return false;
         }
         self.player.tick((now - std::mem::replace(&mut self.drawn_ms, now)).min(100.0));
-        self.draw(&ctx.props().settings);
+        self.draw(ctx.props());
         let is_due = now - self.rendered_ms >= REFRESH_MS;
         if is_due {
             self.rendered_ms = now;
@@ -263,9 +223,7 @@ impl Live {
         is_due
     }
 
-    fn top(&self, ctx: &Context<Self>) -> Html {
-        let Props { app, settings } = ctx.props();
-        let go = |view: View| app.reform(move |_| Msg::Go(view.clone()));
+    fn connection_bar(&self, ctx: &Context<Self>) -> Html {
         let badge = match self.connection {
             Connection::Open if !self.player.is_live() => {
                 button("btn line live-badge", "Back to live", on(ctx, LiveMsg::GoLive))
@@ -275,18 +233,12 @@ impl Live {
         };
         let bootstrap = &self.player.addresses.bootstrap;
         html! {
-            <header class="topbar">
-                <button class="brand" onclick={go(View::Course)} aria-label="Kafka Terrarium">{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></button>
-                { badge }
-                if self.connection == Connection::Open { { self.copyable(ctx, "Bootstrap servers", bootstrap) } }
-                <span class="grow"></span>
-                { topbar::levels(settings.detail, app) }
-                <topbar::More open={settings.more} send={app.clone()}>
-                    { button("btn", "Course", go(View::Course)) }
-                    { button("btn", "Sandbox", go(View::Sandbox)) }
-                    { button("btn", "Theme", app.reform(|_| Msg::Preference(Preference::Theme))) }
-                </topbar::More>
-            </header>
+                    <section class="connection" aria-label="Connection">
+                        { badge }
+                        if self.connection == Connection::Open { { self.copyable(ctx, "Bootstrap servers", bootstrap) } }
+                        <span class="grow"></span>
+                        { tools_button(&ctx.props().shell) }
+                    </section>
         }
     }
 

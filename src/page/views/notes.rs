@@ -4,26 +4,25 @@
 //! them manually.
 
 pub(crate) mod lesson;
-pub(crate) mod line;
 
-use crate::app::navigation;
-use crate::app::preferences::{Preference, Preferences};
 use crate::base::SimTime;
 use crate::browser::icons::icon;
-use crate::course::own;
+use crate::browser::url;
 use crate::session::actions::PlaybackAction;
 use crate::session::{Phase, Session, SessionOptions};
+use crate::store::own;
+use crate::store::preferences::{Preference, Preferences};
+use crate::widgets::presentation::channel::{NotesChannel, NotesMessage, PresentedContent};
 use crate::widgets::stage::caption::sentence;
 use crate::widgets::stage::speech::Speech;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::timers::callback::{Interval, Timeout};
 use gloo::utils::{document, window};
 use js_sys::Date;
-use line::{NotesChannel, NotesMessage, PresentedContent};
 use std::rc::Rc;
-use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::{ResolvedLesson, Slide, Step};
 use terrarium_model::presentation::Cues;
+use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};
@@ -76,12 +75,14 @@ impl Component for Notes {
     type Properties = ();
 
     fn create(ctx: &Context<Self>) -> Self {
-        let mut address = Address::parse(&window().location().search().unwrap_or_default());
-        own::follow_link(&mut address);
+        let mut route = Route::parse(&window().location().search().unwrap_or_default());
+        if let Err(message) = own::follow_link(&mut route) {
+            gloo::dialogs::alert(&message);
+        }
         let link = ctx.link().clone();
         let line = NotesChannel::open(move |said| link.send_message(Msg::Heard(said)));
         let refresh = ctx.link().clone();
-        let step = Step::ALL.iter().find(|(step, _)| Some(step.word()) == address.step.as_deref());
+        let step = Step::ALL.iter().find(|(step, _)| Some(step.word()) == route.step.as_deref());
         let now = Date::now();
         let mut notes = Self {
             view: View::Sandbox,
@@ -89,7 +90,7 @@ impl Component for Notes {
             slide: Slide { step: step.map_or(Step::SetUp, |(step, _)| *step), reasons: 0 },
             called: None,
             cues: None,
-            speech: Speech::new(),
+            speech: Speech::default(),
             follows: false,
             since: (now, now),
             preferences: Preferences::new(),
@@ -99,8 +100,8 @@ impl Component for Notes {
             _listeners: [pressed(ctx), left()],
         };
         notes.listen(ctx);
-        match (address.view, navigation::link()) {
-            (View::Lesson(id), _) => notes.learn(ctx, &id, address.seed.unwrap_or(1)),
+        match (route.view, url::link()) {
+            (View::Lesson(id), _) => notes.learn(ctx, &id, route.seed.unwrap_or(1)),
             (_, Some(link)) => notes.recall(ctx, link),
             _ => {}
         }
@@ -164,7 +165,7 @@ impl Notes {
         }
         self.view = View::Lesson(id.to_owned());
         self.session.teach(id, seed, true);
-        navigation::rename(&Address { seed: Some(seed), ..self.address() });
+        url::rename(&Route { seed: Some(seed), ..self.route() });
     }
 
     /// Opens the session in a link, so that the presenter can step through it manually.
@@ -180,8 +181,8 @@ impl Notes {
         self.session.listen(move |_| link.send_message(Msg::Changed));
     }
 
-    fn address(&self) -> Address {
-        Address { view: self.view.clone(), notes: true, ..Address::default() }
+    fn route(&self) -> Route {
+        Route { view: self.view.clone(), notes: true, ..Route::default() }
     }
 
     /// Updates the cues from this window's own session.

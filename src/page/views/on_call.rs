@@ -1,36 +1,52 @@
-//! Incidents. Each one is a lesson that's generated from a seed and named `sick-SEED`.
+//! On call: the list of incidents. Each one is a lesson that's generated from a seed.
 
-use crate::app::{App, Msg};
-use terrarium_model::address::View;
-use terrarium_model::lesson::case_name;
+use crate::browser::icons::icon;
+use crate::store::progress;
+use crate::widgets::links::random_incident;
+use crate::widgets::shell::ViewProps;
+use terrarium_model::lesson::{case_name, case_seed};
+use terrarium_model::route::View;
 use yew::prelude::*;
 
-/// Keeps seeds short enough to read out to someone.
-const SEEDS: u64 = 9_999;
+/// How many incidents everyone's list starts with.
+const LISTED: u64 = 12;
 
-/// Returns a callback that opens a random incident.
-pub(crate) fn open(ctx: &Context<App>) -> Callback<MouseEvent> {
-    #[expect(clippy::disallowed_methods, reason = "a new case is chosen at random, outside any simulation")]
-    let seed = || 1 + getrandom::u64().unwrap_or_default() % SEEDS;
-    ctx.link().callback(move |_| Msg::Go(View::Lesson(case_name(seed()))))
-}
-
-/// A short introduction to incidents.
-pub(crate) const ABOUT: &str =
-    "Something is broken. Find the cause with Kafka’s tools, and then fix it. Every incident is different.";
-
-/// Renders the home page's "On call" section.
-pub(crate) fn section(ctx: &Context<App>) -> Html {
+#[function_component(OnCall)]
+pub(crate) fn on_call(ViewProps { shell, .. }: &ViewProps) -> Html {
+    let progress = progress::load();
+    let mut seeds: Vec<u64> = (1..=LISTED).collect();
+    seeds.extend(progress.taken().iter().filter_map(|id| case_seed(id)).filter(|seed| *seed > LISTED));
+    let next = seeds.iter().copied().find(|seed| !progress.has_solved(&case_name(*seed)));
+    let link = |seed: u64, class, content| shell.link(View::Lesson(case_name(seed)).into(), class, content);
+    let row = |&seed: &u64| {
+        let (class, status) = match case_name(seed) {
+            id if progress.has_solved(&id) => ("solved", "Solved"),
+            id if progress.has_had(&id) => ("started", "Answered, but not fixed yet"),
+            _ if next == Some(seed) => ("", "Up next"),
+            _ => ("", ""),
+        };
+        let content =
+            html! { <><i>{ icon("check", 14) }</i><b>{ format!("Incident {seed}") }</b><small>{ status }</small></> };
+        html! { <li>{ link(seed, class, content) }</li> }
+    };
     html! {
-        <section class="yours" aria-label="On call">
-            <header class="heading"><h2>{ "On call" }</h2><p>{ ABOUT }</p></header>
-            <div class="ways"><button class="btn line" onclick={open(ctx)}>{ "Start an incident" }</button></div>
-        </section>
+        <div class="course on-call">
+            <main>
+                <h1>{ "You’re on call" }</h1>
+                <p>{ "Something is broken. Find the cause with Kafka’s tools, and then fix it." }</p>
+                if let Some(seed) = next {
+                    <section class="up-next" aria-label="Up next">
+                        { icon("bell", 36) }
+                        <div><small>{ "Up next · About 5 minutes" }</small><h2>{ format!("Incident {seed}") }</h2></div>
+                        { link(seed, "btn big primary", html! { <>{ "Start the incident" }{ icon("right", 16) }</> }) }
+                    </section>
+                }
+                <ol aria-label="Incidents">{ for seeds.iter().map(row) }</ol>
+                <p>
+                    <button class="link" onclick={random_incident(shell)}>{ "Start a random incident" }</button>
+                    { " Each number has its own cluster and cause." }
+                </p>
+            </main>
+        </div>
     }
-}
-
-/// Shows how many commands the learner has used, compared with par. Renders nothing in lessons without a par.
-pub(crate) fn par(app: &App) -> Html {
-    let Some(par) = app.session.lesson_details().par else { return Html::default() };
-    html! { <p class="aside par">{ format!("Commands used: {}. Par: {par}.", app.session.commands_before_bet()) }</p> }
 }

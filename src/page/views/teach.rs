@@ -5,22 +5,21 @@
 //! rest of the page must agree with: the lessons, the links, and the result codes. `Page` in `www/teach/teach.js` is
 //! the other side of that interface.
 
-use super::{own, playlist};
-use crate::app::{App, Msg, navigation};
+use crate::browser::url;
 use crate::browser::{files, keep, qr};
-use crate::course::own::OwnLessonAction;
-use crate::session::host;
+use crate::store::{own, playlist};
+use crate::widgets::cluster::Action;
+use crate::widgets::shell::{Shell, ViewProps};
 use gloo::utils::{document, head, window};
 use js_sys::{Array, Object, Reflect};
 use std::cell::{Cell, RefCell};
 use terrarium_course::{
     Class, CodeError, Outline, Path, ResultCode, Results, codes_in, identity, lessons_of_link, modules,
 };
-use terrarium_model::address::{Address, View};
 use terrarium_model::link::ToWorker;
+use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::SCENARIOS;
 use wasm_bindgen::prelude::*;
-use yew::html::Scope;
 use yew::prelude::*;
 
 /// The storage key for the results that the teacher has collected.
@@ -34,37 +33,43 @@ thread_local! {
     static JOINING: Cell<Option<String>> = const { Cell::new(None) };
 }
 
-pub(crate) fn teach(app: &App, ctx: &Context<App>) -> Html {
-    if !IS_LOADED.replace(true) {
-        load(ctx.link());
-    }
-    html! { <div class="course teach">{ super::top(app, ctx) }<terrarium-teach /></div> }
-}
-
-/// A callback that opens this page, and adds one of the user's lessons to the playlist.
-pub(super) fn add_to_playlist(ctx: &Context<App>, name: String) -> Callback<MouseEvent> {
-    super::go(ctx, View::Class).reform(move |event| {
-        JOINING.set(Some(name.clone()));
-        event
-    })
+#[function_component(Teach)]
+pub(crate) fn teach(ViewProps { route, shell, .. }: &ViewProps) -> Html {
+    // The element asks for the lesson as soon as it's rendered.
+    use_memo((), |()| {
+        if let Some(name) = route.other(playlist::ADD) {
+            JOINING.set(Some(name));
+            shell.visit(View::Teach);
+        }
+        if !IS_LOADED.replace(true) {
+            load(shell);
+        }
+    });
+    html! { <div class="course teach"><terrarium-teach /></div> }
 }
 
 /// A function that the element calls with two strings.
-type Call = fn(&Scope<App>, &str, &str) -> JsValue;
+type Call = fn(&Shell, &str, &str) -> JsValue;
 
 const CALLS: [(&str, Call); 14] = [
-    ("version", |_, _, _| host::version().into()),
+    ("version", |_, _, _| files::version().into()),
     ("catalog", |_, _, _| catalog().into()),
     ("takeJoining", |_, _, _| JOINING.take().into()),
-    ("link", |_, query, _| playlist::shared_link(&Address::parse(query)).into()),
+    ("link", |_, query, _| playlist::shared_link(&Route::parse(query)).into()),
     ("adopt", |_, query, lessons| adopt(query, lessons)),
     ("qr", |_, link, label| qr::svg(link, label).into()),
-    ("isLocal", |_, _, _| navigation::is_local().into()),
-    ("setAddress", |_, typed, _| navigation::set_public_page(typed).err().into()),
-    ("visit", |link, query, _| send(link, Msg::Visit(Box::new(Address::parse(query))))),
-    ("write", |link, text, _| match text {
-        "" => send(link, Msg::Saves(ToWorker::Record)),
-        _ => send(link, Msg::Own(OwnLessonAction::Make(text.to_owned()))),
+    ("isLocal", |_, _, _| url::is_local().into()),
+    ("setAddress", |_, typed, _| url::set_public_page(typed).err().into()),
+    ("visit", |shell, query, _| {
+        shell.visit(Route::parse(query));
+        JsValue::UNDEFINED
+    }),
+    ("write", |shell, text, _| {
+        match text {
+            "" => shell.to.sandbox.send(Action::Saves(ToWorker::Record)),
+            _ => shell.visit(View::Make(own::add_draft(text))),
+        }
+        JsValue::UNDEFINED
     }),
     ("collect", |_, text, file| collect(text, file)),
     ("clear", |_, _, _| store(Vec::new()).into()),
@@ -72,17 +77,12 @@ const CALLS: [(&str, Call); 14] = [
     ("csv", |_, ids, separator| class(ids).csv(if separator == ";" { ';' } else { ',' }).into()),
 ];
 
-fn send(link: &Scope<App>, msg: Msg) -> JsValue {
-    link.send_message(msg);
-    JsValue::UNDEFINED
-}
-
-fn load(link: &Scope<App>) {
+fn load(shell: &Shell) {
     let page = Object::new();
     for (name, call) in CALLS {
-        let link = link.clone();
+        let shell = shell.clone();
         let call = move |a: JsValue, b: JsValue| {
-            call(&link, &a.as_string().unwrap_or_default(), &b.as_string().unwrap_or_default())
+            call(&shell, &a.as_string().unwrap_or_default(), &b.as_string().unwrap_or_default())
         };
         // This fails only for frozen objects.
         let _ = Reflect::set(
@@ -92,15 +92,16 @@ fn load(link: &Scope<App>) {
         );
     }
     let _ = Reflect::set(&window(), &"terrarium-teach".into(), &page);
+    let shell = shell.clone();
     // The single-file page can't load a script by its URL.
-    files::static_file("teach/teach.js", |text| match text {
+    files::static_file("teach/teach.js", move |text| match text {
         Ok(text) => {
             let script = document().create_element("script").expect("the tag name is valid");
             script.set_attribute("type", "module").expect("the attribute name is valid");
             script.set_text_content(Some(&text));
             head().append_child(&script).expect("the head accepts scripts");
         }
-        Err(message) => gloo::dialogs::alert(&message),
+        Err(message) => shell.error(message),
     });
 }
 
@@ -137,12 +138,12 @@ fn catalog() -> Array {
 
 /// Stores the lessons in a playlist's link. Returns the playlist's items, or a message if the link is damaged.
 fn adopt(query: &str, lessons: &str) -> JsValue {
-    let mut address = Address::parse(query);
+    let mut route = Route::parse(query);
     own::receive_all(
         if lessons.is_empty() { Vec::new() } else { lessons_of_link(lessons).unwrap_or_default() },
-        &mut address,
+        &mut route,
     );
-    match playlist::read(&address) {
+    match playlist::read(&route) {
         Some(Ok(list)) => list.items.iter().map(JsValue::from).collect::<Array>().into(),
         other => other.and_then(Result::err).into(),
     }

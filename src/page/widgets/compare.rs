@@ -5,62 +5,56 @@
 pub(crate) mod parts;
 pub(crate) mod stage;
 
-use crate::app::preferences::Preference;
-use crate::app::{App, Msg, navigation, topbar};
 use crate::base::SimTime;
 use crate::base::link::LONGEST_LINK;
-use crate::browser::icons::icon;
-use crate::course::lesson::panel::plain_prose;
+use crate::browser::dom::{self, KeyOrder};
+use crate::browser::url;
 use crate::session::{Phase, Session};
+use crate::widgets::cluster::{Action, Cluster};
+use crate::widgets::detour::banner;
+use crate::widgets::rail::{Rail, Tool, tools_button};
+use crate::widgets::shell::Shell;
 use crate::widgets::stage::screen::{Casting, Look, Screen, text_size};
 use crate::widgets::stage::suggestions::Suggestion;
-use gloo::events::{EventListener, EventListenerOptions};
+use crate::widgets::text::plain_prose;
+use gloo::events::EventListener;
 use gloo::render::{AnimationFrame, request_animation_frame};
-use gloo::utils::document;
 use parts::CachedMarkup;
 use stage::Stage;
 use std::rc::Rc;
-use terrarium_model::address::{Address, Dialog, View};
 use terrarium_model::compare::{PairPlayer, PairRequest, PairResponse, PairSpeed, Side, Sides};
 use terrarium_model::picture::Detail;
+use terrarium_model::playback::Goal;
 use terrarium_model::presentation::Subject;
+use terrarium_model::route::{Dialog, Route, View};
 use terrarium_model::scene::Tone;
-use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
 /// The time between two renders of the clock and the playhead during playback, in milliseconds.
 const REFRESH_MS: f64 = 100.0;
 
-/// Returns what's being compared, if a comparison is open.
-pub(crate) fn sides(app: &App) -> Option<Sides> {
-    match app.address.dialog {
-        Some(Dialog::Compare(sides)) if app.session.phase() == Phase::Open => Some(sides),
-        _ => None,
-    }
-}
-
-/// Opens the comparison once a what-if is computed, unless the user has moved on to another dialog.
-pub(crate) fn after_what_if(app: &mut App) {
-    if matches!(app.address.dialog, None | Some(Dialog::WhatIf)) {
-        app.address.dialog = app.session.branches().pair().map(|pair| Dialog::Compare(Sides::Branches(pair)));
-    }
-}
-
-/// Renders the comparison, which fills the page.
-pub(crate) fn page(app: &App, ctx: &Context<App>) -> Html {
-    let Some(sides) = sides(app) else { return Html::default() };
-    let (present, dark, still) = (app.address.present, app.preferences.dark, app.preferences.still);
+/// Renders the comparison, if one is open. It replaces the view.
+pub(crate) fn page(cluster: &Cluster) -> Option<Html> {
+    let (Some(Dialog::Compare(sides)), Phase::Open) = (cluster.route.dialog.clone(), cluster.session.phase()) else {
+        return None;
+    };
+    let (present, dark, still) = (cluster.route.present, cluster.preferences.dark, cluster.preferences.still);
     let around = CompareSettings {
         sides,
         present,
         dark,
         still,
-        detail: app.preferences.detail,
-        size: (app.canvas.width, app.canvas.height),
-        link: app.session.shared().map(|it| it.link),
+        detail: cluster.preferences.detail,
+        size: (cluster.canvas.width, cluster.canvas.height),
+        shell: cluster.shell.clone(),
+        place: cluster.place_name(),
+        back: cluster.back_label(),
+        is_in_detour: cluster.route.detour,
+        link: cluster.session.shared().map(|it| it.link),
     };
-    html! { <Compare session={app.session.clone()} app={ctx.link().callback(|msg: Msg| msg)} {around} /> }
+    let (session, send) = (cluster.session.clone(), cluster.sender.callback(|action: Action| action));
+    Some(html! { <Compare {session} {send} {around} /> })
 }
 
 /// The state that comes from the rest of the page.
@@ -72,13 +66,18 @@ struct CompareSettings {
     still: bool,
     detail: Detail,
     size: (f64, f64),
+    shell: Shell,
+    /// What is being compared, and the label of the way back there.
+    place: String,
+    back: String,
+    is_in_detour: bool,
     link: Option<String>,
 }
 
 #[derive(Properties)]
 struct Props {
     session: Rc<Session>,
-    app: Callback<Msg>,
+    send: Callback<Action>,
     around: CompareSettings,
 }
 
@@ -142,7 +141,7 @@ impl Component for Compare {
     }
 
     fn update(&mut self, ctx: &Context<Self>, action: CompareMsg) -> bool {
-        let Props { session, app, around } = ctx.props();
+        let Props { session, send, around } = ctx.props();
         match (action, &mut self.player) {
             (CompareMsg::Frame(now), _) => return self.frame(ctx, now),
             (CompareMsg::Hear(None), _) => self.open(ctx),
@@ -155,8 +154,8 @@ impl Component for Compare {
                 self.shares = !self.shares;
                 session.share();
             }
-            (CompareMsg::Leave, _) if !around.present || self.in_presentation => app.emit(Msg::Close),
-            (CompareMsg::Present | CompareMsg::Leave, _) => app.emit(Msg::Present),
+            (CompareMsg::Leave, _) if !around.present || self.in_presentation => send.emit(Action::Close),
+            (CompareMsg::Present | CompareMsg::Leave, _) => send.emit(Action::Present),
             (_, None) => {}
             (CompareMsg::Hear(Some(news)), Some(player)) => {
                 player.hear(news);
@@ -183,15 +182,13 @@ impl Component for Compare {
             Some(player) => (player.comparison.sentence.as_str(), player.comparison.detail.as_str()),
             None => (self.refused.as_deref().unwrap_or("Running both to the end…"), ""),
         };
-        html! {
+        let comparison = html! {
             <div class={classes!("compare", around.present.then_some("presented"))}>
-                if !around.present { { self.top(ctx) } }
                 <main>
                     if self.shares { { link(around) } }
                     <div class="says" aria-live="polite">
                         <h1 tabindex="-1" ref={self.heading.clone()}>{ plain_prose(sentence) }</h1>
                         <p>{ plain_prose(detail) }{ self.loss_offer(ctx) }</p>
-                        if around.present { <button class="btn line" onclick={ctx.link().callback(|_| CompareMsg::Leave)}>{ icon("left", 18) }{ "Back" }</button> }
                     </div>
                     if let Some(player) = &self.player {
                         <div class="futures">{ for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }</div>
@@ -200,7 +197,8 @@ impl Component for Compare {
                     }
                 </main>
             </div>
-        }
+        };
+        html! { <>{ self.banner(ctx) }{ comparison }if !around.present { { self.rail(ctx) } }</> }
     }
 
     fn rendered(&mut self, _: &Context<Self>, first: bool) {
@@ -276,37 +274,60 @@ impl Compare {
             side.change == "acks" && matches!(&*side.value, "0" | "1") && !matches!(side.result, Some((_, Tone::Bad)))
         };
         let is_offered = self.player.as_ref().is_some_and(|player| player.comparison.sides.iter().any(looks_safe));
-        let onclick = ctx.props().app.reform(|_| Msg::Suggest(Suggestion::LoseRecord));
-        html! { if is_offered && !ctx.props().session.is_for_lessons() { { " " }<button class="link" {onclick}>{ "See a run that loses records" }</button> } }
+        let onclick = ctx.props().send.reform(|_| Action::Suggest(Suggestion::LoseRecord));
+        html! { if is_offered && !ctx.props().around.is_in_detour && !ctx.props().session.is_for_lessons() {
+        { " " }<button class="link" {onclick}>{ "See a run that loses records" }</button> } }
     }
 
-    fn top(&self, ctx: &Context<Self>) -> Html {
-        let Props { session, app, around } = ctx.props();
-        let lesson = session.lesson().map(|lesson| lesson.title.clone());
-        let back = if lesson.is_some() { "Back to the lesson" } else { "Exit comparison" };
-        let button = |name, label: &'static str, onclick: Callback<MouseEvent>| {
-            html! { <button class={classes!("btn", format!("to-{name}"))} {onclick} aria-label={label}>{ icon(name, 18) }<span>{ label }</span></button> }
+    fn banner(&self, ctx: &Context<Self>) -> Html {
+        let Props { session, send, around } = ctx.props();
+        let list = session.branches();
+        let other = match around.sides {
+            Sides::Branches(pair) => pair.into_iter().rfind(|id| *id != list.open).and_then(|id| list.get(id)),
+            Sides::Bet(_) | Sides::Modes => None,
         };
-        html! {
-            <header class="topbar">
-                <span class="brand">{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></span>
-                <span class="sep"></span>
-                <b class="of-session">{ plain_prose(&lesson.unwrap_or_else(|| session.title())) }</b>
-                { topbar::levels(around.detail, app) }
-                { button("left", back, ctx.link().callback(|_| CompareMsg::Leave)) }
-                if matches!(around.sides, Sides::Branches(_) | Sides::Modes) && !session.is_for_lessons() { { button("share", "Share", ctx.link().callback(|_| CompareMsg::Share)) } }
-                { button("theme", "Theme", app.reform(|_| Msg::Preference(Preference::Theme))) }
-                { button("screen", "Present", ctx.link().callback(|_| CompareMsg::Present)) }
-            </header>
+        let switch = other.filter(|_| !around.present).map(|branch| {
+            let (session, id) = (session.clone(), branch.id);
+            let onclick = send.reform(move |_| {
+                session.seek(Goal::Branch(id));
+                Action::Close
+            });
+            html! { <button class="btn line" {onclick}>{ format!("Continue in “{}”", branch.name) }</button> }
+        });
+        let description = format!("Two versions of {}, side by side.", around.place);
+        let buttons = html! { <>{ switch }{ tools_button(&around.shell) }</> };
+        let back = if around.present && !self.in_presentation { "Exit presenter mode" } else { &around.back };
+        banner("What if", &description, buttons, back, ctx.link().callback(|_| CompareMsg::Leave))
+    }
+
+    fn rail(&self, ctx: &Context<Self>) -> Html {
+        let Props { session, around, .. } = ctx.props();
+        let mut footer = Vec::new();
+        if !session.is_for_lessons() {
+            footer.push(Tool::new(
+                "share",
+                "Share",
+                "Share a link to this comparison",
+                ctx.link().callback(|()| CompareMsg::Share),
+            ));
         }
+        if !around.is_in_detour {
+            footer.push(Tool::new(
+                "screen",
+                "Present",
+                "Start presenter mode (F)",
+                ctx.link().callback(|()| CompareMsg::Present),
+            ));
+        }
+        html! { <Rail shell={around.shell.clone()} detail={around.detail} {footer} /> }
     }
 }
 
 /// Shows the link to this comparison.
 fn link(around: &CompareSettings) -> Html {
     let Some(link) = &around.link else { return Html::default() };
-    let address = Address { view: View::Sandbox, dialog: Some(Dialog::Compare(around.sides)), ..Address::default() };
-    let value = format!("{}#session={link}", navigation::page_at(&address));
+    let route = Route { view: View::Sandbox, dialog: Some(Dialog::Compare(around.sides)), ..Route::default() };
+    let value = format!("{}#session={link}", url::page_at(&route));
     if value.len() > LONGEST_LINK {
         return html! { <p class="its-link" role="status">{ "This session is too long for a link. Go back and share it as a file." }</p> };
     }
@@ -316,17 +337,7 @@ fn link(around: &CompareSettings) -> Html {
 
 fn keys(ctx: &Context<Compare>) -> EventListener {
     let link = ctx.link().clone();
-    EventListener::new_with_options(
-        &document(),
-        "keydown",
-        EventListenerOptions::enable_prevent_default(),
-        move |event| {
-            if let Some(action) = event.dyn_ref::<KeyboardEvent>().and_then(meaning) {
-                event.prevent_default();
-                link.send_message(action);
-            }
-        },
-    )
+    dom::on_key(KeyOrder::View, move |event| meaning(event).map(|action| link.send_message(action)).is_some())
 }
 
 fn meaning(event: &KeyboardEvent) -> Option<CompareMsg> {
@@ -334,6 +345,7 @@ fn meaning(event: &KeyboardEvent) -> Option<CompareMsg> {
     Some(match event.key().as_str() {
         _ if event.ctrl_key() || event.meta_key() || event.alt_key() => return None,
         "Escape" => CompareMsg::Leave,
+        _ if dom::is_in(event, ".search") => return None,
         " " if tag != "BUTTON" && tag != "SELECT" => CompareMsg::Toggle,
         _ if tag == "INPUT" || tag == "SELECT" => return None,
         "ArrowRight" | "PageDown" => CompareMsg::Beside(true),

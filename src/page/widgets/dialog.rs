@@ -12,23 +12,31 @@ pub(crate) mod sessions;
 pub(crate) mod share;
 pub(crate) mod what_if;
 
-use crate::app::{App, Msg, help};
-use crate::course::own;
 use crate::session::{Phase, Session};
+use crate::store::own;
+use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::panels::branches;
 use crate::widgets::stage;
 use crate::widgets::stage::{breakpoints, guarantees};
-use crate::widgets::terms;
 use compose::Compose;
 use configs::Configs;
 use explorer::Explorer;
-use terrarium_model::address::Dialog;
 use terrarium_model::compare::Sides;
 use terrarium_model::forms::{Addition, Draft};
 use terrarium_model::link::{Format, Question, ToWorker};
+use terrarium_model::route::Dialog;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
+
+/// The part of a dialog's state that isn't in the URL.
+#[derive(Default)]
+pub(crate) struct State {
+    pub(crate) step: Option<Step>,
+    /// The initial script in the "Open a script" dialog.
+    pub(crate) script: script::Source,
+    pub(crate) focus: Focus,
+}
 
 /// A sub-step of a dialog. The URL names only the dialog, so a reload returns to its first screen.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -45,7 +53,7 @@ impl Step {
     /// Requests the step's data from the worker, and returns the dialog that the step belongs to.
     pub(crate) fn begin(self, session: &Session) -> Dialog {
         match self {
-            Self::Import | Self::Script => Dialog::Cluster,
+            Self::Import | Self::Script => Dialog::NewCluster,
             Self::Export(format) => {
                 session.export_as(format);
                 Dialog::Sessions
@@ -55,21 +63,21 @@ impl Step {
 }
 
 /// Requests the data that a dialog needs when it opens.
-pub(crate) fn ask(dialog: &Dialog, app: &App) {
-    let session = &app.session;
+pub(crate) fn ask(dialog: &Dialog, cluster: &Cluster) {
+    let session = &cluster.session;
     match dialog {
-        Dialog::Keys | Dialog::Terms | Dialog::Cluster | Dialog::Laws | Dialog::Breakpoints => {}
+        Dialog::Keys | Dialog::Terms | Dialog::NewCluster | Dialog::Guarantees | Dialog::Breakpoints => {}
         Dialog::Explorer => session.ask_for_set_up(),
         Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => session.stand_still(),
         Dialog::Sessions => session.about_saves(&ToWorker::Saves),
-        Dialog::Share if session.is_for_lessons() => share::own_lesson(app)
+        Dialog::Share if session.is_for_lessons() => share::own_lesson(cluster)
             .filter(|text| !own::has_passed(text))
             .into_iter()
             .for_each(|text| session.check_lesson(text)),
         Dialog::Share => session.share(),
-        Dialog::Judgement => session.judge(),
-        Dialog::Rebalancing(change) => session.run_trial(rebalancing::trial(*change), rebalancing::own_group(app)),
-        Dialog::New => session.forget_verdict(),
+        Dialog::HistoryCheck => session.judge(),
+        Dialog::Rebalancing(change) => session.run_trial(rebalancing::trial(*change), rebalancing::own_group(cluster)),
+        Dialog::Add => session.forget_verdict(),
         Dialog::Configs(owner) => {
             session.forget_verdict();
             session.question(Question::Catalogue(owner.clone()));
@@ -79,57 +87,79 @@ pub(crate) fn ask(dialog: &Dialog, app: &App) {
 }
 
 /// Renders the open dialog.
-pub(crate) fn dialogs(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn dialogs(cluster: &Cluster) -> Html {
     // A lesson that doesn't run still gets its warning.
-    let is_lesson_shared = app.address.dialog == Some(Dialog::Share) && share::own_lesson(app).is_some();
-    let open = app.address.dialog.as_ref().filter(|_| app.session.phase() == Phase::Open || is_lesson_shared);
-    open.map(|dialog| self::dialog(dialog, app, ctx)).unwrap_or_default()
+    let is_lesson_shared = cluster.route.dialog == Some(Dialog::Share) && share::own_lesson(cluster).is_some();
+    match &cluster.route.dialog {
+        Some(dialog) if cluster.session.phase() == Phase::Open || is_lesson_shared => self::dialog(dialog, cluster),
+        Some(dialog) if !dialog.is_global() && cluster.session.download().is_some() => waiting(cluster),
+        _ => Html::default(),
+    }
 }
 
-fn dialog(dialog: &Dialog, app: &App, ctx: &Context<App>) -> Html {
-    let (run, ask) = (ctx.link().callback(Msg::Do), ctx.link().callback(Msg::Ask));
-    let close = ctx.link().callback(|()| Msg::Close);
-    let verdict = app.session.verdict();
-    match (dialog, app.step) {
-        (Dialog::Cluster, Some(Step::Import)) => return import::dialog(app, ctx),
-        (Dialog::Cluster, Some(Step::Script)) => return script::dialog(app, ctx),
-        (Dialog::Sessions, Some(Step::Export(format))) => return export::dialog(format, app, ctx),
+/// Stands in for a dialog until the simulator has been downloaded.
+fn waiting(cluster: &Cluster) -> Html {
+    let close = cluster.sender.callback(|()| Action::Close);
+    let body = html! { <p role="status">{ "This will open as soon as the simulator has finished downloading." }</p> };
+    let buttons = html! { <button class="btn line" onclick={close.reform(drop)}>{ "Cancel" }</button> };
+    frame("Waiting for the simulator", close, body, buttons)
+}
+
+/// The switch between the two halves of **Clusters**.
+fn clusters_switch(sender: &Sender, open: &Dialog) -> Html {
+    let half = |(dialog, label): (Dialog, &'static str)| {
+        let is_open = dialog == *open;
+        let onclick = sender.batch_callback(move |_| (!is_open).then(|| Action::Open(dialog.clone())));
+        html! { <button {onclick} aria-pressed={is_open.to_string()}>{ label }</button> }
+    };
+    let halves = [(Dialog::NewCluster, "New cluster"), (Dialog::Sessions, "Sessions")];
+    html! { <div class="seg clusters" role="group" aria-label="Clusters">{ for halves.map(half) }</div> }
+}
+
+fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
+    let (run, ask) = (cluster.sender.callback(Action::Do), cluster.sender.callback(Action::Ask));
+    let close = cluster.sender.callback(|()| Action::Close);
+    let verdict = cluster.session.verdict();
+    match (dialog, cluster.dialog.step) {
+        (Dialog::NewCluster, Some(Step::Import)) => return import::dialog(cluster),
+        (Dialog::NewCluster, Some(Step::Script)) => return script::dialog(cluster),
+        (Dialog::Sessions, Some(Step::Export(format))) => return export::dialog(format, cluster),
         _ => {}
     }
     match dialog {
-        Dialog::Keys => help::help(ctx),
-        Dialog::Terms => terms::list(close),
-        Dialog::Cluster => scenarios::dialog(ctx),
-        Dialog::Branches => branches::dialog(app, ctx),
+        // The root shows these.
+        Dialog::Keys | Dialog::Terms => Html::default(),
+        Dialog::NewCluster => scenarios::dialog(&cluster.sender),
+        Dialog::Branches => branches::dialog(cluster),
         Dialog::WhatIf => {
-            let modes = ctx.link().callback(|_| Msg::Open(Dialog::Compare(Sides::Modes)));
-            html! { <what_if::Form session={app.session.clone()} {close} {modes} /> }
+            let modes = cluster.sender.callback(|_| Action::Open(Dialog::Compare(Sides::Modes)));
+            html! { <what_if::Form session={cluster.session.clone()} {close} {modes} /> }
         }
         // A comparison replaces the whole view.
         Dialog::Compare(_) => Html::default(),
-        Dialog::Sessions => sessions::sessions(app, ctx),
-        Dialog::Share => share::share(app, ctx),
-        Dialog::Laws => guarantees::dialog(app, ctx),
-        Dialog::Breakpoints => breakpoints::dialog(app, ctx),
+        Dialog::Sessions => sessions::sessions(cluster),
+        Dialog::Share => share::share(cluster),
+        Dialog::Guarantees => guarantees::dialog(cluster),
+        Dialog::Breakpoints => breakpoints::dialog(cluster),
         Dialog::Explorer => {
-            html! { <Explorer session={app.session.clone()} set_up={app.session.set_up()} progress={app.session.search_progress()} {close} /> }
+            html! { <Explorer session={cluster.session.clone()} set_up={cluster.session.set_up()} progress={cluster.session.search_progress()} {close} /> }
         }
-        Dialog::Judgement => guarantees::judgement(app, ctx),
-        Dialog::Rebalancing(change) => rebalancing::dialog(*change, app, ctx),
-        Dialog::New => {
-            html! { <Compose session={app.session.clone()} drafts={drafts(app)} {verdict} {ask} {run} {close} /> }
+        Dialog::HistoryCheck => guarantees::judgement(cluster),
+        Dialog::Rebalancing(change) => rebalancing::dialog(*change, cluster),
+        Dialog::Add => {
+            html! { <Compose session={cluster.session.clone()} drafts={drafts(cluster)} {verdict} {ask} {run} {close} /> }
         }
         Dialog::Configs(owner) => {
-            let (settings, catalogue) = (app.session.settings(), app.session.catalogue());
+            let (settings, catalogue) = (cluster.session.settings(), cluster.session.catalogue());
             html! { <Configs owner={owner.clone()} {settings} {catalogue} {verdict} {ask} {run} {close} /> }
         }
     }
 }
 
 /// Returns the initial draft for each kind of thing that can be added.
-fn drafts(app: &App) -> Vec<Draft> {
-    let topic = app.partition().map(|tp| tp.topic.to_string());
-    let draft = |addition| app.session.with(|p| Draft::new(addition, p.scene(), topic.as_deref())).flatten();
+fn drafts(cluster: &Cluster) -> Vec<Draft> {
+    let topic = cluster.partition().map(|tp| tp.topic.to_string());
+    let draft = |addition| cluster.session.with(|p| Draft::new(addition, p.scene(), topic.as_deref())).flatten();
     Addition::ALL.into_iter().chain([Addition::ShareGroup]).filter_map(draft).collect()
 }
 
@@ -158,8 +188,8 @@ pub(crate) fn frame(title: &str, close: Callback<()>, body: Html, buttons: Html)
 }
 
 /// Returns the open dialog, if it's showing.
-pub(crate) fn top(app: &App) -> Option<Dialog> {
-    app.address.dialog.clone().filter(|_| app.session.phase() == Phase::Open)
+pub(crate) fn top(cluster: &Cluster) -> Option<Dialog> {
+    cluster.route.dialog.clone().filter(|dialog| !dialog.is_global() && cluster.session.phase() == Phase::Open)
 }
 
 /// Moves the focus into a dialog when it opens, and restores it when the dialog closes.

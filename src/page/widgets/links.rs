@@ -1,126 +1,85 @@
-//! The course: the home page, lessons, summaries, and assessments. This file has the links and the top bar that they share.
+//! Links to what comes next in the course or in a playlist.
 
-pub(crate) mod exam;
-pub(crate) mod handout;
-pub(crate) mod hero;
-pub(crate) mod home;
-pub(crate) mod lesson;
-pub(crate) mod maker;
-pub(crate) mod own;
-pub(crate) mod playlist;
-pub(crate) mod sick;
-pub(crate) mod summary;
-pub(crate) mod teach;
-
-use crate::app::preferences::Preference;
-use crate::app::{App, Msg};
+use super::shell::Shell;
+use super::text::plain_prose;
 use crate::browser::icons::icon;
-use lesson::panel::plain_prose;
-use terrarium_course::{ExamKind, Next, Path, modules};
-use terrarium_model::address::{Address, Dialog, View};
+use crate::store::progress::{exam_route, lesson_route};
+use crate::store::{own, playlist};
+use terrarium_course::{Next, Path, modules};
+use terrarium_model::lesson::case_name;
+use terrarium_model::route::{Route, View};
+use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
-/// Returns a callback that goes to another view.
-pub(super) fn go(ctx: &Context<App>, view: View) -> Callback<MouseEvent> {
-    ctx.link().callback(move |_| Msg::Go(view.clone()))
-}
+/// The parameter that opens a lesson at its run, without a prediction.
+pub(crate) const WATCH: &str = "watch";
 
-/// The address of a lesson on a path.
-fn lesson_address(id: &str, path: Path) -> Address {
-    Address { view: View::Lesson(id.to_owned()), path: path.word().map(str::to_owned), ..Address::default() }
-}
+/// Keeps an incident's seed short enough to read out to someone.
+const INCIDENT_SEEDS: u64 = 9_999;
 
-/// A link to another part of the page. A plain click doesn't reload it.
-fn link(ctx: &Context<App>, address: Address, class: &'static str, content: Html) -> Html {
-    let href = address.query();
-    let onclick = ctx.link().batch_callback(move |event: MouseEvent| {
-        let is_plain = !(event.ctrl_key() || event.meta_key() || event.shift_key() || event.alt_key());
-        is_plain.then(|| {
-            event.prevent_default();
-            Msg::Visit(Box::new(address.clone()))
-        })
-    });
-    html! { <a {class} {href} {onclick}>{ content }</a> }
+/// Returns a callback that opens a random incident.
+pub(crate) fn random_incident(shell: &Shell) -> Callback<MouseEvent> {
+    #[expect(clippy::disallowed_methods, reason = "a new case is chosen at random, outside any simulation")]
+    let seed = || 1 + getrandom::u64().unwrap_or_default() % INCIDENT_SEEDS;
+    shell.callback(move |shell| shell.visit(View::Lesson(case_name(seed()))))
 }
 
 /// A link to whatever is next on a path. A button has room for its title.
-fn to_next(ctx: &Context<App>, path: Path, next: Next, class: &'static str) -> Html {
-    let (address, name, title) = match next {
+pub(crate) fn to_next(shell: &Shell, path: Path, next: Next, class: &'static str) -> Html {
+    let (route, name, title) = match next {
         Next::Lesson(lesson) => {
-            (lesson_address(&lesson.id, path), format!("lesson {}", lesson.id), lesson.title.as_str())
+            (lesson_route(&lesson.id, path), format!("lesson {}", lesson.id), lesson.title.as_str())
         }
         Next::Summary(module) => {
-            let address = Address { view: View::Summary(module), ..lesson_address("", path) };
-            (address, "the summary".to_owned(), module_title(module))
+            let route = Route { view: View::Summary(module), ..lesson_route("", path) };
+            (route, "the summary".to_owned(), module_title(module))
         }
-        Next::Exam(kind) => (exam::address(kind), "the assessment".to_owned(), kind.title()),
+        Next::Exam(kind) => (exam_route(kind), "the assessment".to_owned(), kind.title()),
     };
-    next_link(ctx, address, &name, title, class)
+    next_link(shell, route, &name, title, class)
 }
 
-fn next_link(ctx: &Context<App>, address: Address, name: &str, title: &str, class: &'static str) -> Html {
+fn next_link(shell: &Shell, route: Route, name: &str, title: &str, class: &'static str) -> Html {
     let content = match class.contains("btn") {
         true => {
             html! { <><span><small>{ format!("Next: {name}") }</small>{ plain_prose(title) }</span>{ icon("right", 16) }</> }
         }
         false => html! { <>{ "Skip" }<span>{ format!(" to {name}") }</span></> },
     };
-    link(ctx, address, class, content)
+    shell.link(route, class, content)
 }
 
-fn module_title(number: u32) -> &'static str {
+pub(crate) fn module_title(number: u32) -> &'static str {
     modules().iter().find(|module| module.number == number).map_or("", |module| module.title)
 }
 
-/// The browser tab's title for a view.
-pub(crate) fn title(view: &View) -> String {
-    let name = match view {
-        View::Lesson(id) => own::heading(id).map(|(title, _)| title.replace('`', "")),
-        View::Summary(module) => Some(format!("Summary: {}", module_title(*module))),
-        View::Class => Some("Teach".into()),
-        View::Handout(0) => Some("Handout".into()),
-        View::Handout(module) => Some(format!("Handout: {}", module_title(*module))),
-        View::Experiments(_) => Some("Experiments".into()),
-        View::Live(_) => Some("Live".into()),
-        View::Exam(kind) => Some(ExamKind::of(kind).title().to_owned()),
-        _ => None,
+/// The link to whatever follows the open item. `None` if the item isn't in a playlist.
+pub(crate) fn next_in_playlist(shell: &Shell, route: &Route, class: &'static str) -> Option<Html> {
+    let list = playlist::of(route)?;
+    let at = list.position(&route.view)? + 1;
+    let next = list.items.get(at);
+    let has_lessons = list.items.iter().any(|item| Scenario::named(item).is_none());
+    let (name, title) = match next.and_then(|item| own::heading(item)) {
+        Some((title, _)) => (format!("{} of {}", at + 1, list.items.len()), title),
+        None if !has_lessons || playlist::skips(route, "codes") => ("the overview".into(), list.title),
+        None => ("your results".into(), "Get your result code".into()),
     };
-    name.map_or_else(|| "Kafka Terrarium".to_owned(), |name| format!("{name} · Kafka Terrarium"))
+    Some(next_link(shell, playlist::route_of(route, next), &name, &title, class))
 }
 
-/// A button that prints the page.
-fn print_button(label: &'static str) -> Html {
-    // This fails only where nothing can be printed.
-    html! { <button class="btn line print" onclick={|_| drop(gloo::utils::window().print())}>{ icon("print", 16) }{ label }</button> }
+/// The link back to the overview, with the open item's position.
+pub(crate) fn playlist_crumb(shell: &Shell, route: &Route) -> Option<Html> {
+    let list = playlist::of(route)?;
+    let text = format!("{} of {} · {}", list.position(&route.view)? + 1, list.items.len(), list.title);
+    Some(shell.link(playlist::route_of(route, None), "crumb link in-playlist", text.into()))
 }
 
-pub(super) fn experiments_button(app: &App, ctx: &Context<App>) -> Html {
-    let onclick = go(ctx, View::Experiments(String::new()));
-    if app.address.view == View::Sandbox && app.experiments.has_run(&app.session.title()) {
-        return html! { <button class="btn line to-results" {onclick} aria-label="Back to results">{ "← Results" }</button> };
-    }
-    html! { <button class="btn to-experiments" {onclick} title="Compare settings over many runs">{ icon("pulse", 18) }<span>{ "Experiments" }</span></button> }
-}
-
-fn teach_button(ctx: &Context<App>) -> Html {
-    html! { <button class="btn to-teach" onclick={go(ctx, View::Class)} title="Prepare a class">{ icon("screen", 18) }<span>{ "Teach" }</span></button> }
-}
-
-/// The top bar of pages without a cluster.
-pub(super) fn top(app: &App, ctx: &Context<App>) -> Html {
-    let theme = ctx.link().callback(|_| Msg::Preference(Preference::Theme));
-    let terms = ctx.link().callback(|_| Msg::Open(Dialog::Terms));
-    html! {
-        <header class="topbar">
-            <button class="brand" onclick={go(ctx, View::Course)}>{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></button>
-            <span class="grow"></span>
-            if app.address.view != View::Course || app.address.other("playlist").is_some() { <button class="btn" onclick={go(ctx, View::Course)}>{ icon("book", 18) }<span>{ "Course" }</span></button> }
-            <button class="btn" onclick={terms} aria-haspopup="dialog">{ icon("search", 18) }<span>{ "Terms" }</span></button>
-            <button class="btn" onclick={go(ctx, View::Sandbox)}>{ icon("broker", 18) }<span>{ "Sandbox" }</span></button>
-            if !matches!(app.address.view, View::Experiments(_)) { { experiments_button(app, ctx) } }
-            { crate::live::top_button(app, ctx) }
-            { teach_button(ctx) }
-            <button class="btn" onclick={theme} aria-pressed={app.preferences.dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }<span>{ "Theme" }</span></button>
-        </header>
-    }
+/// The bar above a scenario. Unlike a lesson, a scenario has no button to continue.
+pub(crate) fn playlist_bar(shell: &Shell, route: &Route) -> Html {
+    let (Some(crumb), Some(next)) =
+        (playlist_crumb(shell, route), next_in_playlist(shell, route, "btn big primary next"))
+    else {
+        return Html::default();
+    };
+    html! { <nav class="playlist-bar" aria-label="Playlist">{ crumb }{ next }</nav> }
 }

@@ -1,9 +1,9 @@
 //! Notices about the session, shown above everything else until they're dismissed.
 
-use super::{App, Msg};
 use crate::browser::icons::icon;
-use crate::session::Phase;
 use crate::session::host::release;
+use crate::session::{Phase, Session};
+use crate::widgets::cluster::{Action, Cluster};
 use terrarium_model::link::Notice;
 use yew::prelude::*;
 
@@ -74,27 +74,27 @@ fn topic(notice: &Notice) -> Option<&'static str> {
 }
 
 /// Renders the notices that haven't been dismissed.
-pub(crate) fn notices(app: &App) -> Html {
-    let all = app.session.notices();
+pub(crate) fn notices(cluster: &Cluster) -> Html {
+    let all = cluster.session.notices();
     let is_last_word =
         |n: usize| topic(&all[n]).is_none_or(|word| all[n + 1..].iter().all(|later| topic(later) != Some(word)));
     let is_outdated = |n: usize| {
-        matches!((&all[n], app.session.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_last_word(n)
+        matches!((&all[n], cluster.session.phase()), (Notice::Recovered { .. }, Phase::Failed(_))) || !is_last_word(n)
     };
-    let shown = (0..all.len()).filter(|n| !app.session.is_dismissed(*n) && !is_outdated(*n));
-    shown.map(|n| one(app, n, &all[n])).collect()
+    let shown = (0..all.len()).filter(|n| !cluster.session.is_dismissed(*n) && !is_outdated(*n));
+    shown.map(|n| one(cluster, n, &all[n])).collect()
 }
 
 /// Shows what the page is waiting for, or why it can't continue.
-pub(crate) fn progress(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn progress(cluster: &Cluster) -> Html {
     let start_over = || {
         let (onclick, title) =
-            (ctx.link().callback(|_| Msg::StartOver), "The saved session stays available under Sessions");
-        html! { if app.session.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
+            (cluster.sender.callback(|_| Action::StartOver), "The saved session stays available under Sessions");
+        html! { if cluster.session.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
     };
-    let text = match app.session.phase() {
-        Phase::Open if app.session.is_switching_slowly() => {
-            let session = app.session.clone();
+    let text = match cluster.session.phase() {
+        Phase::Open if cluster.session.is_switching_slowly() => {
+            let session = cluster.session.clone();
             return html! {
                 <div class="notice" role="status">
                     <p>{ "Running the new session’s script…" }</p>
@@ -103,7 +103,7 @@ pub(crate) fn progress(app: &App, ctx: &Context<App>) -> Html {
             };
         }
         Phase::Open => return Html::default(),
-        Phase::Starting if let Some(permille) = app.session.download() => {
+        Phase::Starting if let Some(permille) = cluster.session.download() => {
             return html! {
                 <div class="notice download">
                     <p role="status">{ "Downloading the simulator…" }</p>
@@ -125,13 +125,13 @@ pub(crate) fn progress(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Renders only the news of a crash, for a view that doesn't show the session's other notices.
-pub(crate) fn crash(app: &App, ctx: &Context<App>) -> Html {
-    if matches!(app.session.phase(), Phase::Failed(_)) {
-        return progress(app, ctx);
+pub(crate) fn crash(cluster: &Cluster) -> Html {
+    if matches!(cluster.session.phase(), Phase::Failed(_)) {
+        return progress(cluster);
     }
-    let all = app.session.notices();
+    let all = cluster.session.notices();
     let last = all.iter().rposition(|notice| matches!(notice, Notice::Recovered { .. }));
-    last.filter(|n| !app.session.is_dismissed(*n)).map(|n| one(app, n, &all[n])).unwrap_or_default()
+    last.filter(|n| !cluster.session.is_dismissed(*n)).map(|n| one(cluster, n, &all[n])).unwrap_or_default()
 }
 
 /// Renders the button that follows a failure.
@@ -143,10 +143,10 @@ pub(crate) fn reload_button(class: &'static str) -> Html {
     html! { <button {class} {onclick}>{ "Reload the page" }</button> }
 }
 
-fn one(app: &App, n: usize, notice: &Notice) -> Html {
-    let session = app.session.clone();
+fn one(cluster: &Cluster, n: usize, notice: &Notice) -> Html {
+    let session = cluster.session.clone();
     let away = Callback::from(move |_| session.dismiss(n));
-    let session = app.session.clone();
+    let session = cluster.session.clone();
     let act = match notice {
         Notice::SetAside { key, .. } | Notice::HistoryDiffers { key, .. } => {
             let key = key.clone();
@@ -165,5 +165,13 @@ fn one(app: &App, n: usize, notice: &Notice) -> Html {
             { icon(sign(notice), 16) }<p>{ sentence(notice) }</p>{ act }
             <button class="tbtn" aria-label="Dismiss this notice" onclick={away}>{ icon("x", 14) }</button>
         </div>
+    }
+}
+
+/// Describes the worker's latest crash, for a view that doesn't show the session.
+pub(crate) fn crash_text(session: &Session) -> Option<String> {
+    match (session.phase(), session.notices().pop()) {
+        (Phase::Failed(reason), _) | (_, Some(Notice::Recovered { reason })) => Some(reason),
+        _ => None,
     }
 }

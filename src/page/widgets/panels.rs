@@ -14,8 +14,8 @@ pub(crate) mod timeline;
 pub(crate) mod transport;
 pub(crate) mod znodes;
 
-use crate::app::App;
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::{Cluster, Sender};
 use crate::widgets::stage::choice::SelectAction;
 use crate::widgets::terms::{marked, named};
 use terrarium_model::playback::Player;
@@ -31,7 +31,7 @@ const ROWS: usize = 80;
 const TABLE_ROWS: usize = 200;
 
 /// Renders the event log, newest first.
-pub(crate) fn log(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn log(cluster: &Cluster) -> Html {
     let rows = |player: &Player| -> Html {
         player
             .lines()
@@ -45,19 +45,19 @@ pub(crate) fn log(app: &App, ctx: &Context<App>) -> Html {
                     Weight::Alarm => "alarm",
                 };
                 let at = line.at;
-                let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
+                let go = cluster.sender.callback(move |_| PlaybackAction::Seek(at));
                 html! { <li key={*n} {class}><button class="link" onclick={go} title="Go to this moment"><time>{ seconds(line.at.0) }</time></button>{ &line.text }</li> }
             })
             .collect()
     };
-    html! { <ol class="log">{ app.session.with(rows).unwrap_or_default() }</ol> }
+    html! { <ol class="log">{ cluster.session.with(rows).unwrap_or_default() }</ol> }
 }
 
 /// Renders the latest messages, newest first.
-pub(crate) fn messages(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn messages(cluster: &Cluster) -> Html {
     let row = |scene: &Scene, p: &PacketView| {
         let id = p.id;
-        let see = ctx.link().callback(move |_| SelectAction::This(Selection::Packet(id)));
+        let see = cluster.sender.callback(move |_| SelectAction::This(Selection::Packet(id)));
         let kind = if p.response {
             "response"
         } else if p.is_zookeeper() {
@@ -90,33 +90,33 @@ pub(crate) fn messages(app: &App, ctx: &Context<App>) -> Html {
                 <th scope="col">{ "Sent (s)" }</th><th scope="col">{ "Route" }</th><th scope="col">{ "Type" }</th>
                 <th scope="col">{ "Content" }</th><th scope="col" class="r">{ "Bytes" }</th><th scope="col" class="r">{ "Latency (ms)" }</th>
             </tr></thead>
-            <tbody>{ app.session.with(rows).unwrap_or_default() }</tbody>
+            <tbody>{ cluster.session.with(rows).unwrap_or_default() }</tbody>
         </table>
     }
 }
 
 /// Renders the stage's data as tables, for users who can't see the canvas.
-pub(crate) fn tables(app: &App, ctx: &Context<App>) -> Html {
-    app.session
+pub(crate) fn tables(cluster: &Cluster) -> Html {
+    cluster.session
         .with(|player| {
             let scene = player.scene();
-            html! { <>{ partitions(ctx, scene) }{ brokers(ctx, scene) }{ controllers(ctx, scene) }{ clients(ctx, scene) }</> }
+            html! { <>{ partitions(&cluster.sender, scene) }{ brokers(&cluster.sender, scene) }{ controllers(&cluster.sender, scene) }{ clients(&cluster.sender, scene) }</> }
         })
         .unwrap_or_default()
 }
 
 /// Renders a row header that selects the row's subject.
-fn head(ctx: &Context<App>, name: String, selection: Selection) -> Html {
-    let choose = ctx.link().callback(move |_| SelectAction::This(selection.clone()));
+fn head(sender: &Sender, name: String, selection: Selection) -> Html {
+    let choose = sender.callback(move |_| SelectAction::This(selection.clone()));
     html! { <th scope="row"><button class="link" onclick={choose}>{ name }</button></th> }
 }
 
-fn partitions(ctx: &Context<App>, scene: &Scene) -> Html {
+fn partitions(sender: &Sender, scene: &Scene) -> Html {
     let row = |(tp, view): (&crate::base::TopicPartition, &terrarium_model::scene::PartitionView)| {
         let leader = scene.leader_replica(tp).map(|(id, _)| id.to_string()).unwrap_or_default();
         let replica = scene.foremost_replica(tp).cloned().unwrap_or_default();
         html! {
-            <tr key={tp.to_string()}>{ head(ctx, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td><td class="r">{ view.leader_epoch }</td>
+            <tr key={tp.to_string()}>{ head(sender, tp.to_string(), Selection::Partition(tp.clone())) }<td class="r">{ leader }</td><td class="r">{ view.leader_epoch }</td>
                 <td class="r">{ format!("{:?}", view.replicas) }</td><td class="r">{ format!("{:?}", view.isr) }</td>
                 <td class="r">{ format!("{:?}", view.elr) }</td><td class="r">{ replica.start }</td>
                 <td class="r">{ replica.hw }</td><td class="r">{ replica.leo }</td></tr>
@@ -134,11 +134,11 @@ fn partitions(ctx: &Context<App>, scene: &Scene) -> Html {
     }
 }
 
-fn brokers(ctx: &Context<App>, scene: &Scene) -> Html {
+fn brokers(sender: &Sender, scene: &Scene) -> Html {
     let row = |(id, view): (&i32, &terrarium_model::scene::BrokerView)| {
         let state = process_word(scene.broker_process(*id)).unwrap_or("running");
         html! {
-            <tr key={*id}>{ head(ctx, format!("Broker {id}"), Selection::Broker(*id)) }<td>{ view.rack.as_deref().unwrap_or("–") }</td><td>{ state }</td>
+            <tr key={*id}>{ head(sender, format!("Broker {id}"), Selection::Broker(*id)) }<td>{ view.rack.as_deref().unwrap_or("–") }</td><td>{ state }</td>
                 <td>{ if view.fenced { scene.out_of_service() } else { "in service" } }{ if scene.is_controller(*id) { ", controller" } else { "" } }</td><td class="r">{ view.leads }</td><td class="r">{ view.holds }</td>
                 if scene.ensemble.is_none() { <td class="r">{ if scene.broker_process(*id).is_up() { view.metadata_offset.to_string() } else { "–".into() } }</td> }</tr>
         }
@@ -154,11 +154,11 @@ fn brokers(ctx: &Context<App>, scene: &Scene) -> Html {
     }
 }
 
-fn zookeepers(ctx: &Context<App>, scene: &Scene, ensemble: &EnsembleView) -> Html {
+fn zookeepers(sender: &Sender, scene: &Scene, ensemble: &EnsembleView) -> Html {
     let row = |(id, view): (&i32, &terrarium_model::scene::ZooKeeperView)| {
         let state = process_word(scene.zookeeper_process(*id)).unwrap_or(view.role.word());
         html! {
-            <tr key={*id}>{ head(ctx, format!("Server {id}"), Selection::ZooKeeper(*id)) }<td>{ state }</td><td class="r">{ format!("{:#x}", view.zxid) }</td></tr>
+            <tr key={*id}>{ head(sender, format!("Server {id}"), Selection::ZooKeeper(*id)) }<td>{ state }</td><td class="r">{ format!("{:#x}", view.zxid) }</td></tr>
         }
     };
     html! {
@@ -170,15 +170,15 @@ fn zookeepers(ctx: &Context<App>, scene: &Scene, ensemble: &EnsembleView) -> Htm
     }
 }
 
-fn controllers(ctx: &Context<App>, scene: &Scene) -> Html {
+fn controllers(sender: &Sender, scene: &Scene) -> Html {
     if let Some(ensemble) = &scene.ensemble {
-        return zookeepers(ctx, scene, ensemble);
+        return zookeepers(sender, scene, ensemble);
     }
     let row = |(id, view): (&i32, &terrarium_model::scene::ControllerView)| {
         let state = process_word(scene.controller_process(*id)).unwrap_or("running");
         let active = if scene.quorum_of(*id).active == Some(*id) { ", active" } else { "" };
         html! {
-            <tr key={*id}>{ head(ctx, format!("Controller {id}"), Selection::Controller(*id)) }<td>{ state }</td>
+            <tr key={*id}>{ head(sender, format!("Controller {id}"), Selection::Controller(*id)) }<td>{ state }</td>
                 <td>{ format!("{}{active}", view.role) }</td><td class="r">{ view.epoch }</td><td class="r">{ view.leo }</td></tr>
         }
     };
@@ -192,18 +192,18 @@ fn controllers(ctx: &Context<App>, scene: &Scene) -> Html {
     }
 }
 
-fn clients(ctx: &Context<App>, scene: &Scene) -> Html {
+fn clients(sender: &Sender, scene: &Scene) -> Html {
     let kind = |host: u32| scene.role(host).map_or("client", Role::word);
     let producer = |(name, p): (&std::sync::Arc<str>, &terrarium_model::scene::ProducerView)| {
         html! {
-            <tr key={format!("p {name}")}>{ head(ctx, name.to_string(), Selection::Client(p.host)) }<td>{ format!("{}, acks={}", kind(p.host), p.acks_label()) }</td>
+            <tr key={format!("p {name}")}>{ head(sender, name.to_string(), Selection::Client(p.host)) }<td>{ format!("{}, acks={}", kind(p.host), p.acks_label()) }</td>
                 <td>{ format!("{} acknowledged, {} pending, {} failed", p.acked, p.pending, p.failed) }</td></tr>
         }
     };
     let consumer = |(name, c): (&std::sync::Arc<str>, &terrarium_model::scene::ConsumerView)| {
         let positions: Vec<String> = c.positions.iter().map(|(tp, offset)| format!("{tp} at {offset}")).collect();
         html! {
-            <tr key={format!("c {name}")}>{ head(ctx, name.to_string(), Selection::Client(c.host)) }<td>{ kind(c.host) }</td>
+            <tr key={format!("c {name}")}>{ head(sender, name.to_string(), Selection::Client(c.host)) }<td>{ kind(c.host) }</td>
                 <td>{ format!("{} read; {}", c.delivered, positions.join(", ")) }</td></tr>
         }
     };

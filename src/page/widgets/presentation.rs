@@ -1,59 +1,89 @@
-//! Presenter mode: the caption and the stage in large type. It's laid out for 1280 × 720 and grows with the screen.
+//! A cluster in presenter mode: a heading and the stage in large type. It's laid out for 1280 × 720 and grows with the
+//! screen.
 
-pub(crate) mod class;
-pub(crate) mod notes;
-pub(crate) mod speaker;
+pub(crate) mod channel;
 
-use crate::app::held::Part;
-use crate::app::{App, Msg, notices};
+use super::cluster::parts::Part;
+use super::cluster::{Action, Cluster};
+use super::panels::branches;
+use super::stage::caption::{self, sentence};
+use super::stage::playbar::playbar;
+use super::stage::{self, tools};
+use super::{notices, terminal};
 use crate::browser::icons::icon;
-use crate::course::lesson;
+use crate::browser::url;
 use crate::session::Phase;
-use crate::widgets::stage::caption::{self, sentence};
-use crate::widgets::stage::playbar::playbar;
-use crate::widgets::stage::{self, suggestions, tools};
+use crate::store::playlist;
+use channel::PresentedContent;
 use terrarium_model::lesson::Step;
+use terrarium_model::route::{Route, Tab, View};
+use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
-/// Renders the presentation of a session or a lesson.
-pub(super) fn hall(app: &App, ctx: &Context<App>) -> Html {
-    if class::is_on_cover(&app.address) {
-        return html! { <main key="cover" class="hall">{ class::cover(app, ctx) }{ blank(app) }</main> };
-    }
-    let has_slides = app.session.is_for_lessons() && app.learner.step != Step::Task;
+/// The key under which a browser tab keeps the slides and hand counts of the lessons that it has presented.
+pub(crate) const SLIDES: &str = "terrarium-slides";
+
+/// What a view is showing to the audience.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Presented {
+    pub(crate) content: PresentedContent,
+    /// The lesson or scenario that students can open.
+    pub(crate) item: Option<String>,
+}
+
+/// What the presenter adds to a view's slide.
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct Controls {
+    pub(crate) buttons: Html,
+    /// The QR code or the blank screen.
+    pub(crate) overlay: Html,
+}
+
+#[function_component(Buttons)]
+fn buttons() -> Html {
+    use_context::<Controls>().unwrap_or_default().buttons
+}
+
+#[function_component(Overlay)]
+fn overlay() -> Html {
+    use_context::<Controls>().unwrap_or_default().overlay
+}
+
+/// Renders a slide, with `heading` above the stage and `buttons` in the play bar.
+pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: impl FnOnce() -> Html) -> Html {
     let buttons = || {
+        let onclick = cluster.sender.callback(|_| Action::Detour);
         html! {
             <>
-                if !has_slides && !app.session.is_for_lessons() { { suggestions::for_teacher(app, ctx) } }
-                if has_slides { { lesson::hall::buttons(app, ctx) } }
-                <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ShowCode)} onmousedown={lesson::hall::keep_focus()} title="Show the QR code (Q)">{ "QR" }</button>
-                { speaker::button(app) }{ exit_button(ctx) }
+                if cluster.offers_detour() {
+                    <button class="btn line" {onclick} title="Change a copy of this cluster, and then come back">
+                        { "Try it here" }
+                    </button>
+                }
+                { buttons() }<Buttons />
             </>
         }
     };
+    let stage = || html! { <>{ stage::stage(cluster) }{ tools::hint(cluster) }{ trouble(cluster) }{ branches::bar(cluster) }</> };
     html! {
         <main key="hall" class="hall">
-            { if app.session.phase() == Phase::Open { notices::crash(app, ctx) } else { app.news(ctx) } }
-            { app.part(Part::Top, || if has_slides { lesson::slide(app, ctx) } else { headline(app) }) }
-            { app.part(Part::Stage, || html! { <>{ stage::stage(app, ctx) }{ tools::hint(app) }{ trouble(app) }</> }) }
-            { app.part(Part::Bottom, || playbar(app, ctx, buttons())) }
-            if app.shows_code { { class::current_code(app, ctx) } }
-            { blank(app) }
+            { if cluster.session.phase() == Phase::Open { notices::crash(cluster) } else { cluster.notices() } }
+            { cluster.part(Part::Top, heading) }
+            { cluster.part(Part::Stage, stage) }
+            if cluster.route.tab == Tab::Terminal && cluster.route.detour {
+                <section class="typed open" aria-label="Terminal">
+                    { cluster.part(Part::Terminal, || terminal::within(cluster)) }
+                </section>
+            }
+            { cluster.part(Part::Bottom, || playbar(cluster, buttons())) }
+            <Overlay />
         </main>
     }
 }
 
-fn blank(app: &App) -> Html {
-    html! { if app.blank { <div class="blank" role="img" aria-label="Blank screen"></div> } }
-}
-
-fn exit_button(ctx: &Context<App>) -> Html {
-    html! { <button class="tbtn" onclick={ctx.link().callback(|_| Msg::Present)} aria-label="Exit presenter mode" title="Exit presenter mode (Esc)">{ icon("x", 18) }</button> }
-}
-
 /// The caption in large type.
-pub(crate) fn headline(app: &App) -> Html {
-    let caption = caption::current(app);
+pub(crate) fn headline(cluster: &Cluster) -> Html {
+    let caption = caption::current(cluster);
     let letters = caption.headline.chars().filter(|c| !matches!(c, '*' | '`')).count().max(1);
     html! {
         <header class={classes!("caption", caption.class)}>
@@ -64,12 +94,57 @@ pub(crate) fn headline(app: &App) -> Html {
 }
 
 /// A guarantee that is broken, or the reason why a what-if couldn't run.
-fn trouble(app: &App) -> Html {
-    if app.session.is_for_lessons() && app.learner.step != Step::Task {
+fn trouble(cluster: &Cluster) -> Html {
+    if cluster.session.is_for_lessons() && cluster.lesson.step != Step::Task {
         return Html::default();
     }
     let broken =
-        app.session.with(|player| player.scene().laws.iter().find(|law| !law.holds).map(|law| law.title.clone()));
-    let text = broken.flatten().map(|law| format!("Broken guarantee: {law}")).or(app.session.branches().refused);
+        cluster.session.with(|player| player.scene().laws.iter().find(|it| !it.holds).map(|it| it.title.clone()));
+    let text =
+        broken.flatten().map(|title| format!("Broken guarantee: {title}")).or(cluster.session.branches().refused);
     html! { if let Some(text) = text { <p class="broken" role="status">{ icon("x", 20) }{ text }</p> } }
+}
+
+/// Keeps a click from taking the focus, so that the space bar still continues.
+pub(crate) fn keep_focus() -> Callback<MouseEvent> {
+    Callback::from(|event: MouseEvent| event.prevent_default())
+}
+
+/// Returns the next or previous item of the playlist that's being presented, or its first or last slide.
+pub(crate) fn neighbor(route: &Route, next: bool) -> Option<Route> {
+    let list = playlist::of(route).filter(|_| route.present && !route.detour)?;
+    let at = match list.position(&route.view) {
+        Some(at) => at + 1,
+        None if route.view == View::Course => route.other("end").map_or(0, |_| list.items.len() + 1),
+        None => return None,
+    };
+    let to = if next { at + 1 } else { at.saturating_sub(1) };
+    let item = list.items.get(to.wrapping_sub(1));
+    let mut route = playlist::route_of(route, item);
+    // Going forward opens an item at its start, and going back opens it at its end.
+    route.step = match item.map(|item| Scenario::named(item).is_some()) {
+        Some(true) if next => Some(Step::SetUp.word().to_owned()),
+        Some(false) if !next => Some(Step::Why.word().to_owned()),
+        _ => None,
+    };
+    route.rest.extend((to > list.items.len()).then(|| "end".to_owned()));
+    Some(route)
+}
+
+/// Says that phones can't open this page's QR codes, and asks for an address that they can. Calls `changed` after that.
+pub(crate) fn local_warning(changed: Callback<()>) -> Html {
+    let onclick = move |event: MouseEvent| {
+        event.stop_propagation();
+        let typed = gloo::dialogs::prompt("Enter the address of a hosted copy of Kafka Terrarium", None);
+        match typed.map(|typed| url::set_public_page(&typed)) {
+            Some(Err(message)) => gloo::dialogs::alert(message),
+            _ => changed.emit(()),
+        }
+    };
+    html! {
+        <p class="local-warning">
+            { "Phones can’t open QR codes from this page, because it’s running on your computer. " }
+            <button class="link" {onclick}>{ "Enter a public address" }</button>
+        </p>
+    }
 }

@@ -8,9 +8,9 @@ pub(crate) mod choice;
 mod damage;
 pub(crate) mod export;
 pub(crate) mod guarantees;
+pub(crate) mod lesson;
 pub(crate) mod menu;
 pub(crate) mod playbar;
-pub(crate) mod sandbox;
 pub(crate) mod screen;
 pub(crate) mod speech;
 pub(crate) mod suggestions;
@@ -19,7 +19,7 @@ pub(crate) mod tools;
 pub(crate) mod tooltip;
 pub(crate) mod zoom;
 
-use crate::app::{App, Msg};
+use crate::widgets::cluster::{Action, Cluster};
 use choice::SelectAction;
 use screen::{Casting, Look, text_size};
 use terrarium_model::lesson::Step;
@@ -30,43 +30,46 @@ use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-pub(crate) fn stage(app: &App, ctx: &Context<App>) -> Html {
-    let keys = ctx.link().batch_callback(|event: KeyboardEvent| {
-        stage_key(&event).map(|direction| Msg::from(direction.map_or(SelectAction::Menu(None), SelectAction::Toward)))
+pub(crate) fn stage(cluster: &Cluster) -> Html {
+    let keys = cluster.sender.batch_callback(|event: KeyboardEvent| {
+        stage_key(&event)
+            .map(|direction| Action::from(direction.map_or(SelectAction::Menu(None), SelectAction::Toward)))
     });
     let at = |event: &MouseEvent| (f64::from(event.offset_x()), f64::from(event.offset_y()));
     // Select on pointer down, before a moving message gets away. The menu waits for the click, which would otherwise
     // land on it.
-    let press = ctx.link().batch_callback(move |event: PointerEvent| {
+    let press = cluster.sender.batch_callback(move |event: PointerEvent| {
         let (x, y) = at(&event);
         (event.button() == 0).then(|| SelectAction::Press { x, y }.into())
     });
-    let has_actions = app.opens_actions();
-    let click =
-        ctx.link().batch_callback(move |event: MouseEvent| has_actions.then(|| SelectAction::Click(at(&event)).into()));
-    let menu = ctx.link().callback(move |event: MouseEvent| {
+    let has_actions = cluster.opens_actions();
+    let click = cluster
+        .sender
+        .batch_callback(move |event: MouseEvent| has_actions.then(|| SelectAction::Click(at(&event)).into()));
+    let menu = cluster.sender.callback(move |event: MouseEvent| {
         event.prevent_default();
         SelectAction::Menu(Some(at(&event)))
     });
-    let (screen, pointed) = (app.canvas.screen.clone(), app.choice.pointed.as_ref().map(|(record, _)| record.clone()));
-    let point = ctx.link().batch_callback(move |event: PointerEvent| {
+    let (screen, pointed) =
+        (cluster.canvas.screen.clone(), cluster.choice.pointed.as_ref().map(|(record, _)| record.clone()));
+    let point = cluster.sender.batch_callback(move |event: PointerEvent| {
         let (x, y) = at(&event);
         let record = screen.record_at(x, y).filter(|_| event.type_() == "pointermove");
         let has_changed = record.as_ref().map(|(record, _)| record) != pointed.as_ref();
         (has_changed && event.pointer_type() != "touch").then(|| SelectAction::Point(record).into())
     });
-    let wheel = ctx.link().batch_callback(|event: WheelEvent| zoom::wheel(&event));
-    let selected = app.selected();
-    let options = listing(app, selected.as_ref());
+    let wheel = cluster.sender.batch_callback(|event: WheelEvent| zoom::wheel(&event));
+    let selected = cluster.selected();
+    let options = listing(cluster, selected.as_ref());
     let active = selected.as_ref().map(Selection::id);
     html! {
-        <section class={classes!("glass", app.choice.armed.is_some().then_some("armed"))} aria-label="Stage">
+        <section class={classes!("glass", cluster.choice.armed.is_some().then_some("armed"))} aria-label="Stage">
             <div class="scroll" onwheel={wheel}>
-                <canvas ref={app.canvas.node.clone()} class={has_actions.then_some("has-actions")} tabindex="0" role="listbox" aria-label={label(app)}
+                <canvas ref={cluster.canvas.node.clone()} class={has_actions.then_some("has-actions")} tabindex="0" role="listbox" aria-label={label(cluster)}
                     aria-activedescendant={active} onkeydown={keys} onpointerdown={press} onclick={click} oncontextmenu={menu}
                     onpointermove={point.clone()} onpointerout={point}>{ options }</canvas>
             </div>
-            if app.has_panels() || app.canvas.zoom > 0 { { zoom::buttons(app, ctx) } }
+            if cluster.has_panels() || cluster.canvas.zoom > 0 { { zoom::buttons(cluster) } }
         </section>
     }
 }
@@ -91,10 +94,10 @@ pub(crate) fn stage_key(event: &KeyboardEvent) -> Option<Option<NavDirection>> {
     Some(direction)
 }
 
-impl App {
-    /// Whether the user can change the cluster. In a lesson, that has to wait for the task.
+impl Cluster {
+    /// Whether the user can change the cluster. In a lesson, that has to wait for the task, or starts a detour.
     pub(crate) fn can_act(&self) -> bool {
-        !self.session.is_for_lessons() || self.learner.step == Step::Task
+        !self.session.is_for_lessons() || self.lesson.step == Step::Task || self.route.present && self.offers_detour()
     }
 
     /// Whether a click on an actor opens its actions. At the Expert level it only selects, for the toolbox and the inspector.
@@ -106,21 +109,17 @@ impl App {
     pub(crate) fn look(&self) -> Look {
         let casting = self.session.lesson().map_or(Casting::Session, |lesson| {
             let own =
-                lesson.tasks.iter().find_map(|task| task.stage.clone()).filter(|_| self.learner.step == Step::Task);
+                lesson.tasks.iter().find_map(|task| task.stage.clone()).filter(|_| self.lesson.step == Step::Task);
             if own.is_some() { Casting::Around(own) } else { Casting::Lesson(lesson.stage.clone()) }
         });
         // The toolbox and the inspector work on a default selection, so they need it to be visible.
         let shows_default = self.has_panels() && (self.panels.toolbox || self.panels.inspector);
         Look {
-            text: text_size(
-                (self.canvas.width, self.canvas.height),
-                self.session.is_for_lessons(),
-                self.address.present,
-            ),
+            text: text_size((self.canvas.width, self.canvas.height), self.session.is_for_lessons(), self.route.present),
             zoom: zoom::LEVELS[self.canvas.zoom],
             detail: self.preferences.detail,
             casting,
-            from_outside: self.hides_causes(),
+            from_outside: self.lesson.hides_causes,
             selected: self.selected().filter(|selected| shows_default || self.choice.is_chosen(selected)),
             still: self.preferences.still,
         }
@@ -137,16 +136,17 @@ pub(crate) struct Listing {
 
 /// The stage as a list. During playback it's updated once per simulated second, because a list that changes all the time
 /// can't be read.
-fn listing(app: &App, selected: Option<&Selection>) -> Html {
-    let (now, version) = app.session.with(|p| (p.now(), p.version())).unwrap_or_default();
-    let (tick, version) = if app.session.playing() { ((now / 1e6) as u64, 0) } else { (now as u64, version) };
-    let arrangements = app.canvas.screen.with(|screen| screen.arrangements).unwrap_or(0);
-    let names_only = app.hides_causes();
+fn listing(cluster: &Cluster, selected: Option<&Selection>) -> Html {
+    let (now, version) = cluster.session.with(|p| (p.now(), p.version())).unwrap_or_default();
+    let (tick, version) = if cluster.session.playing() { ((now / 1e6) as u64, 0) } else { (now as u64, version) };
+    let arrangements = cluster.canvas.screen.with(|screen| screen.arrangements).unwrap_or(0);
+    let names_only = cluster.lesson.hides_causes;
     let made_for = Some((arrangements, tick, version, selected.cloned(), names_only));
-    let mut listing = app.canvas.listing.borrow_mut();
+    let mut listing = cluster.canvas.listing.borrow_mut();
     if listing.made_for != made_for {
-        let all = app.canvas.screen.rows();
-        listing.options = app.session.with(|p| options(p.scene(), &all, selected, now, names_only)).unwrap_or_default();
+        let all = cluster.canvas.screen.rows();
+        listing.options =
+            cluster.session.with(|p| options(p.scene(), &all, selected, now, names_only)).unwrap_or_default();
         listing.made_for = made_for;
     }
     listing.options.clone()
@@ -160,7 +160,7 @@ pub(crate) fn focus(canvas: &NodeRef) {
     }
 }
 
-fn label(app: &App) -> String {
+fn label(cluster: &Cluster) -> String {
     let counts = |scene: &Scene| {
         let n = |n: usize, what: &str| if n == 1 { format!("1 {what}") } else { format!("{n} {what}s") };
         format!(
@@ -175,7 +175,7 @@ fn label(app: &App) -> String {
             n(scene.consumers.len(), "consumer")
         )
     };
-    app.session.with(|p| counts(p.scene())).unwrap_or_else(|| "Cluster".into())
+    cluster.session.with(|p| counts(p.scene())).unwrap_or_else(|| "Cluster".into())
 }
 
 /// Renders the list's options. A selection that the arrow keys can't reach, such as a link, is listed first.

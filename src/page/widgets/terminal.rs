@@ -4,17 +4,17 @@ pub(crate) mod block;
 pub(crate) mod earlier;
 pub(crate) mod prompt;
 
-use crate::app::{App, Msg};
 use crate::base::SimTime;
 use crate::base::syntax::Continuation;
 use crate::browser::clipboard;
 use crate::browser::icons::icon;
 use crate::session::commands::{TerminalEntry, plain};
+use crate::widgets::cluster::{Action, Cluster, Opening, Sender};
 use crate::widgets::dialog::script::{Source, starts_cluster};
 use block::{Block, seconds};
 use std::rc::Rc;
-use terrarium_model::address::Tab;
 use terrarium_model::playback::Player;
+use terrarium_model::route::Tab;
 use terrarium_model::terminal::complete;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlInputElement};
@@ -89,9 +89,9 @@ impl Place {
 }
 
 /// Returns the terminal's position, or `None` if it's closed.
-pub(crate) fn place(app: &App) -> Option<Place> {
-    let is_open = app.address.tab == Tab::Terminal && !app.address.embed && !app.address.present;
-    is_open.then(|| app.prompt.place(app.canvas.width, app.canvas.height))
+pub(crate) fn place(cluster: &Cluster) -> Option<Place> {
+    let is_open = cluster.route.tab == Tab::Terminal && !cluster.route.embed && !cluster.route.present;
+    is_open.then(|| cluster.prompt.place(cluster.canvas.width, cluster.canvas.height))
 }
 
 /// Moves the focus to the prompt. Returns `false` if no prompt is visible.
@@ -123,48 +123,48 @@ fn commands(text: &str) -> Vec<String> {
 }
 
 /// Renders the terminal, if it's open.
-pub(crate) fn terminal(app: &App, ctx: &Context<App>) -> Html {
-    let Some(place) = place(app) else { return Html::default() };
+pub(crate) fn terminal(cluster: &Cluster) -> Html {
+    let Some(place) = place(cluster) else { return Html::default() };
     // When the terminal covers the stage, it's the page's main content.
     let landmark = if place == Place::Full { "main" } else { "aside" };
     // As in any terminal, a click puts the cursor at the prompt. Dragging selects text instead.
-    let focus = ctx.link().batch_callback(|event: MouseEvent| {
+    let focus = cluster.sender.batch_callback(|event: MouseEvent| {
         let is_on_button = event.target_dyn_into::<Element>()?.closest("button").ok()?.is_some();
-        (!is_on_button && !clipboard::has_selection()).then_some(Msg::Typing(TerminalAction::Begin))
+        (!is_on_button && !clipboard::has_selection()).then_some(Action::Typing(TerminalAction::Begin))
     });
     html! {
         <@{landmark} class="tm" aria-label="Terminal" onclick={focus}>
             <div role="tabpanel" id="panel" aria-labelledby="tab-terminal">
-                { head(ctx, place) }
-                <div class="tscroll" ref={app.prompt.scroll.clone()}>
-                    <div>{ said(app, ctx) }{ line(app, ctx) }{ offers(app, ctx) }</div>
+                { head(&cluster.sender, place) }
+                <div class="tscroll" ref={cluster.prompt.scroll.clone()}>
+                    <div>{ said(cluster) }{ line(cluster) }{ offers(cluster) }</div>
                 </div>
-                { keys(app, ctx) }
+                { keys(cluster) }
             </div>
         </@>
     }
 }
 
 /// Renders just the output and the prompt, for use inside another view.
-pub(crate) fn within(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn within(cluster: &Cluster) -> Html {
     html! {
-        <div class="tscroll" ref={app.prompt.scroll.clone()}>
-            <div>{ said(app, ctx) }{ line(app, ctx) }{ offers(app, ctx) }</div>
+        <div class="tscroll" ref={cluster.prompt.scroll.clone()}>
+            <div>{ said(cluster) }{ line(cluster) }{ offers(cluster) }</div>
         </div>
     }
 }
 
-fn head(ctx: &Context<App>, place: Place) -> Html {
+fn head(sender: &Sender, place: Place) -> Html {
     let one = |to: Place| {
         let label = match to {
             Place::Right => "Right",
             Place::Below => "Below",
             Place::Full => "Full",
         };
-        let put = ctx.link().callback(move |_| Msg::Typing(TerminalAction::Place(to)));
+        let put = sender.callback(move |_| Action::Typing(TerminalAction::Place(to)));
         html! { <button aria-pressed={(to == place).to_string()} onclick={put}>{ label }</button> }
     };
-    let close = ctx.link().callback(|_| Msg::Tab(Tab::Timeline));
+    let close = sender.callback(|_| Action::Tab(Tab::Timeline));
     html! {
         <div class="head">
             <h2>{ "Terminal" }</h2>
@@ -177,11 +177,11 @@ fn head(ctx: &Context<App>, place: Place) -> Html {
 }
 
 /// Renders the commands so far, newest last.
-fn said(app: &App, ctx: &Context<App>) -> Html {
-    let typed = app.session.typed();
-    let go = ctx.link().callback(Msg::from);
+fn said(cluster: &Cluster) -> Html {
+    let typed = cluster.session.typed();
+    let go = cluster.sender.callback(Action::from);
     let one = |typed: &Rc<TerminalEntry>| {
-        let passing = app.session.passed(typed).map(|part| passing(ctx, typed, part));
+        let passing = cluster.session.passed(typed).map(|part| passing(&cluster.sender, typed, part));
         html! { <li key={typed.id}><Block typed={typed.clone()} go={go.clone()} />{ passing }</li> }
     };
     html! {
@@ -189,7 +189,7 @@ fn said(app: &App, ctx: &Context<App>) -> Html {
             if typed.is_empty() {
                 <p class="empty">
                     { "Type a Kafka command, such as " }<code>{ "kafka-topics.sh --list" }</code>
-                    if !app.session.is_for_lessons() { { ", or change the cluster with " }<code>{ "crash broker 1" }</code> }
+                    if !cluster.session.is_for_lessons() { { ", or change the cluster with " }<code>{ "crash broker 1" }</code> }
                     { ". " }<code>{ "help" }</code>{ " lists every command." }
                 </p>
             } else {
@@ -200,8 +200,8 @@ fn said(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Renders a fast-forward's progress.
-fn passing(ctx: &Context<App>, typed: &TerminalEntry, part: f64) -> Html {
-    let stop = ctx.link().callback(|_| Msg::Typing(TerminalAction::Stop));
+fn passing(sender: &Sender, typed: &TerminalEntry, part: f64) -> Html {
+    let stop = sender.callback(|_| Action::Typing(TerminalAction::Stop));
     let until = typed.until.unwrap_or_default();
     let whole = until.since(typed.at).0 as f64 / 1e6;
     html! {
@@ -227,23 +227,23 @@ fn span(seconds: f64) -> String {
 }
 
 /// Renders the prompt.
-fn line(app: &App, ctx: &Context<App>) -> Html {
-    let submit = ctx.link().callback(|event: SubmitEvent| {
+fn line(cluster: &Cluster) -> Html {
+    let submit = cluster.sender.callback(|event: SubmitEvent| {
         event.prevent_default();
-        Msg::Typing(TerminalAction::Submit)
+        Action::Typing(TerminalAction::Submit)
     });
-    let changed = ctx.link().callback(|_: InputEvent| Msg::Typing(TerminalAction::Changed));
-    let opens_scripts = !app.session.is_for_lessons() && app.session.reader().is_none();
-    let paste = ctx.link().batch_callback(move |event: Event| {
+    let changed = cluster.sender.callback(|_: InputEvent| Action::Typing(TerminalAction::Changed));
+    let opens_scripts = !cluster.session.is_for_lessons() && cluster.session.reader().is_none();
+    let paste = cluster.sender.batch_callback(move |event: Event| {
         let text = clipboard::pasted(&event).filter(|text| text.trim_end_matches('\r').contains('\n'))?;
         event.prevent_default();
         Some(match opens_scripts && starts_cluster(&text) {
-            true => Msg::Script(Source::pasted(text)),
-            false => Msg::Typing(TerminalAction::Paste(text)),
+            true => Opening::Script(Source::pasted(text)).into(),
+            false => Action::Typing(TerminalAction::Paste(text)),
         })
     });
-    let (session, searches, offers) = (app.session.clone(), app.prompt.searches, app.prompt.goes_on());
-    let keys = ctx.link().batch_callback(move |event: KeyboardEvent| {
+    let (session, searches, offers) = (cluster.session.clone(), cluster.prompt.searches, cluster.prompt.goes_on());
+    let keys = cluster.sender.batch_callback(move |event: KeyboardEvent| {
         let input: HtmlInputElement = event.target_dyn_into()?;
         let goes_on = |line: &str| {
             session
@@ -253,20 +253,20 @@ fn line(app: &App, ctx: &Context<App>) -> Html {
         let typing = meaning(&event, &input, searches || offers, goes_on)?;
         event.prevent_default();
         event.stop_propagation();
-        Some(Msg::Typing(typing))
+        Some(Action::Typing(typing))
     });
-    let (sign, hint) = match app.session.reader() {
+    let (sign, hint) = match cluster.session.reader() {
         _ if searches => ("?", "search command history"),
         Some(_) => (">", "type a record, or $ and a command"),
         None => ("$", ""),
     };
-    let now = SimTime(app.session.with(Player::now).unwrap_or_default() as u64);
-    let chosen = (app.prompt.goes_on()).then(|| format!("offer-{}", app.prompt.taken.unwrap_or(0)));
+    let now = SimTime(cluster.session.with(Player::now).unwrap_or_default() as u64);
+    let chosen = (cluster.prompt.goes_on()).then(|| format!("offer-{}", cluster.prompt.taken.unwrap_or(0)));
     html! {
         <form class="cmd now" onsubmit={submit}>
             <span class="mono" aria-hidden="true">{ seconds(now) }</span>
             <label for="line"><i aria-hidden="true">{ sign }</i><span class="vh">{ "Command line" }</span></label>
-            <input id="line" ref={app.prompt.input.clone()} class="mono" autocomplete="off" autocapitalize="off" autocorrect="off"
+            <input id="line" ref={cluster.prompt.input.clone()} class="mono" autocomplete="off" autocapitalize="off" autocorrect="off"
                 spellcheck="false" enterkeyhint="go" aria-autocomplete="list" aria-controls="offers" aria-activedescendant={chosen}
                 placeholder={hint} oninput={changed} onkeydown={keys} onpaste={paste} />
             <button class="btn line" type="submit">{ "Run" }</button>
@@ -298,14 +298,14 @@ fn meaning(
 }
 
 /// Renders the completions.
-fn offers(app: &App, ctx: &Context<App>) -> Html {
-    let items = &app.prompt.offers.items;
+fn offers(cluster: &Cluster) -> Html {
+    let items = &cluster.prompt.offers.items;
     if items.is_empty() {
         return html! { <div id="offers" role="listbox" aria-label="Completions" hidden=true></div> };
     }
-    let chosen = app.prompt.taken.unwrap_or(0);
+    let chosen = cluster.prompt.taken.unwrap_or(0);
     let one = |(at, item): (usize, &terrarium_model::terminal::Completion)| {
-        let take = ctx.link().callback(move |_: MouseEvent| Msg::Typing(TerminalAction::Take(at)));
+        let take = cluster.sender.callback(move |_: MouseEvent| Action::Typing(TerminalAction::Take(at)));
         html! {
             <li id={format!("offer-{at}")} role="option" aria-selected={(at == chosen).to_string()} onclick={take}>
                 <code>{ &item.text }</code><span>{ &item.about }</span>
@@ -317,15 +317,15 @@ fn offers(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Renders the prompt's shortcuts as buttons, for devices without a keyboard.
-fn keys(app: &App, ctx: &Context<App>) -> Html {
+fn keys(cluster: &Cluster) -> Html {
     let one = |key: &'static str, what: &'static str, typing: TerminalAction| {
-        let press = ctx.link().callback(move |_: MouseEvent| Msg::Typing(typing.clone()));
+        let press = cluster.sender.callback(move |_: MouseEvent| Action::Typing(typing.clone()));
         html! { <button class="btn" onclick={press}><kbd>{ key }</kbd>{ what }</button> }
     };
     html! {
         <div class="tkeys">
-            if app.session.runner().is_some() { { one("Ctrl C", "stop the tool", TerminalAction::Interrupt) } }
-            if app.session.reader().is_some() { { one("Ctrl D", "end input", TerminalAction::End) } }
+            if cluster.session.runner().is_some() { { one("Ctrl C", "stop the tool", TerminalAction::Interrupt) } }
+            if cluster.session.reader().is_some() { { one("Ctrl D", "end input", TerminalAction::End) } }
             { one("Tab", "complete", TerminalAction::Next) }
             { one("↑", "earlier commands", TerminalAction::Recall(true)) }
             { one("Ctrl R", "search", TerminalAction::Search) }
@@ -336,9 +336,10 @@ fn keys(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Shows the first line of the last command's error, if it failed. The full output is in the terminal.
-pub(crate) fn refusal(app: &App, ctx: &Context<App>) -> Html {
-    let typed = app.session.typed();
-    let shown = typed.last().filter(|typed| app.prompt.read != Some(typed.id) && app.address.tab != Tab::Terminal);
+pub(crate) fn refusal(cluster: &Cluster) -> Html {
+    let typed = cluster.session.typed();
+    let shown =
+        typed.last().filter(|typed| cluster.prompt.read != Some(typed.id) && cluster.route.tab != Tab::Terminal);
     let Some((line, refusal)) = shown.and_then(|typed| Some((&typed.line, typed.answer.as_ref()?.as_ref().err()?)))
     else {
         return Html::default();
@@ -347,8 +348,8 @@ pub(crate) fn refusal(app: &App, ctx: &Context<App>) -> Html {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let first = lines.next().unwrap_or_default().trim().to_owned();
     let (away, read) = (
-        ctx.link().callback(|_| Msg::Typing(TerminalAction::Read)),
-        ctx.link().callback(|_| Msg::Typing(TerminalAction::Begin)),
+        cluster.sender.callback(|_| Action::Typing(TerminalAction::Read)),
+        cluster.sender.callback(|_| Action::Typing(TerminalAction::Begin)),
     );
     html! {
         <div class="refusal" role="alert">

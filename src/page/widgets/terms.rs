@@ -8,16 +8,19 @@ pub(crate) mod figure;
 pub(crate) mod list;
 pub(crate) mod pointer;
 
-use crate::app::{App, Msg};
+use crate::browser::dom::{self, KeyOrder};
+use crate::session::Session;
+use crate::widgets::cluster::Cluster;
 use crate::widgets::panels::groups;
-use crate::widgets::stage::canvas::Canvas;
-pub(crate) use card::card;
-use gloo::utils::{document, window};
+use crate::widgets::stage::canvas::{SharedScreen, in_window};
+use gloo::events::EventListener;
+use gloo::utils::document;
 pub(crate) use list::list;
-use terrarium_model::address::Tab;
+use std::rc::Rc;
 use terrarium_model::forms::Owner;
 use terrarium_model::link::Question;
 use terrarium_model::playback::Player;
+use terrarium_model::route::Tab;
 use terrarium_model::stage::{Rect, Selection};
 use terrarium_model::terms::{Moment as TermMoment, Term, beside, term, term_of_law, with_terms_of};
 use wasm_bindgen::JsCast;
@@ -61,20 +64,127 @@ struct OpenCard {
     layer: Element,
 }
 
-pub(crate) struct Terms {
+/// The cluster whose live values the cards show.
+#[derive(Clone)]
+pub(crate) struct CardSubject {
+    session: Rc<Session>,
+    screen: SharedScreen,
+    canvas: NodeRef,
+    selected: Option<Selection>,
+    /// The group in the Groups tab, if that's open.
+    group: Option<Selection>,
+    /// During a diagnosis, live values could give away the cause.
+    hides_causes: bool,
+}
+
+impl CardSubject {
+    pub(crate) fn of(cluster: &Cluster) -> Self {
+        Self {
+            session: cluster.session.clone(),
+            screen: cluster.canvas.screen.clone(),
+            canvas: cluster.canvas.node.clone(),
+            selected: cluster.selected(),
+            group: (cluster.route.tab == Tab::Groups).then(|| groups::chosen(cluster)).flatten().map(Selection::Group),
+            hides_causes: cluster.lesson.hides_causes,
+        }
+    }
+}
+
+impl PartialEq for CardSubject {
+    /// The session may have new values whenever the view is refreshed.
+    fn eq(&self, _: &Self) -> bool {
+        false
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    #[prop_or_default]
+    pub(crate) subject: Option<CardSubject>,
+    /// Whether E opens a card.
+    pub(crate) letters: bool,
+}
+
+pub(crate) struct TermCards {
     open: Option<OpenCard>,
     card: NodeRef,
     line: NodeRef,
     /// The card's size when it was last positioned.
     placed: (i32, i32),
+    /// The moment for which the card's setting was last requested.
+    asked: Option<u64>,
     pointer: pointer::Pointer,
+    _key: EventListener,
 }
 
-impl Terms {
-    /// Starts listening to the pointer and the keyboard.
-    pub(crate) fn new(ctx: &Context<App>, canvas: &Canvas) -> Self {
-        let pointer = pointer::Pointer::new(ctx.link().callback(Msg::Explain), canvas);
-        Self { open: None, card: NodeRef::default(), line: NodeRef::default(), placed: (0, 0), pointer }
+impl Component for TermCards {
+    type Message = CardAction;
+    type Properties = Props;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let send = ctx.link().callback(|action: CardAction| action);
+        let screen = ctx.props().subject.as_ref().map(|subject| subject.screen.clone()).unwrap_or_default();
+        let pointer = pointer::Pointer::new(send.clone(), screen);
+        let _key = dom::on_key(KeyOrder::Last, move |event| {
+            dom::shortcut(event)
+                .filter(|key| key.eq_ignore_ascii_case("e"))
+                .map(|_| send.emit(CardAction::Focused))
+                .is_some()
+        });
+        Self {
+            open: None,
+            card: NodeRef::default(),
+            line: NodeRef::default(),
+            placed: (0, 0),
+            asked: None,
+            pointer,
+            _key,
+        }
+    }
+
+    fn changed(&mut self, _: &Context<Self>, _: &Props) -> bool {
+        self.open.is_some()
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, action: CardAction) -> bool {
+        let props = ctx.props();
+        let open = match action {
+            CardAction::Element(element, by) => props.of_element(&element, by),
+            CardAction::Stage(x, y, by) => props.on_stage(x, y, by),
+            CardAction::Focused if props.letters => props.of_focus(),
+            CardAction::Focused | CardAction::Close => None,
+        };
+        self.close();
+        self.asked = None;
+        if let Some(open) = open {
+            self.show(open);
+        }
+        true
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        card::card(self, ctx)
+    }
+
+    fn rendered(&mut self, ctx: &Context<Self>, _: bool) {
+        self.settle();
+        if let Some(subject) = &ctx.props().subject {
+            self.ask_for_setting(&subject.session);
+        }
+    }
+}
+
+impl TermCards {
+    /// Requests the current value of the card's setting. During playback, that happens once per simulated second.
+    fn ask_for_setting(&mut self, session: &Session) {
+        let moment =
+            session.with(|player| if player.playing() { (player.now() / 1e6) as u64 } else { player.version() });
+        if let Some(OpenCard { owner: Some(owner), term, .. }) = &self.open
+            && let Some((_, name)) = term.setting
+            && std::mem::replace(&mut self.asked, moment) != moment
+        {
+            session.question(Question::Setting(owner.clone(), name.to_owned()));
+        }
     }
 
     /// Closes the card. Returns whether one was open.
@@ -103,8 +213,7 @@ impl Terms {
             return;
         }
         self.placed = size;
-        let side = |value: Result<wasm_bindgen::JsValue, _>| value.ok().and_then(|v| v.as_f64()).unwrap_or(0.0);
-        let room = (side(window().inner_width()), side(window().inner_height()));
+        let room = dom::window_size();
         let placed = beside(open.place.0, open.place.1, (f64::from(size.0), f64::from(size.1)), room);
         // This fails only for a read-only style.
         let set = |name: &str, value: f64| drop(card.style().set_property(name, &format!("{value:.0}px")));
@@ -118,45 +227,26 @@ impl Terms {
     }
 }
 
-impl App {
-    /// Handles a glossary card action.
-    pub(crate) fn explain(&mut self, action: CardAction) {
-        let open = match action {
-            CardAction::Element(element, by) => self.of_element(&element, by),
-            CardAction::Stage(x, y, by) => self.on_stage(x, y, by),
-            CardAction::Focused => self.of_focus(),
-            CardAction::Close => None,
-        };
-        self.terms.close();
-        if let Some(open) = open {
-            self.terms.show(open);
-            self.ask_for_setting();
-        }
-    }
-
-    /// Requests the current value of the card's setting.
-    pub(crate) fn ask_for_setting(&self) {
-        let open = self.terms.open.as_ref();
-        if let Some((Some(owner), Some((_, name)))) = open.map(|open| (&open.owner, open.term.setting)) {
-            self.session.question(Question::Setting(owner.clone(), name.to_owned()));
-        }
+impl Props {
+    fn with<T>(&self, look: impl FnOnce(&Player) -> T) -> Option<T> {
+        self.subject.as_ref()?.session.with(look)
     }
 
     fn of_element(&self, element: &HtmlElement, by: OpenedBy) -> Option<OpenCard> {
         let term = term(&element.get_attribute("data-term")?)?;
         let rect = rect_of(element);
-        let in_groups = self.address.tab == Tab::Groups && element.closest(".groups").ok().flatten().is_some();
-        let about = if in_groups { groups::chosen(self).map(Selection::Group) } else { self.selected() };
+        let in_groups = element.closest(".groups").ok().flatten().is_some();
+        let about = self.subject.clone().and_then(|subject| subject.group.filter(|_| in_groups).or(subject.selected));
         Some(self.card(term, by, (rect, rect.grown(6.0)), about, Some(element.clone())))
     }
 
     fn on_stage(&self, x: f64, y: f64, by: OpenedBy) -> Option<OpenCard> {
-        let (name, area) = self.canvas.screen.term_at(x, y)?;
-        let about = self.canvas.screen.actor_at(x, y);
-        let around = about.as_ref().and_then(|about| self.canvas.screen.area_of(about));
-        let place =
-            (self.canvas.in_window(area), self.canvas.in_window(around.map_or(area, |around| area.around(&around))));
-        Some(self.card(term(name)?, by, place, about, self.canvas.node.cast()))
+        let CardSubject { screen, canvas, .. } = self.subject.as_ref()?;
+        let (name, area) = screen.term_at(x, y)?;
+        let about = screen.actor_at(x, y);
+        let around = about.as_ref().and_then(|about| screen.area_of(about));
+        let place = (in_window(canvas, area), in_window(canvas, around.map_or(area, |around| area.around(&around))));
+        Some(self.card(term(name)?, by, place, about, canvas.cast()))
     }
 
     /// Returns the card for the focused term, or else for the selection on the stage.
@@ -166,10 +256,11 @@ impl App {
         if let Some(element) = marked.and_then(|element| element.dyn_into::<HtmlElement>().ok()) {
             return self.of_element(&element, OpenedBy::Press);
         }
-        let about = self.selected()?;
-        let term = term(self.session.with(|p| about.term(p.scene())).flatten()?)?;
-        let place = self.canvas.in_window(self.canvas.screen.area_of(&about).unwrap_or_default());
-        Some(self.card(term, OpenedBy::Press, (place, place), Some(about), Some(self.canvas.node.cast()?)))
+        let CardSubject { screen, canvas, selected, .. } = self.subject.as_ref()?;
+        let about = selected.clone()?;
+        let term = term(self.with(|p| about.term(p.scene())).flatten()?)?;
+        let place = in_window(canvas, screen.area_of(&about).unwrap_or_default());
+        Some(self.card(term, OpenedBy::Press, (place, place), Some(about), Some(canvas.cast()?)))
     }
 
     fn card(
@@ -180,9 +271,9 @@ impl App {
         about: Option<Selection>,
         from: Option<HtmlElement>,
     ) -> OpenCard {
-        let term = self.session.with(|p| term.in_scene(p.scene())).unwrap_or(term);
+        let term = self.with(|p| term.in_scene(p.scene())).unwrap_or(term);
         let holder = term.setting.map(|(holder, _)| holder);
-        let owner = holder.and_then(|holder| self.session.with(|p| holder.owner(&moment(p, about.as_ref()))));
+        let owner = holder.and_then(|holder| self.with(|p| holder.owner(&moment(p, about.as_ref()))));
         let dialog = from.as_ref().and_then(|element| element.closest(".dialog").ok().flatten());
         let layer = dialog.or_else(|| document().body().map(Into::into)).expect("the document has a body");
         OpenCard { term, by, place, about, owner, from, layer }

@@ -1,17 +1,16 @@
 //! The experiment's form: the question, the user's numbers, what to vary, and the seeds.
 
 use super::{Editor, ExperimentAction, Experiments, button, pool, send};
-use crate::app::{App, Msg};
 use crate::base::reports::{Experiment, Parameter, QUESTIONS};
 use crate::browser::icons::icon;
 use crate::widgets::dialog::compose::value;
-use terrarium_model::address::View;
+use terrarium_model::route::View;
 use terrarium_model::text::{capital, count};
 use yew::prelude::*;
 
-pub(super) fn form(state: &Experiments, ctx: &Context<App>) -> Html {
+pub(super) fn form(state: &Experiments, ctx: &Context<Experiments>) -> Html {
     let question = |(name, title): (&'static str, &'static str)| {
-        let onclick = ctx.link().callback(move |_| Msg::Go(View::Experiments(name.into())));
+        let onclick = ctx.props().shell.go(View::Experiments(name.into()));
         let is_open = state.draft.as_ref().map_or(state.name == name, |draft| draft.title == title);
         html! { <button type="button" aria-pressed={is_open.to_string()} {onclick}>{ title }</button> }
     };
@@ -31,7 +30,7 @@ pub(super) fn form(state: &Experiments, ctx: &Context<App>) -> Html {
     }
 }
 
-fn settings(state: &Experiments, draft: &Experiment, ctx: &Context<App>) -> Html {
+fn settings(state: &Experiments, draft: &Experiment, ctx: &Context<Experiments>) -> Html {
     let invalid_line = state.checked.as_ref().and_then(|(_, checked)| Some(checked.as_ref().err()?.0));
     let fields = |is_extra: bool| -> Html {
         let is_shown = |it: &Parameter| it.is_extra == is_extra && draft.vary.iter().all(|(name, _)| *name != it.name);
@@ -60,7 +59,7 @@ fn settings(state: &Experiments, draft: &Experiment, ctx: &Context<App>) -> Html
 }
 
 /// Renders the first or the second varied parameter.
-fn varied(draft: &Experiment, nth: usize, ctx: &Context<App>) -> Html {
+fn varied(draft: &Experiment, nth: usize, ctx: &Context<Experiments>) -> Html {
     let (label, nothing) = [("First setting to vary", "Nothing"), ("Second setting to vary", "No second setting")][nth];
     let is_free = |it: &&Parameter| draft.vary.get(1 - nth).is_none_or(|(name, _)| *name != it.name);
     let names = draft.parameters.iter().filter(is_free).map(|it| (it.name.clone(), it.label.clone()));
@@ -103,7 +102,7 @@ pub(super) fn vary(draft: &mut Experiment, nth: usize, name: &str) {
     draft.vary.splice(nth..draft.vary.len().min(nth + 1), values.map(|values| (name.to_owned(), values)));
 }
 
-fn controls(state: &Experiments, draft: &Experiment, ctx: &Context<App>) -> Html {
+fn controls(state: &Experiments, draft: &Experiment, ctx: &Context<Experiments>) -> Html {
     let seeds =
         |n: u32| button(ctx, "", Some(n == draft.seeds), n.into(), Box::new(move || ExperimentAction::Seeds(n)));
     let mut counts = vec![1, 3, 5, 20, 50];

@@ -2,11 +2,10 @@
 
 use super::form::duration;
 use super::{Editor, ExperimentAction, Experiments, button, send};
-use crate::app::App;
 use crate::base::SortedSet;
 use crate::base::reports::{Measure, NEVER, Unit};
 use crate::browser::icons::icon;
-use crate::session::Phase;
+use crate::widgets::notices::reload_button;
 use crate::widgets::panels::charts::{Charts, Column, Plot};
 use std::rc::Rc;
 use terrarium_model::experiment::{Results, assumptions, column_heading};
@@ -21,17 +20,18 @@ pub(super) fn reveal() {
     gloo::utils::document().get_element_by_id("results").iter().for_each(web_sys::Element::scroll_into_view);
 }
 
-pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
-    let state = &app.experiments;
+pub(super) fn report(state: &Experiments, ctx: &Context<Experiments>) -> Html {
     let tool = |name: &str, label: &'static str, action: fn() -> ExperimentAction| {
         button(ctx, "btn line", None, html! { <>{ icon(name, 15) }{ label }</> }, Box::new(action))
     };
     let results = state.results.as_ref().filter(|results| state.pool.is_some() || results.finished() > 0);
     let checked = state.checked.as_ref().and_then(|(_, checked)| checked.as_ref().ok());
     let experiment = results.map(|it| &it.experiment).or(checked).or(state.draft.as_ref());
-    let obstacle = match app.session.phase() {
+    let obstacle = match state.failure {
         _ if experiment.is_some() => None,
-        Phase::Failed(_) => Some(("The simulator isn’t running", "Experiments need it to read and run their scripts.")),
+        Some(_) if !state.name.is_empty() => {
+            Some(("The simulator isn’t running", "Experiments need it to read and run their scripts."))
+        }
         _ if state.name.is_empty() && !state.status.is_empty() => Some((
             "Cannot open this experiment",
             "Ask its author for a corrected link, or choose one of the questions.",
@@ -40,7 +40,7 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
     };
     let question =
         experiment.map_or("Loading the simulator…", |it| if it.question.is_empty() { &it.title } else { &it.question });
-    let width = app.canvas.width - if app.canvas.width < NARROW { 58.0 } else { 426.0 };
+    let width = ctx.props().size.0 - if ctx.props().size.0 < NARROW { 58.0 } else { 426.0 };
     let body = match (&state.editor, results) {
         (Some((kind, text)), _) => editor(*kind, text, ctx),
         (None, Some(results)) => {
@@ -76,7 +76,9 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
                     { tool("code", "View script", || ExperimentAction::Edit(Some(Editor::Script))) }
                 }
             </header>
-            { crate::app::notices::crash(app, ctx) }
+            if let Some(message) = &state.failure {
+                <div class="notice failure" role="alert">{ icon("warn", 16) }<p>{ message }</p>{ reload_button("btn line") }</div>
+            }
             <p class="status" aria-live="polite">{ status }</p>
             <p class="status imported" aria-live="polite">{ imported.unwrap_or_default() }</p>
             { body }
@@ -87,7 +89,7 @@ pub(super) fn report(app: &App, ctx: &Context<App>) -> Html {
     }
 }
 
-fn editor(kind: Editor, text: &str, ctx: &Context<App>) -> Html {
+fn editor(kind: Editor, text: &str, ctx: &Context<Experiments>) -> Html {
     let (title, about, apply) = match kind {
         Editor::Script => (
             "Script",
@@ -113,7 +115,7 @@ fn editor(kind: Editor, text: &str, ctx: &Context<App>) -> Html {
     }
 }
 
-fn outcome(state: &Experiments, results: &Results, width: f64, ctx: &Context<App>) -> Html {
+fn outcome(state: &Experiments, results: &Results, width: f64, ctx: &Context<Experiments>) -> Html {
     let (done, all, charted) = (results.finished(), results.runs.len(), state.charted(results));
     // A finding about other numbers than the ones in the form would be a wrong answer.
     let finding = if state.pool.is_some() || state.is_stale() { Vec::new() } else { results.finding() };
@@ -196,7 +198,7 @@ fn numbers(results: &Results, variant: usize, measure: Measure) -> Html {
 }
 
 /// Renders a table cell that opens its run.
-fn cell(results: &Results, variant: usize, measure: Measure, bar: Html, ctx: &Context<App>) -> Html {
+fn cell(results: &Results, variant: usize, measure: Measure, bar: Html, ctx: &Context<Experiments>) -> Html {
     let onclick = send(ctx).reform(move |_| ExperimentAction::Watch(variant, measure));
     html! { <td><button title="Watch this run" {onclick}>{ numbers(results, variant, measure) }</button>{ bar }</td> }
 }
@@ -212,7 +214,7 @@ fn highest(results: &Results, measure: Measure) -> u64 {
     results.runs.iter().flatten().map(|(run, _)| run.metrics.total(measure)).filter(|it| *it != NEVER).fold(1, u64::max)
 }
 
-fn table(results: &Results, winners: &[usize], ctx: &Context<App>) -> Html {
+fn table(results: &Results, winners: &[usize], ctx: &Context<Experiments>) -> Html {
     let (report, rows) = (&results.experiment.report, results.rows());
     let (firsts, top) = (|| (0..results.experiment.variants()).step_by(rows), highest(results, report[0]));
     let span = report.len().to_string();
@@ -251,7 +253,13 @@ fn table(results: &Results, winners: &[usize], ctx: &Context<App>) -> Html {
     }
 }
 
-fn heat_map(state: &Experiments, results: &Results, selected: usize, winners: &[usize], ctx: &Context<App>) -> Html {
+fn heat_map(
+    state: &Experiments,
+    results: &Results,
+    selected: usize,
+    winners: &[usize],
+    ctx: &Context<Experiments>,
+) -> Html {
     let (experiment, columns) = (&results.experiment, results.rows());
     let (measure, parameters) = (experiment.report[state.metric], experiment.settings(0));
     let top = highest(results, measure);
@@ -291,7 +299,7 @@ fn heat_map(state: &Experiments, results: &Results, selected: usize, winners: &[
     }
 }
 
-fn charts(results: &Results, charted: &[usize], width: f64, ctx: &Context<App>) -> Html {
+fn charts(results: &Results, charted: &[usize], width: f64, ctx: &Context<Experiments>) -> Html {
     let measure = results.experiment.report[0];
     let axes: Vec<_> = results.experiment.charts.iter().map(|series| results.axes(*series, charted)).collect();
     let column = |variant: &usize| {
@@ -322,7 +330,7 @@ fn charts(results: &Results, charted: &[usize], width: f64, ctx: &Context<App>) 
     html! { <Charts columns={charted.iter().map(column).collect::<Vec<_>>()} {width} {height} /> }
 }
 
-fn all_metrics(results: &Results, charted: &[usize], ctx: &Context<App>) -> Html {
+fn all_metrics(results: &Results, charted: &[usize], ctx: &Context<Experiments>) -> Html {
     let row = |name: &str, cell: &dyn Fn(usize) -> Html| {
         html! { <tr><th scope="row">{ name }</th>{ for charted.iter().map(|variant| cell(*variant)) }</tr> }
     };

@@ -2,21 +2,21 @@
 //!
 //! It runs each lesson once to draw the pictures.
 
-use super::lesson::panel::plain_prose;
-use super::{own, playlist};
-use crate::app::navigation;
 use crate::base::SimTime;
 use crate::browser::icons::icon;
 use crate::browser::qr;
-use crate::present::class::local_warning;
+use crate::browser::url;
 use crate::session::{Event, Phase, Session};
+use crate::store::{own, playlist};
+use crate::widgets::presentation::local_warning;
 use crate::widgets::stage::screen::{Casting, Look};
+use crate::widgets::text::plain_prose;
 use gloo::utils::window;
 use std::rc::Rc;
 use terrarium_course::{Playlist, lesson, modules, without_spoilers};
-use terrarium_model::address::{Address, View};
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, letter};
 use terrarium_model::playback::Player;
+use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
@@ -44,9 +44,7 @@ struct PrintedLesson {
 pub(crate) struct Props {
     /// The module, or 0 for the playlist in the address.
     pub(crate) number: u32,
-    pub(crate) address: Address,
-    /// Goes back to the page that links here.
-    pub(crate) back: Callback<MouseEvent>,
+    pub(crate) route: Route,
 }
 
 pub(crate) enum Msg {
@@ -76,13 +74,13 @@ impl Component for Handout {
     type Properties = Props;
 
     fn create(ctx: &Context<Self>) -> Self {
-        let Props { number, address, .. } = ctx.props();
+        let Props { number, route, .. } = ctx.props();
         let module = modules().into_iter().find(|module| module.number == *number).map(|module| Playlist {
             title: format!("{number} {}", module.title),
             items: module.lessons.iter().map(|lesson| lesson.id.clone()).collect(),
         });
-        let list = module.or_else(|| playlist::of(address)).unwrap_or_default();
-        let has = PARTS.map(|(part, _)| !address.other("omit").is_some_and(|omitted| omitted.contains(part)));
+        let list = module.or_else(|| playlist::of(route)).unwrap_or_default();
+        let has = PARTS.map(|(part, _)| !route.other("omit").is_some_and(|omitted| omitted.contains(part)));
         let mut handout = Self { list, has, session: session(ctx), ready: Vec::new(), before: None };
         handout.begin();
         handout
@@ -131,10 +129,10 @@ impl Component for Handout {
             html! { <label><input type="checkbox" checked={self.has[part]} {onclick} />{ PARTS[part].1 }</label> }
         };
         let is_playlist = ctx.props().number == 0;
-        let mut address = playlist::address_of(&ctx.props().address, None);
-        address.rest.retain(|part| !part.starts_with("omit"));
+        let mut route = playlist::route_of(&ctx.props().route, None);
+        route.rest.retain(|part| !part.starts_with("omit"));
         let code =
-            (has_codes && is_playlist).then(|| qr::code(&playlist::shared_link(&address), "QR code for the playlist"));
+            (has_codes && is_playlist).then(|| qr::code(&playlist::shared_link(&route), "QR code for the playlist"));
         let says = match () {
             () if has_name => "Name: ______________________________",
             () if has_answers => "What will happen? Predict before you turn the page.",
@@ -142,15 +140,14 @@ impl Component for Handout {
         };
         html! {
             <div class="handout">
-                <header class="topbar">
-                    <button class="btn" onclick={ctx.props().back.clone()}>{ icon("left", 18) }{ if is_playlist { "Teach" } else { "Course" } }</button>
+                <section class="topbar" aria-label="Print options">
                     { for (0..PARTS.len()).map(toggle) }
                     <span class="grow"></span>
                     if done < all { <p role="status">{ format!("Drawing lesson {} of {all}…", done + 1) }</p> }
                     <button class="btn primary" onclick={print} disabled={done < all}>{ icon("print", 18) }{ "Print" }</button>
-                </header>
+                </section>
                 <main>
-                    if has_codes && navigation::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
+                    if has_codes && url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
                     <section class="side" aria-label="Front">
                         { self.head(if all == 0 { "There’s no such module or playlist." } else { says }, code) }
                         { for self.list.items.iter().zip(&self.ready).map(|(id, it)| self.front(id, it.as_ref())) }
@@ -190,8 +187,8 @@ impl Handout {
 
     /// Renders a lesson's question, with space for the learner's reasoning.
     fn front(&self, id: &str, it: Option<&PrintedLesson>) -> Html {
-        let address = Address { view: View::Lesson(id.to_owned()), seed: it.map(|_| SEED), ..Address::default() };
-        let link = Some(playlist::shared_link(&address)).filter(|link| self.has[1] && link.len() <= LONGEST_LINK);
+        let route = Route { view: View::Lesson(id.to_owned()), seed: it.map(|_| SEED), ..Route::default() };
+        let link = Some(playlist::shared_link(&route)).filter(|link| self.has[1] && link.len() <= LONGEST_LINK);
         let code = link.map(|link| qr::code(&link, &format!("QR code for lesson {id}")));
         let Some(PrintedLesson { lesson, before, .. }) = it else {
             let (title, _) = own::heading(id).unwrap_or_default();

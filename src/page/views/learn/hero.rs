@@ -1,10 +1,10 @@
 //! The top of the home page: a live cluster whose leader the visitor can crash.
 
-use crate::app::frame::FrameLoop;
-use crate::app::notices::reload_button;
 use crate::base::TopicPartition;
 use crate::browser::icons::icon;
 use crate::session::{Event, Phase, Session, SessionOptions};
+use crate::widgets::cluster::frame::FrameLoop;
+use crate::widgets::notices::reload_button;
 use crate::widgets::stage::canvas::Canvas;
 use crate::widgets::stage::caption::sentence;
 use crate::widgets::stage::screen::{Casting, Look, Screen, text_size};
@@ -179,7 +179,7 @@ impl Component for Hero {
 impl Hero {
     /// Follows the window's size, and stops drawing while the stage is scrolled out of view.
     fn settle(&mut self, ctx: &Context<Self>) {
-        self.canvas.measure();
+        (self.canvas.width, self.canvas.height) = crate::browser::dom::window_size();
         let is_visible =
             self.canvas.node.cast::<Element>().is_some_and(|it| it.get_bounding_client_rect().bottom() > 0.0);
         self.canvas.look.replace(Look {

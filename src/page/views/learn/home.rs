@@ -1,65 +1,61 @@
 //! The home page: a live cluster, the core path, the two tracks, and the full course.
 
 use super::hero::Hero;
-use super::lesson::panel::plain_prose;
-use super::lesson::today;
-use super::own::{self, OwnLessonAction};
-use super::{exam, go, lesson_address, link, playlist, sick, top};
-use crate::app::{App, Msg, files};
+use super::{LearnView, Msg, playlist};
 use crate::browser::icons::icon;
+use crate::store::own;
+use crate::store::progress::{exam_route, lesson_route, today};
+use crate::widgets::cluster::{Action, Opening};
+use crate::widgets::links::WATCH;
 use crate::widgets::terms::figure::shape;
+use crate::widgets::text::plain_prose;
 use gloo::utils::document;
 use terrarium_course::{CORE_PARTS, ExamKind, Module, Outline, Path, lesson, lessons, modules};
-use terrarium_model::address::{Address, View};
 use terrarium_model::link::ToWorker;
+use terrarium_model::route::{Route, View};
 use terrarium_model::scene::Shape;
 use yew::prelude::*;
 
-pub(crate) fn home(app: &App, ctx: &Context<App>) -> Html {
-    if let Some(overview) = playlist::overview(app, ctx) {
-        return overview;
-    }
+pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     let (modules, count) = (modules(), lessons().len());
-    let done = lessons().iter().filter(|lesson| app.learner.progress.has_had(&lesson.id)).count();
-    let current = up_next(app, Path::Full).and_then(Outline::module);
-    let why = ctx.link().callback(|_| Msg::FindOutWhy);
+    let done = lessons().iter().filter(|lesson| view.progress.has_had(&lesson.id)).count();
+    let current = up_next(view, Path::Full).and_then(Outline::module);
+    let why = ctx.props().shell.follow(Route { rest: vec![WATCH.into()], ..lesson_route("6.1", Path::Full) });
     html! {
         <div class="course">
-            { top(app, ctx) }
             <main>
-                <Hero {why} still={app.preferences.still} dark={app.preferences.dark} />
-                { core(app, ctx) }
-                { again(app, ctx) }
+                <Hero {why} still={ctx.props().preferences.still} dark={ctx.props().preferences.dark} />
+                { core(view, ctx) }
+                { again(view, ctx) }
                 <section class="doors" aria-label="Where to go next">
-                    { track(app, ctx, Path::Build, "code", "Connect a client, commit offsets, retry safely, and use transactions.") }
-                    { track(app, ctx, Path::Run, "gear", "Keep records safe through crashes, restarts, and incidents.") }
+                    { track(view, ctx, Path::Build, "code", "Connect a client, commit offsets, retry safely, and use transactions.") }
+                    { track(view, ctx, Path::Run, "gear", "Keep records safe through crashes, restarts, and incidents.") }
                     <article>
                         <i>{ icon("broker", 40) }</i>
                         <div>
                             <h2>{ "Experiment" }</h2><p>{ "Measure what a deploy or an outage costs you, or build a cluster and break it." }</p>
-                            <button class="link" onclick={go(ctx, View::Experiments(String::new()))}>{ "Run an experiment" }</button>
-                            <button class="link" onclick={go(ctx, View::Sandbox)}>{ "Open the sandbox" }</button>
-                            <button class="link" onclick={go(ctx, View::Lab(String::new()))}>{ "Run your own code" }</button>
+                            <button class="link" onclick={ctx.props().shell.go(View::Experiments(String::new()))}>{ "Run an experiment" }</button>
+                            <button class="link" onclick={ctx.props().shell.go(View::Sandbox)}>{ "Open the sandbox" }</button>
+                            <button class="link" onclick={ctx.props().shell.go(View::Lab(String::new()))}>{ "Run your own code" }</button>
                         </div>
                     </article>
                 </section>
                 <p class="for-teachers">
                     <b>{ "Teaching a class?" }</b>{ " Pick lessons, share one link, present them, and see what your students predicted. " }
-                    <button class="link" onclick={go(ctx, View::Class)}>{ "Prepare a class" }</button>
+                    <button class="link" onclick={ctx.props().shell.go(View::Teach)}>{ "Prepare a class" }</button>
                 </p>
                 <section aria-label="The full course">
                     <header class="heading">
                         <h2>{ "The full course" }</h2><p>{ format!("{count} lessons in {} modules. Start anywhere.", modules.len()) }</p>
                         if done > 0 { <b>{ format!("{done} of {count} done") }</b>{ playlist::hand_in_link(ctx) } }
                     </header>
-                    <div class="modules">{ for modules.iter().map(|it| module(app, ctx, it, current == Some(it.number))) }</div>
-                    <p class="after">{ "Finished? " }{ link(ctx, exam::address(ExamKind::Final), "link", html! { "Take the final assessment" }) }</p>
+                    <div class="modules">{ for modules.iter().map(|it| module(view, ctx, it, current == Some(it.number))) }</div>
+                    <p class="after">{ "Finished? " }{ ctx.props().shell.link(exam_route(ExamKind::Final), "link", html! { "Take the final assessment" }) }</p>
                 </section>
-                { sick::section(ctx) }
                 { yours(ctx) }
                 <footer>
                     { "A simulator of Apache Kafka 4.1. Your progress is saved in this browser." }
-                    <span>if let Some(href) = crate::app::help::manual() { <a class="link" {href}>{ "Manual" }</a> }{ download() }</span>
+                    <span>if let Some(href) = crate::browser::url::manual() { <a class="link" {href}>{ "Manual" }</a> }{ download() }</span>
                 </footer>
             </main>
         </div>
@@ -67,30 +63,30 @@ pub(crate) fn home(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// The first lesson of a path that the learner hasn't finished.
-fn up_next(app: &App, path: Path) -> Option<&'static Outline> {
-    path.lessons().into_iter().find(|lesson| !app.learner.progress.has_had(&lesson.id))
+fn up_next(view: &LearnView, path: Path) -> Option<&'static Outline> {
+    path.lessons().into_iter().find(|lesson| !view.progress.has_had(&lesson.id))
 }
 
 /// The link that starts or continues a path. After its last lesson comes an assessment.
-pub(super) fn start(app: &App, ctx: &Context<App>, path: Path, class: &'static str) -> Html {
+pub(super) fn start(view: &LearnView, ctx: &Context<LearnView>, path: Path, class: &'static str) -> Html {
     let kind = if path == Path::Core { ExamKind::Core } else { ExamKind::Final };
-    let has_started = path.lessons().iter().any(|lesson| app.learner.progress.has_had(&lesson.id));
-    let (address, label) = match up_next(app, path) {
+    let has_started = path.lessons().iter().any(|lesson| view.progress.has_had(&lesson.id));
+    let (route, label) = match up_next(view, path) {
         Some(Outline { id, .. }) => {
-            (lesson_address(id, path), format!("{} with lesson {id}", if has_started { "Continue" } else { "Start" }))
+            (lesson_route(id, path), format!("{} with lesson {id}", if has_started { "Continue" } else { "Start" }))
         }
-        None => (exam::address(kind), "Take the assessment".to_owned()),
+        None => (exam_route(kind), "Take the assessment".to_owned()),
     };
-    link(ctx, address, class, html! { <>{ label }{ icon("right", 16) }</> })
+    ctx.props().shell.link(route, class, html! { <>{ label }{ icon("right", 16) }</> })
 }
 
 /// "Kafka in an hour": one tube for each part, which fills up as the learner finishes its lessons.
-fn core(app: &App, ctx: &Context<App>) -> Html {
+fn core(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     const SHAPES: [Shape; 4] = [Shape::Circle, Shape::Square, Shape::Triangle, Shape::Diamond];
-    let next = up_next(app, Path::Core);
+    let next = up_next(view, Path::Core);
     let tile = |(n, lesson): (usize, &Outline)| {
         let (class, state) = match () {
-            () if app.learner.progress.has_had(&lesson.id) => ("done", "Done".to_owned()),
+            () if view.progress.has_had(&lesson.id) => ("done", "Done".to_owned()),
             () if next == Some(lesson) => ("next", "Up next".to_owned()),
             () => ("", format!("{} min", lesson.minutes)),
         };
@@ -102,7 +98,7 @@ fn core(app: &App, ctx: &Context<App>) -> Html {
                 <span><small>{ format!("{} · {state}", lesson.id) }</small>{ plain_prose(&lesson.title) }</span>
             </>
         };
-        link(ctx, lesson_address(&lesson.id, Path::Core), class, content)
+        ctx.props().shell.link(lesson_route(&lesson.id, Path::Core), class, content)
     };
     let tube = |(n, (title, ids)): (usize, &(&'static str, [&str; 4]))| {
         let all = || ids.iter().filter_map(|id| lesson(id));
@@ -117,18 +113,18 @@ fn core(app: &App, ctx: &Context<App>) -> Html {
         <section class="core" aria-label={Path::Core.title()}>
             <header class="heading">
                 <h2>{ Path::Core.title() }</h2><p>{ "12 short lessons. Predict what happens, watch it, and then try it yourself." }</p>
-                { start(app, ctx, Path::Core, "btn big primary") }
+                { start(view, ctx, Path::Core, "btn big primary") }
             </header>
             { for CORE_PARTS.iter().enumerate().map(tube) }
         </section>
     }
 }
 
-fn track(app: &App, ctx: &Context<App>, path: Path, symbol: &'static str, about: &'static str) -> Html {
+fn track(view: &LearnView, ctx: &Context<LearnView>, path: Path, symbol: &'static str, about: &'static str) -> Html {
     html! {
         <article>
             <i>{ icon(symbol, 40) }</i>
-            <div><h2>{ path.title() }</h2><p>{ format!("{about} {} lessons.", path.lessons().len()) }</p>{ start(app, ctx, path, "link") }</div>
+            <div><h2>{ path.title() }</h2><p>{ format!("{about} {} lessons.", path.lessons().len()) }</p>{ start(view, ctx, path, "link") }</div>
         </article>
     }
 }
@@ -142,24 +138,21 @@ fn download() -> Html {
 }
 
 /// The user's own lessons.
-fn yours(ctx: &Context<App>) -> Html {
+fn yours(ctx: &Context<LearnView>) -> Html {
     let one = |(name, text): &(String, String)| {
         let (title, minutes) = own::title(text);
-        let (asked, removed) = (title.clone(), name.clone());
-        let remove = ctx.link().batch_callback(move |_: MouseEvent| {
-            let sure = gloo::dialogs::confirm(&format!("Remove “{asked}” permanently?"));
-            sure.then(|| Msg::Own(OwnLessonAction::Remove(removed.clone())))
-        });
+        let removed = name.clone();
+        let remove = ctx.link().callback(move |_| Msg::Remove(removed.clone()));
         html! {
             <li key={name.clone()}>
-                { link(ctx, lesson_address(name, Path::Full), "", html! { <><span>{ &title }</span><small>{ format!("{minutes} min") }</small></> }) }
-                <button class="btn line" onclick={go(ctx, View::Make(name.clone()))} aria-label={format!("Edit {title}")}>{ "Edit" }</button>
+                { ctx.props().shell.link(lesson_route(name, Path::Full), "", html! { <><span>{ &title }</span><small>{ format!("{minutes} min") }</small></> }) }
+                <button class="btn line" onclick={ctx.props().shell.go(View::Make(name.clone()))} aria-label={format!("Edit {title}")}>{ "Edit" }</button>
                 <button class="btn line" onclick={remove} aria-label={format!("Remove {title}")}>{ "Remove" }</button>
             </li>
         }
     };
-    let open = files::chooser(ctx, |file| Msg::Own(OwnLessonAction::Read(file)));
-    let make = ctx.link().callback(|_| Msg::Saves(ToWorker::Record));
+    let open = ctx.props().shell.file_chooser(Opening::LessonFile);
+    let make = ctx.props().shell.callback(|shell| shell.to.sandbox.send(Action::Saves(ToWorker::Record)));
     let all = own::all();
     html! {
         <section class="yours" aria-label="Your lessons">
@@ -175,9 +168,11 @@ fn yours(ctx: &Context<App>) -> Html {
 }
 
 /// The predictions that are due for a review today.
-fn again(app: &App, ctx: &Context<App>) -> Html {
-    let one = |id: &str| Some(link(ctx, lesson_address(id, Path::Full), "btn line", plain_prose(&own::heading(id)?.0)));
-    let due: Vec<Html> = app.learner.progress.due(today()).into_iter().filter_map(one).take(3).collect();
+fn again(view: &LearnView, ctx: &Context<LearnView>) -> Html {
+    let one = |id: &str| {
+        Some(ctx.props().shell.link(lesson_route(id, Path::Full), "btn line", plain_prose(&own::heading(id)?.0)))
+    };
+    let due: Vec<Html> = view.progress.due(today()).into_iter().filter_map(one).take(3).collect();
     html! {
         if !due.is_empty() {
             <section class="again" aria-label="Review">
@@ -188,8 +183,8 @@ fn again(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// A module's card. A phone expands only the current one.
-fn module(app: &App, ctx: &Context<App>, it: &Module, is_current: bool) -> Html {
-    let (progress, core) = (&app.learner.progress, Path::Core.lessons());
+fn module(view: &LearnView, ctx: &Context<LearnView>, it: &Module, is_current: bool) -> Html {
+    let (progress, core) = (&view.progress, Path::Core.lessons());
     let one = |lesson: &&'static Outline| {
         let tag = match () {
             () if progress.has_solved(&lesson.id) => {
@@ -200,19 +195,19 @@ fn module(app: &App, ctx: &Context<App>, it: &Module, is_current: bool) -> Html 
             () => Html::default(),
         };
         let content = html! { <><b>{ &lesson.id }</b>{ " " }<span>{ plain_prose(&lesson.title) }</span>{ tag }</> };
-        html! { <li key={lesson.id.clone()}>{ link(ctx, lesson_address(&lesson.id, Path::Full), "", content) }</li> }
+        html! { <li key={lesson.id.clone()}>{ ctx.props().shell.link(lesson_route(&lesson.id, Path::Full), "", content) }</li> }
     };
     let size = match it.lessons.iter().filter(|lesson| progress.has_had(&lesson.id)).count() {
         0 => format!("{} min", it.lessons.iter().map(|lesson| lesson.minutes).sum::<u32>()),
         done => format!("{done} of {} done", it.lessons.len()),
     };
     html! {
-        <details class="module" key={it.number} open={is_current || app.canvas.width >= 700.0}>
+        <details class="module" key={it.number} open={is_current || ctx.props().size.0 >= 700.0}>
             <summary><i style={format!("background: var(--part-{})", (it.number - 1) % 8)}>{ it.number }</i><h3>{ it.title }</h3><small>{ size }</small></summary>
             <ol>{ for it.lessons.iter().map(one) }</ol>
             <p>
-                { link(ctx, Address { view: View::Summary(it.number), ..Address::default() }, "link", html! { "Summary" }) }
-                <button class="link" onclick={go(ctx, View::Handout(it.number))} aria-label={format!("Handout for module {}", it.number)}>{ "Handout" }</button>
+                { ctx.props().shell.link(Route { view: View::Summary(it.number), ..Route::default() }, "link", html! { "Summary" }) }
+                <button class="link" onclick={ctx.props().shell.go(View::Handout(it.number))} aria-label={format!("Handout for module {}", it.number)}>{ "Handout" }</button>
             </p>
         </details>
     }

@@ -1,13 +1,14 @@
 //! A module's summary: its takeaways, terms, settings, one symptom, two questions, and the learner's results.
 
-use super::lesson::panel::plain_prose;
-use super::{handout, lesson_address, link, module_title, print_button, to_next, top};
-use crate::app::App;
-use crate::app::notices::reload_button;
+use super::{LearnView, handout, print_button};
 use crate::browser::files::course_file;
 use crate::browser::icons::icon;
 use crate::session::{Phase, Session};
+use crate::store::progress::lesson_route;
+use crate::widgets::links::{module_title, to_next};
+use crate::widgets::notices::reload_button;
 use crate::widgets::terms::named;
+use crate::widgets::text::plain_prose;
 use std::rc::Rc;
 use terrarium_course::{Outline, Path, Question, Summary, Takeaway, lessons};
 use terrarium_model::lesson::shuffled;
@@ -15,14 +16,14 @@ use terrarium_model::terms::term;
 use yew::prelude::*;
 
 /// The page.
-pub(crate) fn summary(app: &App, ctx: &Context<App>, module: u32) -> Html {
+pub(crate) fn summary(view: &LearnView, ctx: &Context<LearnView>, module: u32) -> Html {
     let all = || lessons().iter().filter(move |lesson| lesson.module() == Some(module));
     let mut names: Vec<&str> = Vec::new();
     for card in all().flat_map(|lesson| &lesson.terms).filter_map(|name| term(name)) {
         names.extend((!names.contains(&card.name)).then_some(card.name));
     }
     let terms = html! { <p class="terms">{ for names.into_iter().map(|name| named(name, name)) }</p> };
-    let (progress, path) = (&app.learner.progress, Path::of(app.address.path.as_deref()));
+    let (progress, path) = (&view.progress, Path::of(ctx.props().route.path.as_deref()));
     let results = progress.results();
     let result = |lesson: &Outline| {
         let (class, words) = match results.iter().find(|had| had.id == lesson.id) {
@@ -33,18 +34,17 @@ pub(crate) fn summary(app: &App, ctx: &Context<App>, module: u32) -> Html {
         };
         let title = html! { <>{ format!("{} ", lesson.id) }{ plain_prose(&lesson.title) }</> };
         html! {
-            <li>{ link(ctx, lesson_address(&lesson.id, path), "link", title) }
+            <li>{ ctx.props().shell.link(lesson_route(&lesson.id, path), "link", title) }
                 <small {class}>{ words }if progress.has_solved(&lesson.id) { <span class="right">{ " · Challenge solved" }</span> }</small></li>
         }
     };
     let results = html! { <ul class="results">{ for all().map(result) }</ul> };
     html! {
         <div class="course summary">
-            { top(app, ctx) }
             <main>
                 <header class="heading">
                     <h1>{ format!("{module}. {}", module_title(module)) }</h1><p>{ "Summary" }</p>
-                    { print_button("Print") }{ to_next(ctx, path, path.after_module(module), "btn big primary next") }
+                    { print_button("Print") }{ to_next(&ctx.props().shell, path, path.after_module(module), "btn big primary next") }
                 </header>
                 <Sheet key={module} {module} {terms} {results} />
             </main>

@@ -1,9 +1,9 @@
 //! A lesson used as an assessment question. Answers are recorded, and all feedback waits for the results page.
 
-use super::panel::plain_prose;
 use super::{Learner, LearnerAction};
-use crate::app::{App, Msg};
+use super::{LessonView, Msg};
 use crate::session::Session;
+use crate::widgets::text::plain_prose;
 use std::rc::Rc;
 use terrarium_course::{Answered, ItemKind};
 use terrarium_model::lesson::{ResolvedLesson, Step, Variable, variables};
@@ -47,9 +47,9 @@ impl Learner {
 }
 
 /// The fields of a design.
-pub(super) fn design_form(app: &App, ctx: &Context<App>) -> Html {
+pub(super) fn design_form(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let field = |(n, variable): (usize, Variable<'_>)| {
-        let chosen = app.learner.picks.get(n).copied().unwrap_or_default();
+        let chosen = view.learner.picks.get(n).copied().unwrap_or_default();
         let pick = ctx.link().callback(move |event: Event| {
             Msg::Learn(LearnerAction::Pick(
                 n,
@@ -59,10 +59,10 @@ pub(super) fn design_form(app: &App, ctx: &Context<App>) -> Html {
         let option = |(n, (text, _)): (usize, &(&str, &str))| html! { <option selected={n == chosen}>{ text.replace('`', "") }</option> };
         Some(html! {
             <label><span>{ plain_prose(variable.label?) }</span>
-                <select onchange={pick} disabled={app.learner.exam.is_none()}>{ for variable.values.iter().enumerate().map(option) }</select>
+                <select onchange={pick} disabled={view.learner.exam.is_none()}>{ for variable.values.iter().enumerate().map(option) }</select>
             </label>
         })
     };
-    let file = app.session.lesson_file().unwrap_or_default();
+    let file = view.cluster.session.lesson_file().unwrap_or_default();
     html! { <div class="design">{ for variables(&file).into_iter().enumerate().filter_map(field) }</div> }
 }

@@ -1,27 +1,29 @@
 //! A lesson's challenge, and the terminal that goes with it.
 
 use super::LearnerAction;
+use super::LessonView;
 use super::explain::verdict;
-use super::panel::{act, plain_prose, prose};
-use crate::app::App;
+use super::panel::act;
 use crate::browser::icons::icon;
 use crate::widgets::terminal;
+use crate::widgets::text::plain_prose;
+use crate::widgets::text::prose;
 use terrarium_model::lesson::{Attempt, Goal, ResolvedLesson, ResolvedTask, Step};
 use terrarium_model::scene::GroupView;
 use yew::prelude::*;
 
 /// One task: the instruction, how it's going, the moves, and the hints.
 pub(super) fn challenge(
-    app: &App,
-    ctx: &Context<App>,
+    view: &LessonView,
+    ctx: &Context<LessonView>,
     lesson: &ResolvedLesson,
     index: usize,
     task: &ResolvedTask,
 ) -> Html {
-    let (learner, fresh) = (&app.learner, Attempt::default());
+    let (learner, fresh) = (&view.learner, Attempt::default());
     // An assessment gives no feedback.
     let attempt = learner.moves.attempts.get(index).filter(|_| learner.exam.is_none()).unwrap_or(&fresh);
-    let is_busy = learner.moves.is_busy() || !app.session.is_lesson_open();
+    let is_busy = learner.moves.is_busy() || !view.cluster.session.is_lesson_open();
     let is_over = attempt.solved || attempt.broken.is_some() && !is_busy;
     let one = |(label, commands): &(String, String)| {
         let shown: Vec<&str> = commands.lines().filter(|line| !line.starts_with("run ")).collect();
@@ -89,17 +91,17 @@ pub(super) fn goals<'a>(all: impl Iterator<Item = (&'a Goal, (&'static str, &'st
 }
 
 /// Whether the current step has a terminal: the challenge does, and so does a diagnosis.
-pub(super) fn has_console(app: &App, lesson: &ResolvedLesson) -> bool {
-    app.learner.step == Step::Task
-        || app.learner.step == Step::Bet && lesson.asks_why && app.learner.reached == Step::Bet
+pub(super) fn has_console(view: &LessonView, lesson: &ResolvedLesson) -> bool {
+    view.learner.step == Step::Task
+        || view.learner.step == Step::Bet && lesson.asks_why && view.learner.reached == Step::Bet
 }
 
 /// The terminal, with commands that work in this lesson. In a challenge, it shows only its prompt until there's output.
-pub(super) fn console(app: &App, ctx: &Context<App>) -> Html {
-    let tool = app.session.with(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
+pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
+    let tool = view.cluster.session.with(|player| player.scene().groups.values().next().map(GroupView::tool)).flatten();
     let mut commands = vec!["kafka-topics.sh --describe".to_owned()];
     commands.extend(tool.map(|tool| format!("{tool} --describe --all-groups")));
-    for line in app.session.lesson_details().commands {
+    for line in view.cluster.session.lesson_details().commands {
         let is_tool = |known: &String| known.split(' ').next() == line.split(' ').next();
         let only_reads = line.starts_with("kafka-") && (line.contains("--describe") || line.contains("--list"));
         if only_reads && !line.ends_with('\\') && !commands.iter().any(is_tool) {
@@ -111,20 +113,20 @@ pub(super) fn console(app: &App, ctx: &Context<App>) -> Html {
         let label = format!("{tool} {}", if line.contains("--list") { "--list" } else { "--describe" });
         html! { <button class="btn line mono" onclick={act(ctx, LearnerAction::Do(line.clone()))} title={line.clone()}>{ label }</button> }
     };
-    let has_output = app.session.typed().last().is_some_and(|typed| {
+    let has_output = view.cluster.session.typed().last().is_some_and(|typed| {
         let is_question = ["kafka-", "show ", "expect "].iter().any(|start| typed.line.starts_with(start));
         is_question
             || typed.started
             || typed.answer.as_ref().is_some_and(|it| it.as_ref().map_or(true, |text| text.contains('\n')))
     });
-    let is_diagnosis = app.learner.step == Step::Bet;
+    let is_diagnosis = view.learner.step == Step::Bet;
     html! {
         <section class={classes!("typed", (has_output || is_diagnosis).then_some("open"), is_diagnosis.then_some("tall"))} aria-label="Terminal">
             <header>
                 <b>{ "Terminal" }</b>{ for commands.into_iter().map(chip) }
                 if is_diagnosis { <span>{ "Investigate before you answer. Any changes are undone afterward." }</span> }
             </header>
-            { terminal::within(app, ctx) }
+            { terminal::within(&view.cluster) }
         </section>
     }
 }

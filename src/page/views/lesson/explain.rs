@@ -1,18 +1,21 @@
 //! The Explain step: the verdict, the explanation, its causes, and "In real Kafka".
 
-use super::panel::{act, plain_prose, prose, tools};
+use super::panel::act;
+use super::panel::tools;
 use super::{LearnerAction, challenge};
-use crate::app::{App, Msg};
+use super::{LessonView, Msg};
 use crate::browser::icons::icon;
 use crate::browser::{clipboard, keep};
-use crate::course::{go, sick};
+use crate::widgets::cluster::Action;
 use crate::widgets::terms::marked;
+use crate::widgets::text::plain_prose;
+use crate::widgets::text::prose;
 use std::rc::Rc;
 use terrarium_course::ItemKind;
-use terrarium_model::address::{Dialog, View};
 use terrarium_model::compare::Sides;
 use terrarium_model::inspector::Cause;
 use terrarium_model::lesson::{Goal, Real, ResolvedLesson, case_seed};
+use terrarium_model::route::{Dialog, View};
 use terrarium_model::tour::TourStep;
 use yew::prelude::*;
 
@@ -28,33 +31,33 @@ pub(super) fn verdict(is_good: bool, title: &'static str, more: Html) -> Html {
     }
 }
 
-pub(super) fn explain(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
+pub(super) fn explain(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let lab = terrarium_course::lesson(&lesson.id).and_then(|lesson| lesson.lab.clone());
-    let modes = ctx.link().callback(|_| Msg::Open(Dialog::Compare(Sides::Modes)));
+    let modes = ctx.link().callback(|_| Msg::Cluster(Action::Open(Dialog::Compare(Sides::Modes))));
     html! {
         <>
-            { sick::par(app) }
-            { prediction(app, ctx, lesson) }
+            { super::panel::par(view) }
+            { prediction(view, ctx, lesson) }
             <h1 class="small result" tabindex="-1">{ plain_prose(&lesson.result()) }</h1>
             { requirements(lesson) }
             { for lesson.explanation.iter().map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
             // In a troubleshooting case, the tools show the cause.
-            if case_seed(&lesson.id).is_none() { <h2>{ "Why it happened" }</h2>{ causes(app, ctx, lesson) } }
+            if case_seed(&lesson.id).is_none() { <h2>{ "Why it happened" }</h2>{ causes(view, ctx, lesson) } }
             { tools(lesson, f64::MAX) }
             if lesson.has_zookeeper { <button class="btn line wide" onclick={modes}>{ icon("split", 16) }{ "Compare this run with KRaft" }</button> }
             if let Some(example) = lab {
-                <button class="btn line wide" onclick={go(ctx, View::Lab(example))}>{ icon("code", 16) }{ "Run real code in the code lab" }</button>
+                <button class="btn line wide" onclick={ctx.props().shell.go(View::Lab(example))}>{ icon("code", 16) }{ "Run real code in the code lab" }</button>
             }
         </>
     }
 }
 
 /// The verdict on the learner's prediction, with its feedback.
-fn prediction(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
-    let Some((n, bet)) = app.learner.bet.and_then(|n| Some((n, lesson.choices.get(n)?))) else {
+fn prediction(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+    let Some((n, bet)) = view.learner.bet.and_then(|n| Some((n, lesson.choices.get(n)?))) else {
         return Html::default();
     };
-    let compare = ctx.link().callback(move |_| Msg::Open(Dialog::Compare(Sides::Bet(n))));
+    let compare = ctx.link().callback(move |_| Msg::Cluster(Action::Open(Dialog::Compare(Sides::Bet(n)))));
     let more = html! {
         <>
             <p>{ if lesson.asks_why { "You answered “" } else { "You predicted “" } }<b>{ plain_prose(bet.answer.trim_end_matches('.')) }</b>{ ".”" }</p>
@@ -83,11 +86,11 @@ fn requirements(lesson: &ResolvedLesson) -> Html {
 }
 
 /// The causes, in order. Selecting one shows that moment.
-fn causes(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
+fn causes(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let time =
         |at: u64| html! { <span class="mono">{ icon("play", 10) }{ format!("{:.1} s", at as f64 / 1e6) }</span> };
     let step = |(n, step): (usize, &TourStep)| {
-        let current = (app.session.current_step() == Some(n)).then_some("step");
+        let current = (view.cluster.session.current_step() == Some(n)).then_some("step");
         html! { <li><button onclick={act(ctx, LearnerAction::Replay(n))} aria-current={current}><i>{ n + 1 }</i><span>{ &step.title }</span>{ time(step.from.0) }</button></li> }
     };
     let cause = |it: &Cause| {
@@ -98,7 +101,7 @@ fn causes(app: &App, ctx: &Context<App>, lesson: &ResolvedLesson) -> Html {
             </li>
         }
     };
-    match app.session.tour().filter(|_| lesson.format > 1) {
+    match view.cluster.session.tour().filter(|_| lesson.format > 1) {
         Some(tour) => html! { <ol class="tour-steps">{ for tour.steps.iter().enumerate().map(step) }</ol> },
         None => html! { <ol class="causes">{ for lesson.causes.iter().map(cause) }</ol> },
     }

@@ -2,36 +2,21 @@
 //!
 //! The lesson's run determines what the cluster does. This module only chooses which moment of it to show.
 
-mod assessment;
-mod challenge;
-mod explain;
-pub(crate) mod hall;
-mod moves;
-pub(crate) mod panel;
-mod place;
-pub(crate) mod stage;
-mod watch;
-
-use super::exam::Exams;
+use super::moves::Moves;
+use super::place::{self, Place};
+use super::slides;
 use crate::base::SimTime;
-use crate::browser::keep;
 use crate::session::Session;
 use crate::session::actions::PlaybackAction;
+use crate::store::progress::{self, Exams, today};
+use crate::widgets::links::WATCH;
 use gloo::utils::{document, window};
-pub(crate) use hall::slide;
-use moves::Moves;
-pub(crate) use panel::lesson;
-use place::Place;
 use std::rc::Rc;
 use terrarium_course::{Answered, ExamKind, ItemKind, Progress};
-use terrarium_model::address::Address;
 use terrarium_model::lesson::{Confidence, Reading, ResolvedLesson, SEEDS, Slide, Step, commands_in};
+use terrarium_model::route::Route;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
-
-const PROGRESS: &str = "terrarium-course";
-
-const DAY_MS: f64 = 86_400_000.0;
 
 /// A learner's action.
 #[derive(Clone, Debug, PartialEq)]
@@ -95,83 +80,78 @@ pub(crate) struct Learner {
     /// The assessment, if this lesson is one of its unanswered questions.
     pub(crate) exam: Option<ExamKind>,
     /// The chosen value of each of a design's fields.
-    picks: Vec<usize>,
+    pub(super) picks: Vec<usize>,
     /// The attempt at the challenge.
-    moves: Moves,
+    pub(super) moves: Moves,
     /// The slide that the audience is reading.
     pub(crate) reading: Reading,
     /// The number of hands for each option, by its position on screen.
-    hands: [u32; 4],
+    pub(super) hands: [u32; 4],
     /// Whether the presenter is entering those numbers. Afterward, they're shown as bars.
-    is_counting: bool,
+    pub(super) is_counting: bool,
     /// Whether the slide with the question after the run shows its answer.
-    shows_answer: bool,
-    /// Whether the lesson is still opening, and will then show its last slide.
-    pub(crate) opens_at_end: bool,
+    pub(super) shows_answer: bool,
+    /// The place whose moment, slide, and moves to restore once the lesson is open.
+    resumed: Option<Place>,
     /// Whether the user prefers reduced motion, which turns a run into a few still pictures.
     pub(crate) still: bool,
-    /// Whether the next lesson opens at its run, without a prediction.
-    pub(crate) skips_prediction: bool,
     /// The index of the latest step of the tour that the learner has seen.
     pub(crate) furthest: Option<usize>,
     /// The state in which the learner switched between text and stage. The next state starts with its own default.
     flipped: Option<Step>,
-    /// The lesson and the state whose heading has had the focus, and whether the stage was showing.
-    focused: Option<(String, Step, bool)>,
+    /// The step whose heading has had the focus, and whether the stage was showing.
+    focused: Option<(Step, bool)>,
+    /// Whether the page has just loaded, so that the focus stays at its top.
+    is_landing: bool,
     /// The step to go to once the lesson is open.
-    wanted: Option<Step>,
+    pub(super) wanted: Option<Step>,
     /// The place that was stored last.
     place: Place,
 }
 
 impl Learner {
     /// Loads the learner's progress.
-    pub(crate) fn new(still: bool) -> Self {
-        Self { progress: keep::get(PROGRESS).unwrap_or_default(), exams: Exams::load(), still, ..Self::default() }
-    }
-
-    /// Forgets everything about the open lesson.
-    fn reset(&mut self) {
-        let Self { progress, exams, focused, still, .. } = std::mem::take(self);
-        *self = Self { progress, exams, focused, still, ..Self::default() };
+    pub(crate) fn new(still: bool, is_landing: bool) -> Self {
+        Self { progress: progress::load(), exams: Exams::load(), still, is_landing, ..Self::default() }
     }
 
     /// Starts a lesson, or resumes it where the learner left it.
-    pub(crate) fn begin(&mut self, id: &str, address: &Address, session: &Session) {
-        let skips_prediction = self.skips_prediction;
-        self.reset();
+    pub(crate) fn begin(&mut self, id: &str, route: &Route, session: &Session) {
         let named = |word: &String| place::STEPS.into_iter().find(|step| step.word() == word);
-        let (asked, seed) =
-            (address.step.as_ref().and_then(named), address.seed.filter(|seed| (1..=SEEDS).contains(seed)));
+        let (asked, seed) = (route.step.as_ref().and_then(named), route.seed.filter(|seed| (1..=SEEDS).contains(seed)));
         // A whole class sees the same names, and the same letter for each answer.
-        let seed = seed.or(address.other("playlist").map(|_| 1));
+        let seed = seed.or(route.other("playlist").map(|_| 1));
         let seed = if ItemKind::of(id).is_some() {
-            self.begin_question(id, ExamKind::of(address.path.as_deref().unwrap_or_default()), asked)
-        } else if skips_prediction {
+            self.begin_question(id, ExamKind::of(route.path.as_deref().unwrap_or_default()), asked)
+        } else if route.other(WATCH).is_some() {
             (self.wanted, self.reached) = (Some(Step::Run), Step::Run);
             1
-        } else if address.present && asked == Some(Step::Why) && address.other("playlist").is_some() {
-            // The presenter went back from the playlist's next item.
-            (self.wanted, self.opens_at_end) = (asked, true);
-            seed.unwrap_or(1)
-        } else if let Some(place) = Place::to_resume(id, asked, seed).filter(|_| !address.present) {
+        } else if let Some(place) = Place::load(id, seed, route.present).filter(|it| self.resumes(it, asked)) {
             Place {
                 reached: self.reached,
                 bet: self.bet,
                 seen: self.seen,
                 sure: self.sure,
                 furthest: self.furthest,
+                hints: self.hints,
                 ..
             } = place;
             self.wanted = Some(asked.unwrap_or(place.step));
+            self.resumed = Some(place.clone()).filter(|place| self.wanted == Some(place.step));
             place.seed
+        } else if route.present && asked == Some(Step::Why) && route.other("playlist").is_some() {
+            // The presenter went back from the playlist's next item, to the last slide.
+            self.wanted = asked;
+            self.resumed =
+                Some(Place { slide: Some(Slide { step: Step::Why, reasons: usize::MAX }), ..Place::default() });
+            seed.unwrap_or(1)
         } else {
             // Everything between the prediction and the challenge depends on a prediction.
             self.wanted = asked.map(|step| if step == Step::Task { step } else { step.min(Step::Bet) });
             seed.unwrap_or_else(|| self.progress.seed(id, today()))
         };
-        self.progress.open = Some(id.to_owned());
-        self.keep();
+        self.hands = Place::load(id, Some(seed), true).unwrap_or_default().hands;
+        self.progress = progress::update(|progress| progress.open = Some(id.to_owned()));
         session.teach(id, seed, self.still || self.wanted > Some(Step::SetUp));
         if !self.picks.is_empty() {
             session.teach_with(&self.picks);
@@ -192,26 +172,62 @@ impl Learner {
         exam.seed(id)
     }
 
-    /// Shows a lesson to its author, with nothing hidden.
-    pub(crate) fn make(&mut self) {
-        self.reset();
-        self.step = Step::Why;
+    /// Whether to return to a stored place, given the step in the URL. Without a step, only an unfinished lesson
+    /// resumes, and a presentation starts at its first slide.
+    fn resumes(&self, place: &Place, asked: Option<Step>) -> bool {
+        let is_due = self.progress.due(today()).contains(&&*place.id);
+        let has_open_challenge = !self.progress.has_solved(&place.id) && !is_due;
+        // An author who previews a draft wants to see all of it.
+        let is_draft = place.id.starts_with(terrarium_course::LOCAL_PREFIX);
+        let is_unfinished = (place.reached < Step::Why || has_open_challenge) && place.slide.is_none() && !is_draft;
+        asked.map_or(is_unfinished, |step| step <= place.reached)
     }
 
-    /// Picks up a change to the stored progress.
-    pub(crate) fn reload(&mut self) {
-        keep::get(PROGRESS).into_iter().for_each(|progress| self.progress = progress);
+    /// Whether the lesson is still on its way to the place where the user left it.
+    pub(super) fn is_resuming(&self) -> bool {
+        self.wanted > Some(Step::SetUp)
     }
 
-    fn keep(&self) {
-        keep::set(PROGRESS, &self.progress);
+    /// Restores what a step doesn't determine.
+    fn restore(&mut self, place: Place, lesson: &ResolvedLesson, session: &Session) {
+        if let Some(slide) = place.slide {
+            let reasons = lesson.reasons().count();
+            for _ in 0..slide.reasons.min(reasons) {
+                self.reading.turn(true, self.step, reasons);
+            }
+            while self.reading.text(self.step) > slide.step {
+                self.reading.turn(false, self.step, reasons);
+            }
+            self.shows_answer = place.shows_answer;
+        }
+        match (self.step, place.at) {
+            (Step::Run | Step::Look | Step::Why, Some(at)) => session.rest_at(at),
+            (Step::Why, None) => self.rest_at_reason(lesson, session),
+            (Step::Task, _) => self.moves.repeat(place.moves),
+            _ => {}
+        }
     }
 
     /// Stores the learner's place if it has changed, and returns the step for the page's URL.
-    pub(crate) fn keep_place(&mut self, lesson: Option<&ResolvedLesson>, is_presented: bool) -> Option<String> {
-        let Self { step, reached, bet, seen, sure, furthest, .. } = *self;
-        if let Some(lesson) = lesson.filter(|_| self.wanted.is_none() && !is_presented) {
-            let place = Place { id: lesson.id.clone(), seed: lesson.seed, step, reached, bet, seen, sure, furthest };
+    pub(crate) fn keep_place(&mut self, session: &Session, is_presented: bool) -> Option<String> {
+        let Self { step, reached, bet, seen, sure, furthest, hints, shows_answer, hands, .. } = *self;
+        if let Some(lesson) = session.lesson().filter(|_| self.wanted.is_none()) {
+            let place = Place {
+                id: lesson.id.clone(),
+                seed: lesson.seed,
+                step,
+                reached,
+                bet,
+                seen,
+                sure,
+                furthest,
+                hints,
+                moves: self.moves.made.clone(),
+                at: (!session.playing()).then(|| SimTime(session.playhead() as u64)),
+                slide: is_presented.then(|| self.slide().0),
+                shows_answer,
+                hands,
+            };
             if place != self.place {
                 place.store();
                 self.place = place;
@@ -247,20 +263,25 @@ impl Learner {
     }
 
     /// Moves the focus to the heading of a new step, so that keyboard and screen reader users continue there.
-    pub(crate) fn settle(&mut self, id: &str, takes_turns: bool) {
+    pub(crate) fn settle(&mut self, takes_turns: bool) {
         let on_stage = takes_turns && self.shows_stage();
-        if self.focused.as_ref().is_some_and(|(of, step, stage)| of == id && (*step, *stage) == (self.step, on_stage)) {
+        if self.focused == Some((self.step, on_stage)) {
             return;
         }
         let selector = if on_stage { ".lesson-stage h1" } else { ".lesson-body h1[tabindex]" };
         let heading = document().query_selector(selector).ok().flatten();
         let Some(heading) = heading.and_then(|it| it.dyn_into::<HtmlElement>().ok()) else { return };
-        // On the first load, leave the focus at the top of the page.
-        if self.focused.replace((id.to_owned(), self.step, on_stage)).is_some() {
+        self.focused = Some((self.step, on_stage));
+        if !std::mem::take(&mut self.is_landing) {
             // A removed element doesn't need focus.
             let _ = heading.focus();
             window().scroll_to_with_x_and_y(0.0, 0.0);
         }
+    }
+
+    /// Puts the focus on the heading again, after something else covered the lesson.
+    pub(super) fn focus_again(&mut self) {
+        self.focused = None;
     }
 
     /// Handles a learner's action.
@@ -279,7 +300,7 @@ impl Learner {
             LearnerAction::Flip => self.show_stage(!self.shows_stage()),
             LearnerAction::Hands if self.reading.text(self.step) == Step::Bet => {
                 self.is_counting = !self.is_counting;
-                hall::focus_hands();
+                slides::focus_hands();
             }
             LearnerAction::Hands => {}
             LearnerAction::Count(n, hands) => self.hands.iter_mut().skip(n).take(1).for_each(|count| *count = hands),
@@ -297,9 +318,7 @@ impl Learner {
                 self.picks.resize(self.picks.len().max(field + 1), 0);
                 self.picks[field] = value;
             }
-            LearnerAction::Visit(step) if step <= self.reached && self.exam.is_none() => {
-                self.visit(step, &lesson, session)
-            }
+            LearnerAction::Visit(step) if self.can_visit(step, &lesson.id) => self.visit(step, &lesson, session),
             LearnerAction::Visit(step) if self.reached == Step::Bet => {
                 self.visit(step.min(Step::Bet), &lesson, session)
             }
@@ -340,8 +359,13 @@ impl Learner {
         self.reached = self.reached.max(self.step);
     }
 
+    /// Whether the learner can go straight to a step. Anyone who has taken the lesson can go to its challenge.
+    pub(super) fn can_visit(&self, step: Step, id: &str) -> bool {
+        self.exam.is_none() && (step <= self.reached || step == Step::Task && self.progress.has_had(id))
+    }
+
     /// Goes straight to a step, and shows the moment that belongs to it.
-    fn visit(&mut self, step: Step, lesson: &ResolvedLesson, session: &Rc<Session>) {
+    pub(super) fn visit(&mut self, step: Step, lesson: &ResolvedLesson, session: &Rc<Session>) {
         let was_in_task = std::mem::replace(&mut self.step, step) == Step::Task;
         let is_touched = std::mem::take(&mut self.moves).has_started();
         (self.flipped, self.reached) = (None, self.reached.max(step));
@@ -383,9 +407,10 @@ impl Learner {
                 let bet = self.bet.and_then(|bet| Some((bet, lesson.choices.get(bet)?)));
                 if let Some((bet, choice)) = bet.filter(|_| self.reached == Step::Look) {
                     self.decided = Some((bet, choice.holds));
-                    self.progress.set_confidence(&lesson.id, self.sure);
-                    self.progress.bet(&lesson.id, today(), choice.id, choice.holds);
-                    self.keep();
+                    self.progress = progress::update(|progress| {
+                        progress.set_confidence(&lesson.id, self.sure);
+                        progress.bet(&lesson.id, today(), choice.id, choice.holds);
+                    });
                 }
             }
             _ => {}
@@ -447,7 +472,7 @@ impl Learner {
     }
 
     /// Starts the run. A first viewing pauses at the first step, and a replay runs `straight` through.
-    fn run(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>, straight: bool) {
+    pub(super) fn run(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>, straight: bool) {
         (self.step, self.seen, self.flipped, self.shows_answer) = (Step::Run, None, None, false);
         session.place_bet();
         session.set_in_task(false);
@@ -483,12 +508,8 @@ impl Learner {
             Some(step) if step > Step::SetUp || self.reached > Step::SetUp => self.visit(step, &lesson, session),
             _ => {}
         }
-        if std::mem::take(&mut self.opens_at_end) {
-            let reasons = lesson.reasons().count();
-            for _ in 0..reasons {
-                self.reading.turn(true, Step::Why, reasons);
-            }
-            self.rest_at_reason(&lesson, session);
+        if let Some(place) = self.resumed.take() {
+            self.restore(place, &lesson, session);
         }
         self.furthest = self.furthest.max(session.current_step());
         match self.step {
@@ -498,21 +519,13 @@ impl Learner {
                 let is_solved = self.moves.is_solved() && self.exam.is_none();
                 self.solved |= is_solved;
                 if is_solved && !self.progress.has_solved(&lesson.id) {
-                    self.progress.solve(&lesson.id);
-                    self.keep();
+                    self.progress = progress::update(|progress| progress.solve(&lesson.id));
                 }
             }
             _ => {}
         }
         self.reached = self.reached.max(self.step);
     }
-}
-
-/// Removes a lesson from the stored progress.
-pub(crate) fn forget(id: &str) {
-    let mut progress: Progress = keep::get(PROGRESS).unwrap_or_default();
-    progress.forget(id);
-    keep::set(PROGRESS, &progress);
 }
 
 /// The step that follows the run. An assessment's questions have no check.
@@ -523,9 +536,4 @@ fn after_run(lesson: &ResolvedLesson) -> Step {
 /// Whether the run has reached its last step.
 pub(crate) fn is_over(lesson: &ResolvedLesson, session: &Session) -> bool {
     session.playhead() >= session.tour().map_or(lesson.moments.end, |tour| tour.end()).0 as f64
-}
-
-/// Returns the number of days since January 1, 1970.
-pub(crate) fn today() -> u32 {
-    (js_sys::Date::now() / DAY_MS) as u32
 }

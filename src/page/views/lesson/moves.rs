@@ -37,7 +37,10 @@ pub(super) struct Moves {
     checked: Option<(u64, f64)>,
     /// The moments of the current wait at which the goals have yet to be checked.
     due: VecDeque<SimTime>,
-    has_started: bool,
+    /// Every command that has been queued.
+    pub(super) made: Vec<String>,
+    /// Whether the commands are being repeated to restore the learner's place.
+    is_repeating: bool,
     /// The commands of the learner's latest move.
     pub(super) latest: String,
     /// When the current wait starts to rush, by the wall clock.
@@ -46,13 +49,22 @@ pub(super) struct Moves {
 
 impl Moves {
     pub(super) fn queue(&mut self, lines: impl IntoIterator<Item = String>) {
-        self.lines.extend(lines);
-        self.has_started = true;
+        for line in lines {
+            self.made.push(line.clone());
+            self.lines.push_back(line);
+        }
+        self.is_repeating = false;
+    }
+
+    /// Repeats an earlier visit's commands, without slowing down for them.
+    pub(super) fn repeat(&mut self, lines: Vec<String>) {
+        self.queue(lines);
+        self.is_repeating = true;
     }
 
     /// Whether the learner has made a move.
     pub(super) fn has_started(&self) -> bool {
-        self.has_started
+        !self.made.is_empty()
     }
 
     /// Whether a move is still playing.
@@ -160,7 +172,8 @@ impl Moves {
     }
 
     fn wait(&mut self, until: SimTime, session: &Session) {
-        (self.waiting, self.rush_at) = (Waiting::Time(until), Some(js_sys::Date::now() + PATIENCE_MS));
+        self.waiting = Waiting::Time(until);
+        self.rush_at = Some(js_sys::Date::now() + if self.is_repeating { 0.0 } else { PATIENCE_MS });
         self.due = sample_times(SimTime(session.playhead() as u64), until).collect();
         session.pass_until(until);
     }

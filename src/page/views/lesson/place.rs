@@ -1,8 +1,12 @@
-//! Remembers where the learner is in each recent lesson, so that a reload or the Back button returns there.
+//! Remembers where the user is in each recent lesson, so that a reload or the Back button returns there.
+//!
+//! A learner's place stays in the browser. A presenter's lasts only as long as the tab, so the next class starts fresh.
 
-use crate::browser::keep;
+use crate::base::SimTime;
+use crate::browser::{keep, tab_storage};
+use crate::widgets::presentation::SLIDES;
 use serde::{Deserialize, Serialize};
-use terrarium_model::lesson::{Confidence, Step};
+use terrarium_model::lesson::{Confidence, Slide, Step};
 
 const NAME: &str = "terrarium-places";
 
@@ -12,8 +16,9 @@ const KEPT: usize = 20;
 /// Every step, in order.
 pub(super) const STEPS: [Step; 6] = [Step::SetUp, Step::Bet, Step::Run, Step::Look, Step::Why, Step::Task];
 
-/// A place in a lesson. The fields are those of [`super::Learner`].
+/// A place in a lesson. Most fields are those of [`super::Learner`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct Place {
     pub(super) id: String,
     pub(super) seed: u64,
@@ -23,23 +28,36 @@ pub(super) struct Place {
     pub(super) seen: Option<usize>,
     pub(super) sure: Confidence,
     pub(super) furthest: Option<usize>,
+    pub(super) hints: usize,
+    /// The challenge's moves so far.
+    pub(super) moves: Vec<String>,
+    /// The moment on the stage, unless it was playing.
+    pub(super) at: Option<SimTime>,
+    /// The slide, if the lesson was being presented.
+    pub(super) slide: Option<Slide>,
+    pub(super) shows_answer: bool,
+    pub(super) hands: [u32; 4],
+}
+
+fn all(is_presented: bool) -> Vec<Place> {
+    if is_presented { tab_storage::get(SLIDES) } else { keep::get(NAME) }.unwrap_or_default()
 }
 
 impl Place {
-    /// The place to return to, given the step and the seed in the URL. Without a step, only an unfinished lesson of the
-    /// course resumes, and any other lesson starts over.
-    pub(super) fn to_resume(id: &str, step: Option<Step>, seed: Option<u64>) -> Option<Self> {
-        let place = keep::get::<Vec<Self>>(NAME)?.into_iter().find(|place| place.id == id)?;
-        let is_unfinished = place.reached < Step::Why && terrarium_course::lesson(id).is_some();
-        let resumes = step.map_or(is_unfinished, |step| step <= place.reached);
-        (resumes && seed.is_none_or(|seed| seed == place.seed)).then_some(place)
+    /// Returns the place in a lesson, unless it belongs to a run with another seed.
+    pub(super) fn load(id: &str, seed: Option<u64>, is_presented: bool) -> Option<Self> {
+        all(is_presented).into_iter().find(|place| place.id == id && seed.is_none_or(|seed| seed == place.seed))
     }
 
     pub(super) fn store(&self) {
-        let mut all: Vec<Self> = keep::get(NAME).unwrap_or_default();
+        let mut all = all(self.slide.is_some());
         all.retain(|place| place.id != self.id);
         all.insert(0, self.clone());
         all.truncate(KEPT);
-        keep::set(NAME, &all);
+        if self.slide.is_some() {
+            tab_storage::set(SLIDES, &all);
+        } else {
+            keep::set(NAME, &all);
+        }
     }
 }

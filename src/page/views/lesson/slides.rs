@@ -1,10 +1,10 @@
 //! A lesson in presenter mode: one slide at a time in large type, above the stage. The prediction is a show of hands.
 
-use super::panel::plain_prose;
 use super::{Learner, LearnerAction};
-use crate::app::{App, Msg};
-use crate::course::playlist;
-use crate::present;
+use super::{LessonView, Msg};
+use crate::store::playlist;
+use crate::widgets::presentation::{headline, keep_focus};
+use crate::widgets::text::plain_prose;
 use gloo::timers::callback::Timeout;
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Step, letter};
 use wasm_bindgen::JsCast;
@@ -12,11 +12,11 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// Renders the slide above the stage.
-pub(crate) fn slide(app: &App, ctx: &Context<App>) -> Html {
-    let Some(lesson) = &app.session.lesson() else { return Html::default() };
-    let (learner, step) = (&app.learner, app.learner.reading.text(app.learner.step));
+pub(crate) fn slide(view: &LessonView, ctx: &Context<LessonView>) -> Html {
+    let Some(lesson) = &view.cluster.session.lesson() else { return Html::default() };
+    let (learner, step) = (&view.learner, view.learner.reading.text(view.learner.step));
     let text = match step {
-        Step::Run => return present::headline(app),
+        Step::Run => return headline(&view.cluster),
         Step::SetUp => html! { <>{ heading(&lesson.title) }{ for lesson.text.iter().map(|text| paragraph(text)) }</> },
         Step::Bet => {
             html! { <>{ heading(&lesson.question) }{ options(ctx, lesson, step, learner.bet, false) }{ hands(ctx, lesson, learner, false) }</> }
@@ -26,7 +26,7 @@ pub(crate) fn slide(app: &App, ctx: &Context<App>) -> Html {
         }
         Step::Why | Step::Task => why(ctx, lesson, learner),
     };
-    html! { <header class={classes!("slide", step.word())} aria-live={(!app.speech.muted()).then_some("polite")}>{ text }</header> }
+    html! { <header class={classes!("slide", step.word())} aria-live={(!view.cluster.preferences.muted).then_some("polite")}>{ text }</header> }
 }
 
 /// Tells the style sheet how long a text is, which decides how large it can be.
@@ -43,7 +43,13 @@ fn paragraph(text: &str) -> Html {
 }
 
 /// Renders the options with their letters, and highlights the marked one. `reveals` shows the check's answer.
-fn options(ctx: &Context<App>, lesson: &ResolvedLesson, step: Step, called: Option<usize>, reveals: bool) -> Html {
+fn options(
+    ctx: &Context<LessonView>,
+    lesson: &ResolvedLesson,
+    step: Step,
+    called: Option<usize>,
+    reveals: bool,
+) -> Html {
     let one = |(shown, n): (usize, usize)| {
         let call = ctx.link().callback(move |_| Msg::Learn(LearnerAction::Call(shown)));
         let is_called = called == Some(n);
@@ -62,25 +68,23 @@ fn options(ctx: &Context<App>, lesson: &ResolvedLesson, step: Step, called: Opti
     html! { <div class="calls" {style} role="group" aria-label="Answers">{ for lesson.order(step).into_iter().enumerate().map(one) }</div> }
 }
 
-/// Keeps a click from taking the focus, so that the space bar still continues.
-pub(crate) fn keep_focus() -> Callback<MouseEvent> {
-    Callback::from(|event: MouseEvent| event.prevent_default())
-}
-
 /// The play bar's buttons for a show of hands, and for the next slide.
-pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let button = |label: &'static str, title: &'static str, action| {
         html! { <button class="btn line" {title} onclick={super::panel::act(ctx, action)} onmousedown={keep_focus()}>{ label }</button> }
     };
-    let (slide, _) = app.learner.slide();
-    let is_last =
-        app.session.lesson().is_some_and(|lesson| slide.step == Step::Why && slide.reasons == lesson.reasons().count());
-    let hands = if app.learner.is_counting { "Show the bars" } else { "Count hands" };
+    let (slide, _) = view.learner.slide();
+    let is_last = view
+        .cluster
+        .session
+        .lesson()
+        .is_some_and(|lesson| slide.step == Step::Why && slide.reasons == lesson.reasons().count());
+    let hands = if view.learner.is_counting { "Show the bars" } else { "Count hands" };
     html! {
         <>
             if slide.step == Step::Bet { { button(hands, "Show of hands (H)", LearnerAction::Hands) } }
             // During the run, the play bar has its own Next button.
-            if slide.step != Step::Run && (!is_last || playlist::of(&app.address).is_some()) {
+            if slide.step != Step::Run && (!is_last || playlist::of(&view.cluster.route).is_some()) {
                 { button("Next slide", "Next slide (PageDown)", LearnerAction::Turn(true)) }
             }
         </>
@@ -101,7 +105,7 @@ pub(super) fn focus_hands() {
 }
 
 /// Renders a show of hands: a field for each option while the presenter counts, and then a bar.
-fn hands(ctx: &Context<App>, lesson: &ResolvedLesson, learner: &Learner, reveals: bool) -> Html {
+fn hands(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner, reveals: bool) -> Html {
     let (all, most) = (learner.hands.iter().sum::<u32>(), learner.hands.into_iter().fold(1, u32::max));
     if all == 0 && !learner.is_counting {
         return Html::default();
@@ -132,7 +136,7 @@ fn hands(ctx: &Context<App>, lesson: &ResolvedLesson, learner: &Learner, reveals
 }
 
 /// Renders the result, the prediction's question with its correct option, and one reason.
-fn why(ctx: &Context<App>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
+fn why(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
     let held = lesson.shown_choices().find(|(_, choice)| choice.holds);
     let reason = learner.reading.reason().and_then(|n| Some((n + 1, lesson.reasons().nth(n)?)));
     html! {

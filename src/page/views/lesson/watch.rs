@@ -1,17 +1,17 @@
 //! What a lesson's panel shows during the run: the steps so far, and the legend.
 
 use super::LearnerAction;
-use super::panel::plain_prose;
-use crate::app::{App, Msg};
+use super::{LessonView, Msg};
+use crate::widgets::text::plain_prose;
 use terrarium_model::picture::{self, Picture};
 use terrarium_model::tour::{Cast, Tour, TourStep};
 use yew::prelude::*;
 
 /// The list of steps. Those that the learner hasn't reached are blank.
-pub(super) fn steps(app: &App, ctx: &Context<App>, tour: &Tour) -> Html {
-    let current = app.session.current_step();
+pub(super) fn steps(view: &LessonView, ctx: &Context<LessonView>, tour: &Tour) -> Html {
+    let current = view.cluster.session.current_step();
     let one = |(n, step): (usize, &TourStep)| {
-        if Some(n) > app.learner.furthest.max(current) {
+        if Some(n) > view.learner.furthest.max(current) {
             return html! { <li class="unseen"><i>{ n + 1 }</i><span><span class="vh">{ "Not reached yet" }</span></span></li> };
         }
         let key = step.key;

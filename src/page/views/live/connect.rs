@@ -1,8 +1,8 @@
 //! The steps for connecting an application, which are shown until the first client arrives.
 
 use super::{Connection, Live, LiveMsg, on, toggle};
-use crate::app::help::manual;
-use crate::course::lesson::panel::plain_prose;
+use crate::browser::url::manual;
+use crate::widgets::text::plain_prose;
 use yew::prelude::*;
 
 /// How to connect in each language. `SERVER` stands for the first broker's address.

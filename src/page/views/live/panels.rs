@@ -3,8 +3,8 @@
 use super::connect::note;
 use super::{Connection, Live, LiveMsg, button, on, toggle};
 use crate::base::SimTime;
-use crate::course::lesson::panel::plain_prose;
 use crate::widgets::stage::guarantees::law;
+use crate::widgets::text::plain_prose;
 use terrarium_model::live::Health;
 use terrarium_model::scene::RealClient;
 use terrarium_model::timeline::{Line, Weight};
@@ -12,7 +12,7 @@ use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Tab {
+pub(crate) enum Tab {
     Clients,
     Guarantees,
     Terminal,

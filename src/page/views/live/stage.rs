@@ -1,7 +1,9 @@
 //! The live view's caption, stage, and action menu.
 
-use super::{Connection, Live, LiveMsg, Settings};
+use super::{Connection, Live, LiveMsg};
 use crate::base::{SimDuration, SimTime};
+use crate::store::preferences::Preferences;
+use crate::widgets::shell::ViewProps;
 use crate::widgets::stage::caption::sentence;
 use crate::widgets::stage::screen::{Look, text_size};
 use crate::widgets::stage::{self, menu};
@@ -18,8 +20,9 @@ use yew::prelude::*;
 const HOP: SimDuration = SimDuration::from_millis(400);
 
 impl Live {
-    pub(super) fn draw(&self, settings: &Settings) {
-        let (shown, Settings { detail, still, size, .. }) = (self.player.shown(), settings);
+    pub(super) fn draw(&self, props: &ViewProps) {
+        let (shown, size) = (self.player.shown(), &props.size);
+        let Preferences { detail, still, .. } = &props.preferences;
         let look = Look { text: text_size(*size, false, false), zoom: 1.0, detail: *detail, ..Look::default() };
         let is_moving = self.player.is_replaying() || self.player.is_live() && self.connection == Connection::Open;
         let picture = |width, height| {
@@ -102,7 +105,7 @@ impl Live {
             notes.push("The recording is read-only.".into());
         }
         let at = self.canvas.in_window(Rect::new(open.x, open.y, 0.0, 0.0));
-        let place = menu::Place { at, window: ctx.props().settings.size, scale: 1.0, canvas: self.canvas.node.clone() };
+        let place = menu::Place { at, window: ctx.props().size, scale: 1.0, canvas: self.canvas.node.clone() };
         menu::popup(open.of.name(scene), &notes, entries, place, ctx.link().callback(|()| LiveMsg::Menu(false)))
     }
 }

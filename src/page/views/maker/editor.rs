@@ -1,16 +1,11 @@
-//! The lesson maker: a form that edits a lesson's source, next to the stage that runs it.
+//! The draft that's being edited, and what each action does to it.
 //!
 //! The source text is the only state, and it's stored on every change. The worker runs it and reports what's still
 //! missing.
 
-pub(crate) mod fields;
-pub(crate) mod form;
-mod guided;
-
-use super::own;
-use crate::browser::download;
+use crate::browser::{download, tab_storage};
 use crate::session::Session;
-pub(crate) use form::maker;
+use crate::store::own;
 use gloo::timers::callback::Timeout;
 use gloo::utils::document;
 use std::rc::Rc;
@@ -22,7 +17,7 @@ use web_sys::HtmlElement;
 const PAUSE_MS: u32 = 450;
 
 /// The form's tabs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub(crate) enum Sheet {
     #[default]
     SetUp,
@@ -35,7 +30,7 @@ pub(crate) enum Sheet {
 }
 
 impl Sheet {
-    const ALL: [(Self, &'static str); 6] = [
+    pub(super) const ALL: [(Self, &'static str); 6] = [
         (Self::SetUp, "Setup"),
         (Self::Bet, "Predict"),
         (Self::Run, "Run"),
@@ -45,7 +40,7 @@ impl Sheet {
     ];
 
     /// Returns the tab that a field is on.
-    fn of(field: Field) -> Self {
+    pub(super) fn of(field: Field) -> Self {
         match field {
             Field::Title | Field::Minutes | Field::Stage | Field::Text | Field::Commands | Field::Cast => Self::SetUp,
             Field::Deed | Field::Watch | Field::StepTitle(_) | Field::StepAnchor(_) | Field::StepCaption(_) => {
@@ -99,12 +94,12 @@ pub(crate) enum MakerAction {
     Search,
     /// Accept a change that the search found.
     Take(OptionVariant),
-    /// Reload the commands from the sandbox.
-    Retake,
     /// Replace the lesson's commands with those from another source.
     Commands(String),
     /// Download the lesson as a file.
     Export,
+    Undo,
+    Redo,
 }
 
 /// The lesson maker's state.
@@ -112,35 +107,44 @@ pub(crate) enum MakerAction {
 pub(crate) struct Maker {
     /// The name that the lesson is stored under.
     pub(crate) name: String,
-    draft: Draft,
-    sheet: Sheet,
+    pub(super) draft: Draft,
+    pub(super) sheet: Sheet,
     /// The text being typed. Its field shows it verbatim until the field loses focus.
-    typed: Option<(Option<Field>, String)>,
+    pub(super) typed: Option<(Option<Field>, String)>,
     /// The selected command.
-    chosen: Option<usize>,
+    pub(super) chosen: Option<usize>,
     /// Whether predicates are typed by hand.
-    by_hand: bool,
+    pub(super) by_hand: bool,
     /// Whether the browser failed to store the lesson.
-    is_unstored: bool,
-    /// Whether the commands are being reloaded from the sandbox.
-    pub(crate) retakes: bool,
+    pub(super) is_unstored: bool,
+    /// The sources that Undo and Redo go to, nearest last.
+    pub(super) earlier: Vec<String>,
+    pub(super) undone: Vec<String>,
     /// The field to focus once it has been rendered.
-    wanted: Option<Field>,
+    pub(super) wanted: Option<Field>,
     later: Option<Timeout>,
 }
 
 impl Maker {
     /// Opens one of the user's lessons for editing.
-    pub(crate) fn open(&mut self, name: &str, session: &Session) {
+    pub(crate) fn open(name: &str, session: &Session) -> Self {
         let draft = Draft::read(&own::text(name).unwrap_or_default());
         let chosen = draft.commands().iter().position(|(phase, _)| *phase == Phase::Act);
-        *self = Self { name: name.to_owned(), draft, chosen, ..Self::default() };
-        session.make(self.draft.text(), false, true);
+        let sheet = tab_storage::get(&sheet_key(name)).unwrap_or_default();
+        session.make(draft.text(), sheet > Sheet::Run, true);
+        Self { name: name.to_owned(), draft, chosen, sheet, ..Self::default() }
     }
 
     /// Handles an action. Calls `run` once the user has paused typing.
     pub(crate) fn update(&mut self, action: MakerAction, session: &Rc<Session>, run: impl FnOnce() + 'static) {
         let before = self.draft.text();
+        // Typing in one field is a single change.
+        let is_new_change = match &action {
+            MakerAction::Undo | MakerAction::Redo => false,
+            MakerAction::Write(field, _) => self.typed.as_ref().is_none_or(|(typed, _)| *typed != Some(*field)),
+            MakerAction::Text(_) => self.typed.is_none(),
+            _ => true,
+        };
         // A pending run would cancel the check or the search.
         if matches!(action, MakerAction::Check | MakerAction::Search) {
             self.run_now(session);
@@ -189,8 +193,19 @@ impl Maker {
                     self.draft.set(Field::Says(option), &format!("With `{more}`, this would be right."));
                 }
             }
-            MakerAction::Retake => self.retakes = true,
             MakerAction::Commands(text) => self.draft.set_commands(Draft::read(&text).commands()),
+            MakerAction::Undo | MakerAction::Redo => {
+                let (from, to) = match action {
+                    MakerAction::Undo => (&mut self.earlier, &mut self.undone),
+                    _ => (&mut self.undone, &mut self.earlier),
+                };
+                if let Some(text) = from.pop() {
+                    to.push(before.clone());
+                    self.draft = Draft::read(&text);
+                    self.typed = None;
+                    self.chosen = None;
+                }
+            }
             MakerAction::Export => {
                 let warning = "This lesson hasn’t passed its check, so it may not work for students. Export it anyway?";
                 if own::has_passed(&before) || gloo::dialogs::confirm(warning) {
@@ -200,14 +215,13 @@ impl Maker {
         }
         let text = self.draft.text();
         if text != before {
+            if is_new_change {
+                self.earlier.push(before);
+                self.undone.clear();
+            }
             self.is_unstored = !own::put(&self.name, &text);
             self.later = Some(Timeout::new(PAUSE_MS, run));
         }
-    }
-
-    /// Cancels a pending run, which would replace the next lesson that opens.
-    pub(crate) fn leave(&mut self) {
-        self.later = None;
     }
 
     /// Runs the lesson if it has changed since its last run.
@@ -220,6 +234,7 @@ impl Maker {
     /// Shows a tab, along with the matching moment of the run.
     fn turn(&mut self, sheet: Sheet, session: &Rc<Session>) {
         (self.sheet, self.typed) = (sheet, None);
+        tab_storage::set(&sheet_key(&self.name), sheet);
         let chains = &session.made().offers.chains;
         if let (Sheet::Outcome, Some((_, chain))) = (sheet, chains.first().filter(|_| self.draft.has_first_chain())) {
             self.draft.set(Field::Chain, chain);
@@ -234,7 +249,7 @@ impl Maker {
     }
 
     /// Returns the text to display in a field.
-    fn shown(&self, field: Option<Field>) -> String {
+    pub(super) fn shown(&self, field: Option<Field>) -> String {
         match (&self.typed, field) {
             (Some((typed, text)), _) if *typed == field => text.clone(),
             (_, Some(field)) => self.draft.get(field),
@@ -252,6 +267,11 @@ impl Maker {
 }
 
 /// Returns the ID of a field's element.
-fn id(field: Field) -> String {
+pub(super) fn id(field: Field) -> String {
     format!("{field:?}")
+}
+
+/// The key under which the browser tab remembers a draft's open tab.
+fn sheet_key(name: &str) -> String {
+    format!("terrarium-sheet {name}")
 }

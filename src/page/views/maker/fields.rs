@@ -1,9 +1,9 @@
 //! The lesson maker's form controls.
 
 use super::{MakerAction, id};
-use crate::app::{App, Msg};
+use super::{MakerView, Msg};
 use crate::browser::icons::icon;
-use crate::course::lesson::panel::plain_prose;
+use crate::widgets::text::plain_prose;
 use terrarium_model::lesson::{Fact, Field};
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement};
@@ -21,13 +21,20 @@ pub(super) enum Kind {
 }
 
 /// Renders a field with a label.
-pub(super) fn field(app: &App, ctx: &Context<App>, of: Field, kind: Kind, label: &str, hint: &str) -> Html {
-    html! { <label class="made">{ label.to_owned() }{ bare(app, ctx, of, kind, hint) }</label> }
+pub(super) fn field(
+    view: &MakerView,
+    ctx: &Context<MakerView>,
+    of: Field,
+    kind: Kind,
+    label: &str,
+    hint: &str,
+) -> Html {
+    html! { <label class="made">{ label.to_owned() }{ bare(view, ctx, of, kind, hint) }</label> }
 }
 
 /// Renders a field without a label.
-pub(super) fn bare(app: &App, ctx: &Context<App>, of: Field, kind: Kind, hint: &str) -> Html {
-    let (value, placeholder) = (app.maker.shown(Some(of)), hint.to_owned());
+pub(super) fn bare(view: &MakerView, ctx: &Context<MakerView>, of: Field, kind: Kind, hint: &str) -> Html {
+    let (value, placeholder) = (view.maker.shown(Some(of)), hint.to_owned());
     let left = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Left));
     let write =
         ctx.link().batch_callback(move |event: InputEvent| Some(Msg::Make(MakerAction::Write(of, typed(&event)?))));
@@ -52,14 +59,14 @@ pub(super) fn typed(event: &InputEvent) -> Option<String> {
 
 /// Renders a dropdown of `(label, value)` pairs. `none` is the label for the empty value.
 pub(super) fn choice(
-    app: &App,
-    ctx: &Context<App>,
+    view: &MakerView,
+    ctx: &Context<MakerView>,
     of: Field,
     label: &str,
     none: &str,
     all: &[(String, String)],
 ) -> Html {
-    let now = app.maker.shown(Some(of));
+    let now = view.maker.shown(Some(of));
     let is_known = now.is_empty() || all.iter().any(|(_, value)| *value == now);
     let one = |(words, value): &(String, String)| option(words, value, *value == now);
     html! {
@@ -75,7 +82,7 @@ pub(super) fn choice(
 
 /// Renders a dropdown of `(label, value)` pairs that performs an action, and then resets.
 pub(super) fn menu(
-    ctx: &Context<App>,
+    ctx: &Context<MakerView>,
     label: &'static str,
     all: &[(String, String)],
     action: fn(String) -> MakerAction,
@@ -98,7 +105,7 @@ fn option(words: &str, value: &str, selected: bool) -> Html {
 /// The placeholder value of the option that switches to typing a predicate by hand.
 const BY_HAND: &str = "?";
 
-fn chosen(ctx: &Context<App>, of: Field) -> Callback<Event> {
+fn chosen(ctx: &Context<MakerView>, of: Field) -> Callback<Event> {
     ctx.link().batch_callback(move |event: Event| {
         let value = event.target()?.dyn_into::<HtmlSelectElement>().ok()?.value();
         Some(Msg::Make(if value == BY_HAND { MakerAction::ByHand } else { MakerAction::Write(of, value) }))
@@ -107,13 +114,19 @@ fn chosen(ctx: &Context<App>, of: Field) -> Callback<Event> {
 
 /// Renders a predicate, either chosen from a list or typed by hand. `held` is whether it was true at the end of the
 /// run.
-pub(super) fn predicate(app: &App, ctx: &Context<App>, of: Field, label: &str, held: Option<bool>) -> Html {
-    let (made, now) = (app.session.made(), app.maker.shown(Some(of)));
+pub(super) fn predicate(
+    view: &MakerView,
+    ctx: &Context<MakerView>,
+    of: Field,
+    label: &str,
+    held: Option<bool>,
+) -> Html {
+    let (made, now) = (view.cluster.session.made(), view.maker.shown(Some(of)));
     let facts = &made.offers.facts;
     let is_fact = |predicate: &str| facts.iter().any(|fact| fact.predicate == predicate);
     let is_opposite = now.strip_prefix("not (").and_then(|it| it.strip_suffix(')')).is_some_and(is_fact);
     let is_known = now.is_empty() || is_opposite || is_fact(&now);
-    let by_hand = app.maker.by_hand || !is_known;
+    let by_hand = view.maker.by_hand || !is_known;
     let one = |fact: &Fact| option(&fact.words, &fact.predicate, fact.predicate == now);
     let group = |holds: bool| facts.iter().filter(move |fact| fact.holds == holds).map(one);
     let result = held.filter(|_| !now.is_empty()).map(|held| {
@@ -135,13 +148,13 @@ pub(super) fn predicate(app: &App, ctx: &Context<App>, of: Field, label: &str, h
                     { option("Write your own…", BY_HAND, !is_known) }
                 </select>
             </label>
-            if by_hand { <div class="made">{ bare(app, ctx, of, Kind::Code, "delivered(billing) = 0") }</div> }
+            if by_hand { <div class="made">{ bare(view, ctx, of, Kind::Code, "delivered(billing) = 0") }</div> }
             { result }
         </>
     }
 }
 
-pub(super) fn button(ctx: &Context<App>, label: &str, action: MakerAction) -> Html {
+pub(super) fn button(ctx: &Context<MakerView>, label: &str, action: MakerAction) -> Html {
     let press = ctx.link().callback(move |_: MouseEvent| Msg::Make(action.clone()));
     html! { <button class="btn line" onclick={press}>{ plain_prose(label) }</button> }
 }

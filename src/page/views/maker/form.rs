@@ -2,65 +2,45 @@
 
 use super::fields::{Kind, bare, button, choice, field, predicate, typed};
 use super::{MakerAction, Sheet, guided};
-use crate::app::preferences::Preference;
-use crate::app::{App, Msg, topbar};
+use super::{MakerView, Msg};
 use crate::browser::icons::icon;
-use crate::course::lesson::panel::plain_prose;
-use crate::course::lesson::stage;
-use crate::course::{go, teach};
-use terrarium_model::address::{Dialog, View};
+use crate::store::playlist;
+use crate::widgets::rail::tools_button;
+use crate::widgets::stage::lesson::stage;
+use crate::widgets::text::plain_prose;
 use terrarium_model::lesson::{DraftProblem, Field, LEFT_OUT, OptionVariant, Phase, letter};
+use terrarium_model::route::{Route, View};
 use yew::prelude::*;
 
-pub(crate) fn maker(app: &App, ctx: &Context<App>) -> Html {
-    let lesson = app.session.lesson().filter(|_| app.session.phase() == crate::session::Phase::Open);
+pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let lesson = view.cluster.session.lesson().filter(|_| view.cluster.session.phase() == crate::session::Phase::Open);
     html! {
-        <div key="maker" class="lesson maker">
-            { top(app, ctx) }
+        <div class="lesson maker">
             <main class="lesson-panel">
-                { sheets(app, ctx) }
-                <div class="lesson-body" key={format!("{:?}", app.maker.sheet)}>{ sheet(app, ctx) }</div>
-                { foot(app, ctx) }
+                <div class="place">
+                    <h1 class="crumb"><b>{ "Make a lesson" }</b></h1>
+                    <span class={classes!("saved", view.maker.is_unstored.then_some("warn"))} role="status">
+                        { if view.maker.is_unstored { "Not saved. Export it." } else { "Saved" } }
+                    </span>
+                    { tools_button(&view.cluster.shell) }
+                </div>
+                { sheets(view, ctx) }
+                <div class="lesson-body" key={format!("{:?}", view.maker.sheet)}>{ sheet(view, ctx) }</div>
+                { foot(view, ctx) }
             </main>
             if lesson.is_some() {
-                { stage::stage(app, ctx, false) }
+                { stage(&view.cluster, None) }
             } else {
-                <section class="lesson-stage" aria-label="Stage"><div>{ app.news(ctx) }</div></section>
+                <section class="lesson-stage" aria-label="Stage"><div>{ view.cluster.notices() }</div></section>
             }
         </div>
     }
 }
 
-fn top(app: &App, ctx: &Context<App>) -> Html {
-    let theme = ctx.link().callback(|_| Msg::Preference(Preference::Theme));
-    let share = ctx.link().callback(|_| Msg::Open(Dialog::Share));
-    let export = ctx.link().callback(|_| Msg::Make(MakerAction::Export));
-    html! {
-        <header class="topbar">
-            <button class="brand" aria-label="Kafka Terrarium" onclick={go(ctx, View::Course)}>{ icon("logo", 24) }<span>{ "Kafka Terrarium" }</span></button>
-            <span class="sep"></span>
-            <h1 class="crumb"><b>{ "Make a lesson" }</b></h1>
-            <span class="saved" role="status">
-                if app.maker.is_unstored { { icon("warn", 14) }{ "Not saved. Export it." } } else { { icon("check", 14) }<span>{ "Saved" }</span> }
-            </span>
-            <span class="grow"></span>
-            { topbar::levels(app.preferences.detail, &ctx.link().callback(|msg| msg)) }
-            { crate::course::teach_button(ctx) }
-            <topbar::More open={app.panels.more} send={ctx.link().callback(|msg| msg)}>
-            <button class="btn" onclick={go(ctx, View::Course)}>{ icon("book", 18) }<span>{ "Course" }</span></button>
-            <button class="btn" onclick={go(ctx, View::Sandbox)}>{ icon("broker", 18) }<span>{ "Sandbox" }</span></button>
-            <button class="btn" onclick={share} aria-haspopup="dialog" title="Share a link to this lesson">{ icon("share", 18) }<span>{ "Share" }</span></button>
-            <button class="btn" onclick={export} title="Save the lesson as a file">{ icon("down", 18) }<span>{ "Export" }</span></button>
-            <button class="btn" onclick={theme} aria-pressed={app.preferences.dark.to_string()} aria-label="Dark theme">{ icon("theme", 18) }<span>{ "Theme" }</span></button>
-            </topbar::More>
-        </header>
-    }
-}
-
-fn sheets(app: &App, ctx: &Context<App>) -> Html {
-    let made = app.session.made();
+fn sheets(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let made = view.cluster.session.made();
     let one = |(sheet, name): &(Sheet, &'static str)| {
-        let (of, current) = (*sheet, *sheet == app.maker.sheet);
+        let (of, current) = (*sheet, *sheet == view.maker.sheet);
         let turn = ctx.link().callback(move |_| Msg::Make(MakerAction::Turn(of)));
         let missing = made.wrong.iter().any(|wrong| wrong.field.is_some_and(|field| Sheet::of(field) == of));
         let label = missing.then(|| format!("{name}, incomplete"));
@@ -73,57 +53,57 @@ fn sheets(app: &App, ctx: &Context<App>) -> Html {
     html! { <ol class="steps" aria-label="Parts of the lesson">{ for Sheet::ALL.iter().map(one) }</ol> }
 }
 
-fn sheet(app: &App, ctx: &Context<App>) -> Html {
-    let line = |of, label, hint| field(app, ctx, of, Kind::Line, label, hint);
-    let texts = |of, label, hint| field(app, ctx, of, Kind::Texts, label, hint);
-    let offers = &app.session.made().offers;
-    match app.maker.sheet {
+fn sheet(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let line = |of, label, hint| field(view, ctx, of, Kind::Line, label, hint);
+    let texts = |of, label, hint| field(view, ctx, of, Kind::Texts, label, hint);
+    let offers = &view.cluster.session.made().offers;
+    match view.maker.sheet {
         Sheet::SetUp => html! {
             <>
                 { line(Field::Title, "Title, as a question", "Can Kafka lose an order?") }
                 { texts(Field::Text, "Background for the learner", "Three brokers store a shop’s orders.") }
-                { choice(app, ctx, Field::Stage, "Show on the stage", "", &offers.stages) }
-                { guided::events(app, ctx) }
-                { commands(app, ctx) }
-                { guided::cast(app, ctx) }
+                { choice(view, ctx, Field::Stage, "Show on the stage", "", &offers.stages) }
+                { guided::events(view, ctx) }
+                { commands(view, ctx) }
+                { guided::cast(view, ctx) }
             </>
         },
         Sheet::Bet => html! {
             <>
                 { line(Field::Question, "Prediction question", "Broker 1 crashes. What happens to the last order?") }
-                { for (0..app.maker.draft.options().max(2)).map(|n| option(app, ctx, n)) }
-                if (2..4).contains(&app.maker.draft.options()) { { button(ctx, "Add an answer", MakerAction::AddOption) } }
+                { for (0..view.maker.draft.options().max(2)).map(|n| option(view, ctx, n)) }
+                if (2..4).contains(&view.maker.draft.options()) { { button(ctx, "Add an answer", MakerAction::AddOption) } }
             </>
         },
         Sheet::Run => html! {
             <>
                 { line(Field::Deed, "Button label", "Crash broker 1") }
                 { texts(Field::Watch, "What to watch: a heading, then one item per line", "Broker 1 crashes\nWhich broker takes over?") }
-                { guided::steps(app, ctx) }
+                { guided::steps(view, ctx) }
             </>
         },
         Sheet::Outcome => html! {
             <>
-                { check_question(app, ctx) }
-                { choice(app, ctx, Field::Figure, "Number to highlight", "None", &offers.figures) }
+                { check_question(view, ctx) }
+                { choice(view, ctx, Field::Figure, "Number to highlight", "None", &offers.figures) }
                 { line(Field::Outcome, "Result, as a sentence that follows the number", "order was lost, even though Kafka had acknowledged it") }
-                { choice(app, ctx, Field::Chain, "Show the causes of", "", &offers.chains) }
+                { choice(view, ctx, Field::Chain, "Show the causes of", "", &offers.chains) }
                 { texts(Field::Explanation, "Explanation", "With `acks=1`, the leader acknowledges an order as soon as it has written it.") }
             </>
         },
-        Sheet::Task => task(app, ctx),
+        Sheet::Task => task(view, ctx),
         Sheet::Text => {
             let write =
                 ctx.link().batch_callback(|event: InputEvent| Some(Msg::Make(MakerAction::Text(typed(&event)?))));
             let left = ctx.link().callback(|_: FocusEvent| Msg::Make(MakerAction::Left));
-            html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="Lesson source" value={app.maker.shown(None)} oninput={write} onblur={left} /> }
+            html! { <textarea class="mono whole" spellcheck="false" wrap="off" aria-label="Lesson source" value={view.maker.shown(None)} oninput={write} onblur={left} /> }
         }
     }
 }
 
 /// Renders the field for the question after the run, and says where its answers come from.
-fn check_question(app: &App, ctx: &Context<App>) -> Html {
-    let (label, help) = match app.maker.draft.text().contains("\nanswer ") {
+fn check_question(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let (label, help) = match view.maker.draft.text().contains("\nanswer ") {
         true => ("Question after the run", "Learners choose from the `answer` lines on the Source tab."),
         false => (
             "Question after the run (same answers as the prediction)",
@@ -133,15 +113,15 @@ fn check_question(app: &App, ctx: &Context<App>) -> Html {
     };
     html! {
         <>
-            { field(app, ctx, Field::Look, Kind::Line, label, "What happened to the order?") }
+            { field(view, ctx, Field::Look, Kind::Line, label, "What happened to the order?") }
             <p class="aside field-help">{ plain_prose(help) }</p>
         </>
     }
 }
 
 /// Renders the recorded commands, grouped by the lesson's phases.
-fn commands(app: &App, ctx: &Context<App>) -> Html {
-    let all = app.maker.draft.commands();
+fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let all = view.maker.draft.commands();
     let edit = ctx.link().callback(|event: Event| {
         Msg::Make(MakerAction::EditCommand(event.target_unchecked_into::<web_sys::HtmlInputElement>().value()))
     });
@@ -152,7 +132,7 @@ fn commands(app: &App, ctx: &Context<App>) -> Html {
     };
     let one = |(n, (phase, line)): (usize, &(Phase, String))| {
         let is_first = n == 0 || all[n - 1].0 != *phase;
-        let is_chosen = app.maker.chosen == Some(n);
+        let is_chosen = view.maker.chosen == Some(n);
         let choose = ctx.link().callback(move |_| Msg::Make(MakerAction::Choose(n)));
         let begins = |of: Phase| !(is_first && *phase == of);
         html! {
@@ -174,14 +154,14 @@ fn commands(app: &App, ctx: &Context<App>) -> Html {
     };
     html! {
         <section class="done-list" id="Commands" tabindex="-1" aria-label="Recorded commands">
-            <h2>{ "Commands" }</h2>{ button(ctx, "Reload from the sandbox", MakerAction::Retake) }
+            <h2>{ "Commands" }</h2>
             <ol>{ for all.iter().enumerate().map(one) }</ol>
         </section>
     }
 }
 
-fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
-    let (made, draft) = (app.session.made(), &app.maker.draft);
+fn option(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
+    let (made, draft) = (view.cluster.session.made(), &view.maker.draft);
     let predicate_now = draft.get(Field::Holds(n));
     let known = || made.holds.iter().find(|(of, _)| *of == predicate_now).map(|(_, held)| *held);
     let held = made.offers.holds(&predicate_now).or_else(known).filter(|_| !predicate_now.is_empty());
@@ -189,14 +169,14 @@ fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
     html! {
         <fieldset key={n}>
             <legend><kbd>{ letter(n) }</kbd></legend>
-            { field(app, ctx, Field::Answer(n), Kind::Line, "Answer text", if n == 0 { "It’s lost" } else { "It’s safe" }) }
-            { field(app, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
-            if held != Some(true) { { guided::suggestions(app, ctx, n, false) } }
-            { predicate(app, ctx, Field::Holds(n), "Correct if", held) }
-            if held == Some(true) { { guided::suggestions(app, ctx, n, true) } }
+            { field(view, ctx, Field::Answer(n), Kind::Line, "Answer text", if n == 0 { "It’s lost" } else { "It’s safe" }) }
+            { field(view, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
+            if held != Some(true) { { guided::suggestions(view, ctx, n, false) } }
+            { predicate(view, ctx, Field::Holds(n), "Correct if", held) }
+            if held == Some(true) { { guided::suggestions(view, ctx, n, true) } }
             if is_other {
-                { field(app, ctx, Field::Reply(n), Kind::Texts, "Feedback for learners who choose it", "Kafka had acknowledged it, but only one broker had it.") }
-                { elsewhere(app, ctx, n) }
+                { field(view, ctx, Field::Reply(n), Kind::Texts, "Feedback for learners who choose it", "Kafka had acknowledged it, but only one broker had it.") }
+                { elsewhere(view, ctx, n) }
             }
             if draft.options() > 2 { { button(ctx, &format!("Remove {}", letter(n)), MakerAction::RemoveOption(n)) } }
         </fieldset>
@@ -204,8 +184,8 @@ fn option(app: &App, ctx: &Context<App>, n: usize) -> Html {
 }
 
 /// Renders the fields for the change that would make a wrong option correct.
-fn elsewhere(app: &App, ctx: &Context<App>, n: usize) -> Html {
-    let (draft, searched) = (&app.maker.draft, app.session.searched());
+fn elsewhere(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
+    let (draft, searched) = (&view.maker.draft, view.cluster.session.searched());
     let label = format!("When {} would be right (optional)", letter(n));
     let is_set = !draft.get(Field::New(n)).is_empty() || !draft.get(Field::Old(n)).is_empty();
     let found: Vec<&OptionVariant> =
@@ -226,8 +206,8 @@ fn elsewhere(app: &App, ctx: &Context<App>, n: usize) -> Html {
             <b>{ label }</b>
             if by_hand {
                 if !is_set { <p class="aside">{ "No single setting makes it right. Enter a replacement for part of a command:" }</p> }
-                <div class="pair">{ bare(app, ctx, Field::New(n), Kind::Code, "acks=all") }<span>{ "replaces" }</span>{ bare(app, ctx, Field::Old(n), Kind::Code, "acks=1") }</div>
-                { field(app, ctx, Field::Says(n), Kind::Line, "Note for the learner", "With `acks=all`, the order would be safe.") }
+                <div class="pair">{ bare(view, ctx, Field::New(n), Kind::Code, "acks=all") }<span>{ "replaces" }</span>{ bare(view, ctx, Field::Old(n), Kind::Code, "acks=1") }</div>
+                { field(view, ctx, Field::Says(n), Kind::Line, "Note for the learner", "With `acks=all`, the order would be safe.") }
             } else if let Some(searched) = searched.as_ref().filter(|searched| !searched.over && found.is_empty()) {
                 <p class="aside" role="status">{ format!("Trying other settings: {}%", searched.permille / 10) }</p>
             } else if found.is_empty() {
@@ -240,8 +220,8 @@ fn elsewhere(app: &App, ctx: &Context<App>, n: usize) -> Html {
     }
 }
 
-fn task(app: &App, ctx: &Context<App>) -> Html {
-    if !app.maker.draft.has_task() {
+fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    if !view.maker.draft.has_task() {
         return html! {
             <>
                 <p class="text">{ "After the explanation, learners can try a challenge in the same cluster. This lesson \
@@ -254,9 +234,9 @@ fn task(app: &App, ctx: &Context<App>) -> Html {
     }
     html! {
         <>
-            { field(app, ctx, Field::Goal, Kind::Line, "Goal", "Write an order that survives any crash") }
-            { predicate(app, ctx, Field::Reached, "Solved when", None) }
-            { field(app, ctx, Field::Hint, Kind::Line, "Hint", "Which brokers need the order before it’s acknowledged?") }
+            { field(view, ctx, Field::Goal, Kind::Line, "Goal", "Write an order that survives any crash") }
+            { predicate(view, ctx, Field::Reached, "Solved when", None) }
+            { field(view, ctx, Field::Hint, Kind::Line, "Hint", "Which brokers need the order before it’s acknowledged?") }
             <p class="aside">{ "The solution’s commands appear as buttons." }</p>
             { button(ctx, "Remove the challenge", MakerAction::RemoveTask) }
         </>
@@ -264,8 +244,8 @@ fn task(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Renders what's still missing or the check's result, along with the Preview and Check buttons.
-fn foot(app: &App, ctx: &Context<App>) -> Html {
-    let (made, checked) = (app.session.made(), app.session.checked());
+fn foot(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let (made, checked) = (view.cluster.session.made(), view.cluster.session.checked());
     let of_check = checked.iter().flat_map(|checked| &checked.wrong);
     let wrong: Vec<&DraftProblem> =
         if made.wrong.is_empty() { of_check.collect() } else { made.wrong.iter().collect() };
@@ -284,21 +264,28 @@ fn foot(app: &App, ctx: &Context<App>) -> Html {
         _ if !wrong.is_empty() => format!("{} to do", wrong.len()),
         Some(checked) if checked.over => "All checks passed. The lesson is ready.".into(),
         Some(checked) => format!("Run {} of {}…", checked.done, checked.of),
-        None if app.session.lesson().is_none() => String::new(),
+        None if view.cluster.session.lesson().is_none() => String::new(),
         None => "Nothing is missing. Click Check to run it 20 times.".into(),
     };
     html! {
         <div class="lesson-foot">
             <p role="status">{ state }</p>
-            <button class="btn line" onclick={go(ctx, View::Lesson(app.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
+            <button class="btn line" onclick={ctx.props().shell.go(View::Lesson(view.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
             <button class="btn primary" onclick={ctx.link().callback(|_| Msg::Make(MakerAction::Check))} disabled={is_checking || !made.wrong.is_empty()}>{ "Check" }</button>
             if has_passed {
                 <div class="to-playlist">
                     <span>{ "Next, go to the Teach page with this lesson in your playlist." }</span>
-                    <button class="btn primary" onclick={teach::add_to_playlist(ctx, app.maker.name.clone())}>{ "Add to playlist" }</button>
+                    <button class="btn primary" onclick={add_to_playlist(view)}>{ "Add to playlist" }</button>
                 </div>
             }
             if !wrong.is_empty() { <ul aria-label="To do">{ for wrong.iter().map(one) }</ul> }
         </div>
     }
+}
+
+/// Opens the Teach page, which adds the lesson to its playlist.
+fn add_to_playlist(view: &MakerView) -> Callback<MouseEvent> {
+    view.cluster
+        .shell
+        .follow(Route { rest: vec![format!("{}={}", playlist::ADD, view.maker.name)], ..View::Teach.into() })
 }

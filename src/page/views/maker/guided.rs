@@ -1,8 +1,8 @@
 //! The lesson maker's shortcuts: events to add to the run, conditions that fit an answer, the cast, and the steps.
 
+use super::MakerView;
 use super::fields::{Kind, button, choice, field, menu};
 use super::{Maker, MakerAction};
-use crate::app::App;
 use terrarium_course::fitting;
 use terrarium_model::lesson::{Draft, Fact, Field, Phase};
 use terrarium_model::tour::MOST_STEPS;
@@ -25,7 +25,7 @@ fn names_after(draft: &Draft, before: &str) -> Vec<String> {
 }
 
 /// Renders the menu of events that can be added to the run.
-pub(super) fn events(app: &App, ctx: &Context<App>) -> Html {
+pub(super) fn events(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     const EVENTS: [(&str, &str, &str); 7] = [
         ("consumer", "Keep # busy for 30 seconds", "busy # 30s"),
         ("consumer", "Crash #", "crash consumer #"),
@@ -37,7 +37,7 @@ pub(super) fn events(app: &App, ctx: &Context<App>) -> Html {
     ];
     let mut all = Vec::new();
     for (before, label, line) in EVENTS {
-        for name in names_after(&app.maker.draft, before) {
+        for name in names_after(&view.maker.draft, before) {
             all.push((label.replace('#', &name), line.replace('#', &name)));
         }
     }
@@ -45,8 +45,8 @@ pub(super) fn events(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Renders the cast: a button for each actor and extra.
-pub(super) fn cast(app: &App, ctx: &Context<App>) -> Html {
-    let (draft, cast) = (&app.maker.draft, app.maker.draft.get(Field::Cast));
+pub(super) fn cast(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let (draft, cast) = (&view.maker.draft, view.maker.draft.get(Field::Cast));
     let mut actors = Vec::new();
     for before in ["producer", "--topic", "consumer"] {
         actors.append(&mut names_after(draft, before));
@@ -75,17 +75,17 @@ fn group(label: &'static str, content: Vec<Html>) -> Html {
 }
 
 /// Renders the declared steps, and the menu that adds one.
-pub(super) fn steps(app: &App, ctx: &Context<App>) -> Html {
-    let (made, count) = (app.session.made(), app.maker.draft.steps());
+pub(super) fn steps(view: &MakerView, ctx: &Context<MakerView>) -> Html {
+    let (made, count) = (view.cluster.session.made(), view.maker.draft.steps());
     let facts = made.offers.facts.iter().filter(|fact| fact.holds);
     let anchors: Vec<(String, String)> = facts.map(|fact| (fact.words.clone(), fact.predicate.clone())).collect();
     let one = |n: usize| {
         html! {
             <fieldset>
                 <legend><kbd>{ n + 1 }</kbd></legend>
-                { field(app, ctx, Field::StepTitle(n), Kind::Line, "Step title", "The takeover") }
-                { choice(app, ctx, Field::StepAnchor(n), "Pause when", "Its request or response is sent", &anchors) }
-                { field(app, ctx, Field::StepCaption(n), Kind::Texts, "Caption, and an optional second line", "`billing` **leaves the group**.") }
+                { field(view, ctx, Field::StepTitle(n), Kind::Line, "Step title", "The takeover") }
+                { choice(view, ctx, Field::StepAnchor(n), "Pause when", "Its request or response is sent", &anchors) }
+                { field(view, ctx, Field::StepCaption(n), Kind::Texts, "Caption, and an optional second line", "`billing` **leaves the group**.") }
                 { button(ctx, "Remove this step", MakerAction::RemoveStep(n)) }
             </fieldset>
         }
@@ -100,11 +100,11 @@ pub(super) fn steps(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Renders the button that marks an option as right, or the other conditions that fit it.
-pub(super) fn suggestions(app: &App, ctx: &Context<App>, n: usize, is_right: bool) -> Html {
+pub(super) fn suggestions(view: &MakerView, ctx: &Context<MakerView>, n: usize, is_right: bool) -> Html {
     if !is_right {
         return button(ctx, "Mark as the right answer", MakerAction::MarkRight(n, None));
     }
-    let (made, draft) = (app.session.made(), &app.maker.draft);
+    let (made, draft) = (view.cluster.session.made(), &view.maker.draft);
     let mut buttons = Vec::new();
     for fact in fitting(&draft.get(Field::Answer(n)), true, &made.offers.facts) {
         if fact.predicate != draft.get(Field::Holds(n)) {

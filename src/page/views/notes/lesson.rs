@@ -1,14 +1,14 @@
 //! A lesson's speaker notes: the current slide, the reasoning behind each answer, and what comes next.
 
 use super::{Msg, Notes};
-use crate::app::navigation;
 use crate::browser::icons::icon;
 use crate::browser::qr;
-use crate::course::lesson::panel::plain_prose;
-use crate::course::playlist;
-use crate::present::class::local_warning;
-use terrarium_model::address::Address;
+use crate::browser::url;
+use crate::store::playlist;
+use crate::widgets::presentation::local_warning;
+use crate::widgets::text::plain_prose;
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Slide, Step, letter};
+use terrarium_model::route::Route;
 use yew::prelude::*;
 
 /// Renders the notes for the current slide.
@@ -108,14 +108,14 @@ fn keys(lesson: &ResolvedLesson) -> Html {
 
 /// Renders a link and a QR code for opening these notes on another device.
 fn elsewhere(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson) -> Html {
-    let address = playlist::shared_link(&Address { seed: Some(lesson.seed), ..notes.address() });
+    let route = playlist::shared_link(&Route { seed: Some(lesson.seed), ..notes.route() });
     html! {
         <details>
             <summary>{ "On another device" }</summary>
-            { qr::code(&address, "QR code that opens these notes on a phone") }
-            if navigation::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
+            { qr::code(&route, "QR code that opens these notes on a phone") }
+            if url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
             <p>{ "On another device, you advance the notes manually." }</p>
-            <a href={address.clone()}>{ address.split('#').next().unwrap_or_default() }</a>
+            <a href={route.clone()}>{ route.split('#').next().unwrap_or_default() }</a>
         </details>
     }
 }

@@ -4,10 +4,11 @@
 //! shown. The page passes it the programs' state and handles its requests. `Page` in `lab/panel/page.ts` is the other
 //! side of that interface.
 
-use crate::app::held::Part;
-use crate::app::{App, topbar};
-use crate::session::{Session, host};
-use crate::widgets::stage::sandbox;
+use super::layout;
+use crate::browser::files;
+use crate::session::Session;
+use crate::widgets::cluster::Cluster;
+use crate::widgets::cluster::parts::Part;
 use crate::widgets::terminal;
 use gloo::utils::document;
 use js_sys::{Object, Promise, Reflect};
@@ -18,15 +19,14 @@ use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 
 /// Renders the lab. `example` is the example named in the URL.
-pub(super) fn lab(app: &App, ctx: &Context<App>, example: &str) -> Html {
-    let selected = match app.selected() {
+pub(super) fn lab(cluster: &Cluster, example: &str) -> Html {
+    let selected = match cluster.selected() {
         Some(Selection::Client(host)) => Some(host),
         _ => None,
     };
-    let (session, instances) = (app.session.clone(), app.session.instances());
+    let (session, instances) = (cluster.session.clone(), cluster.session.instances());
     html! {
-        <div key="lab" class={classes!(sandbox::frame_classes(app), "with-code")}>
-            { app.part(Part::Top, || topbar::topbar(app, ctx)) }
+        <div key="lab" class={classes!(layout::frame_classes(cluster), "with-code")}>
             <section class="code" aria-label="Code lab">
                 if is_built() {
                     <Panel {session} {instances} {selected} example={example.to_owned()} />
@@ -34,8 +34,8 @@ pub(super) fn lab(app: &App, ctx: &Context<App>, example: &str) -> Html {
                     { missing() }
                 }
             </section>
-            { sandbox::center(app, ctx) }
-            { app.part(Part::Terminal, || terminal::terminal(app, ctx)) }
+            { layout::center(cluster) }
+            { cluster.part(Part::Terminal, || terminal::terminal(cluster)) }
         </div>
     }
 }
@@ -108,7 +108,7 @@ fn load_script() -> Result<(), JsValue> {
     let script = document().create_element("script")?;
     script.set_id("lab-script");
     script.set_attribute("type", "module")?;
-    script.set_attribute("src", &format!("lab/panel.js{}", host::version()))?;
+    script.set_attribute("src", &format!("lab/panel.js{}", files::version()))?;
     gloo::utils::head().append_child(&script).map(drop)
 }
 

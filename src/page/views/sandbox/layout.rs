@@ -1,87 +1,118 @@
-//! The sandbox: the view with all the controls for a cluster. The code lab reuses its middle column.
+//! The sandbox's layout. The code lab reuses its middle column.
 
-use super::{caption, guarantees, suggestions, tools};
-use crate::app::held::Part;
-use crate::app::panels::Panel;
-use crate::app::{App, Msg, topbar};
 use crate::browser::icons::icon;
-use crate::course::playlist;
-use crate::widgets::panels::{bottom, details};
+use crate::store::playlist;
+use crate::widgets::cluster::panels::Panel;
+use crate::widgets::cluster::parts::Part;
+use crate::widgets::cluster::{Action, Cluster};
+use crate::widgets::links::playlist_bar;
+use crate::widgets::panels::{bottom, branches, details};
 use crate::widgets::stage;
+use crate::widgets::stage::{caption, guarantees, suggestions, tools};
 use crate::widgets::terminal;
-use terrarium_model::address::View;
+use terrarium_model::link::SaveStatus;
+use terrarium_model::route::{Dialog, View};
 use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
-pub(crate) fn sandbox(app: &App, ctx: &Context<App>) -> Html {
-    let has_inspector = app.panels.inspector && app.has_room_for_inspector();
+pub(crate) fn sandbox(cluster: &Cluster) -> Html {
+    let has_inspector = cluster.panels.inspector && cluster.has_room_for_inspector();
     let class = classes!(
-        frame_classes(app),
-        app.address.embed.then_some("embedded"),
-        (!app.panels.toolbox).then_some("no-tools"),
+        frame_classes(cluster),
+        cluster.route.embed.then_some("embedded"),
+        (!cluster.panels.toolbox).then_some("no-tools"),
         (!has_inspector).then_some("no-inspector"),
     );
     // The empty element keeps the toolbox's cell of the grid.
     let toolbox = || {
-        if app.panels.toolbox {
-            tools::tools(app, ctx)
+        if cluster.panels.toolbox {
+            tools::tools(cluster)
         } else {
             html! { <div class="tools"></div> }
         }
     };
-    let close = ctx.link().callback(|_| Msg::Panel(Panel::Inspector, false));
+    let close = cluster.sender.callback(|_| Action::Panel(Panel::Inspector, false));
     html! {
         <div key="sandbox" {class}>
-            { app.part(Part::Top, || html! { <>{ topbar::topbar(app, ctx) }{ toolbox() }</> }) }
-            { center(app, ctx) }
+            { cluster.part(Part::Top, toolbox) }
+            { center(cluster) }
             if has_inspector {
                 <aside class="insp" aria-label="Inspector" tabindex="0">
                     <button class="tbtn close" onclick={close} aria-label="Close the inspector">{ icon("x", 14) }</button>
-                    { app.part(Part::Inspector, || details::details(app, ctx)) }
+                    { cluster.part(Part::Inspector, || details::details(cluster)) }
                 </aside>
             }
-            { app.part(Part::Terminal, || terminal::terminal(app, ctx)) }
+            { cluster.part(Part::Terminal, || terminal::terminal(cluster)) }
         </div>
     }
 }
 
 /// The classes that lay out the drawer and the terminal.
-pub(crate) fn frame_classes(app: &App) -> Classes {
-    let terminal = terminal::place(app).map(|place| format!("term-{}", place.word()));
-    classes!("frame", app.has_drawer().then_some("with-drawer"), terminal)
+pub(crate) fn frame_classes(cluster: &Cluster) -> Classes {
+    let terminal = terminal::place(cluster).map(|place| format!("term-{}", place.word()));
+    classes!("frame", cluster.has_drawer().then_some("with-drawer"), terminal)
 }
 
 /// The caption, the stage, and the play bar or the drawer.
-pub(crate) fn center(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn center(cluster: &Cluster) -> Html {
     let upper = || {
         html! {
             <>
-                { missing(app, ctx) }
-                { app.news(ctx) }
-                { caption::caption(app, ctx) }
-                { stage::stage(app, ctx) }
-                if app.address.view == View::Sandbox { { suggestions::greeting(app, ctx) } }
-                { tools::hint(app) }
-                if app.has_drawer() || app.address.embed { { guarantees::strip(app, ctx) } }
+                { missing(cluster) }
+                { cluster.notices() }
+                { branches::bar(cluster) }
+                { caption::caption(cluster, status(cluster)) }
+                { stage::stage(cluster) }
+                if cluster.route.view == View::Sandbox && cluster.is_sandbox { { suggestions::greeting(cluster) } }
+                { tools::hint(cluster) }
+                if cluster.has_drawer() || cluster.route.embed { { guarantees::strip(cluster) } }
             </>
         }
     };
     html! {
         <main class="center">
-            <div class="upper">{ app.part(Part::Stage, upper) }</div>
-            { app.part(Part::Bottom, || bottom::bottom(app, ctx)) }
+            <h1 class="vh">{ cluster.session.title() }</h1>
+            <div class="upper">{ cluster.part(Part::Stage, upper) }</div>
+            { cluster.part(Part::Bottom, || bottom::bottom(cluster)) }
         </main>
     }
 }
 
 /// Renders a playlist's bar, or a notice if the URL names a lesson or scenario that doesn't exist.
-fn missing(app: &App, ctx: &Context<App>) -> Html {
-    let missing = match (&app.address.view, &app.address.scenario) {
-        (view, _) if playlist::scenario(view).is_some() => return playlist::bar(app, ctx),
+fn missing(cluster: &Cluster) -> Html {
+    let missing = match (&cluster.route.view, &cluster.route.scenario) {
+        _ if cluster.route.detour => return Html::default(),
+        (view, _) if playlist::scenario(view).is_some() => return playlist_bar(&cluster.shell, &cluster.route),
         (View::Make(_), _) => "that lesson".to_owned(),
         (View::Lesson(id), _) => format!("lesson {id}"),
         (_, Some(name)) if Scenario::named(name).is_none() => format!("scenario {name}"),
         _ => return Html::default(),
     };
     html! { <p class="notice" role="status">{ format!("Couldn’t find {missing}, so here’s the sandbox instead.") }</p> }
+}
+
+/// The guarantees and the session's name, next to the caption.
+fn status(cluster: &Cluster) -> Html {
+    let onclick = cluster.sender.callback(|_| Action::Open(Dialog::Sessions));
+    html! {
+        if cluster.has_panels() {
+            { guarantees::chip(cluster) }
+            if cluster.is_sandbox {
+                <button class="session-name" {onclick} aria-haspopup="dialog" title="Saved sessions (S)">{ session_name(cluster) }</button>
+            } else if !cluster.route.detour {
+                <div class="session-name">{ session_name(cluster) }</div>
+            }
+        }
+    }
+}
+
+/// The session's title, and whether it's saved.
+pub(super) fn session_name(cluster: &Cluster) -> Html {
+    let status = cluster.session.save_status().map(|status| match status {
+        SaveStatus::Saved if cluster.is_sandbox => ("saved", "Saved"),
+        SaveStatus::Saved => ("saved", "In this tab"),
+        SaveStatus::MemoryOnly => ("saved warn", "Not saved"),
+        SaveStatus::Failing => ("saved warn", "Can’t save"),
+    });
+    html! { <><cite>{ cluster.session.title() }</cite>if let Some((class, text)) = status { <small {class}>{ text }</small> }</> }
 }

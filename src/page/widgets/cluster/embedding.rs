@@ -1,39 +1,23 @@
-//! The `postMessage` protocol between this page and a page that embeds it.
+//! The events that a cluster sends to a page that embeds this one.
 //!
-//! Events must contain nothing private, and requests must not do anything that this page's own controls can't.
-//! docs/teach/embedding.md lists the messages.
+//! They must contain nothing private. docs/teach/embedding.md lists them.
 
-use super::{App, Msg};
-use crate::session::Phase;
-use gloo::events::EventListener;
-use gloo::utils::{document, window};
+use super::LessonStatus;
+use crate::browser::dom::find;
+use crate::session::{Phase, Session};
+use gloo::utils::window;
 use js_sys::{Object, Reflect};
-use terrarium_course::lesson;
-use terrarium_model::address::View;
 use terrarium_model::lesson::{ResolvedLesson, Step, letter};
-use terrarium_model::scenarios::Scenario;
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{HtmlElement, MessageEvent, Window};
-use yew::Context;
+use wasm_bindgen::JsValue;
+use web_sys::Window;
 
 /// The name and version on messages in both directions. Later versions add messages.
-const NAME: &str = "kafka-terrarium";
+pub(crate) const NAME: &str = "kafka-terrarium";
 
 const VERSION: u32 = 1;
 
 /// The minimum height at which a lesson's stage is readable, in pixels.
 const LOWEST: f64 = 480.0;
-
-/// A request from the embedding page.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum EmbedRequest {
-    Lesson(String),
-    Scenario(&'static Scenario),
-    /// Play (`true`) or pause.
-    Play(bool),
-    /// Start (`true`) or exit presenter mode.
-    Present(bool),
-}
 
 /// The state that was last reported to the embedding page.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -51,49 +35,40 @@ struct ReportedState {
 pub(crate) struct EmbeddingPage {
     frame: Window,
     known: ReportedState,
-    _requests: EventListener,
 }
 
 impl EmbeddingPage {
     /// Connects to the embedding page. Returns `None` unless this page is in a frame and in embed mode.
-    pub(crate) fn new(app: &Context<App>, embedded: bool) -> Option<Self> {
-        let frame = window().parent().ok().flatten().filter(|frame| embedded && *frame != window())?;
-        let (link, parent) = (app.link().clone(), JsValue::from(frame.clone()));
-        let _requests = EventListener::new(&window(), "message", move |event| {
-            let event = event.dyn_ref::<MessageEvent>().filter(|event| get(event, "source") == parent);
-            if let Some(action) = event.and_then(|event| action(&event.data())) {
-                link.send_message(Msg::Asked(action));
-            }
-        });
-        Some(Self { frame, known: ReportedState::default(), _requests })
+    pub(crate) fn new(embedded: bool) -> Option<Self> {
+        Some(Self { frame: parent().filter(|_| embedded)?, known: ReportedState::default() })
     }
 
     /// Reports what has changed since the last call. `measures` is set if the page is measuring its layout anyway.
-    pub(crate) fn tell(&mut self, app: &App, measures: bool) {
-        if app.session.phase() != Phase::Open {
+    pub(crate) fn report(&mut self, session: &Session, status: &LessonStatus, measures: bool) {
+        if session.phase() != Phase::Open {
             return;
         }
-        let lesson = app.session.lesson();
+        let lesson = session.lesson();
         let id = lesson.as_ref().map(|lesson| lesson.id.clone());
         let before = std::mem::take(&mut self.known);
         let is_new = before.ready.as_ref() != Some(&id);
         let height = match &lesson {
             // During playback only the stage changes, so the height stays the same.
-            Some(_) if is_new || !app.session.playing() || before.step != Some(app.learner.step) => height_of_lesson(),
+            Some(_) if is_new || !session.playing() || before.step != Some(status.step) => height_of_lesson(),
             None if measures => height_of_stage(),
             _ => before.height,
         };
         self.known = ReportedState {
-            step: lesson.as_ref().map(|_| app.learner.step),
-            bet: app.learner.decided.filter(|_| lesson.is_some()),
-            solved: lesson.is_some() && app.learner.solved,
+            step: lesson.as_ref().map(|_| status.step),
+            bet: status.prediction.filter(|_| lesson.is_some()),
+            solved: lesson.is_some() && status.is_solved,
             height,
             ready: Some(id),
         };
-        self.tell_since(if is_new { ReportedState::default() } else { before }, lesson.as_deref());
+        self.report_since(if is_new { ReportedState::default() } else { before }, lesson.as_deref());
     }
 
-    fn tell_since(&self, before: ReportedState, lesson: Option<&ResolvedLesson>) {
+    fn report_since(&self, before: ReportedState, lesson: Option<&ResolvedLesson>) {
         let now = &self.known;
         if before.ready.is_none() {
             self.say("ready", lesson, &[]);
@@ -125,45 +100,9 @@ impl EmbeddingPage {
     }
 }
 
-fn get(of: &JsValue, name: &str) -> JsValue {
-    Reflect::get(of, &name.into()).unwrap_or_default()
-}
-
-/// Parses a request. Returns `None` if the message isn't a valid one.
-fn action(message: &JsValue) -> Option<EmbedRequest> {
-    let text = |name| message.is_object().then(|| get(message, name).as_string()).flatten();
-    if text("name")? != NAME {
-        return None;
-    }
-    let is_off = get(message, "on") == JsValue::FALSE;
-    Some(match text("do")?.as_str() {
-        "open" => match text("lesson") {
-            Some(id) => EmbedRequest::Lesson(lesson(&id)?.id.clone()),
-            None => EmbedRequest::Scenario(Scenario::named(&text("scenario")?)?),
-        },
-        "play" => EmbedRequest::Play(true),
-        "pause" => EmbedRequest::Play(false),
-        "present" => EmbedRequest::Present(!is_off),
-        _ => return None,
-    })
-}
-
-impl App {
-    /// Handles a request from the embedding page.
-    pub(crate) fn grant(&mut self, ctx: &Context<Self>, action: EmbedRequest) {
-        match action {
-            EmbedRequest::Lesson(id) => ctx.link().send_message(Msg::Go(View::Lesson(id))),
-            EmbedRequest::Scenario(scenario) => {
-                ctx.link().send_message_batch(vec![Msg::Go(View::Sandbox), Msg::Begin(scenario)]);
-            }
-            EmbedRequest::Play(on) => self.session.play(on),
-            EmbedRequest::Present(on) => self.address.present = on,
-        }
-    }
-}
-
-fn find(selector: &str) -> Option<HtmlElement> {
-    document().query_selector(selector).ok().flatten()?.dyn_into().ok()
+/// Returns the window around this one, if this page is in a frame.
+pub(crate) fn parent() -> Option<Window> {
+    window().parent().ok().flatten().filter(|frame| *frame != window())
 }
 
 /// Returns the height that the stage and its controls need to fit without scrolling.

@@ -3,7 +3,7 @@
 //! While anything is changing, it also refreshes each part of the page outside the canvas ten times per second, one
 //! part at a time.
 
-use super::held::PARTS;
+use super::parts::PARTS;
 use crate::session::{Event, Session};
 use crate::widgets::stage::canvas::SharedScreen;
 use crate::widgets::stage::screen::{Look, Screen};

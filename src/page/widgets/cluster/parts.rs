@@ -6,7 +6,7 @@ use yew::prelude::*;
 /// A separately cached part of the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
-    /// The top bar and the toolbox.
+    /// The toolbox, or a slide's heading.
     Top,
     /// The stage's screen reader list, and what's above and below the stage.
     Stage,
@@ -14,10 +14,11 @@ pub(crate) enum Part {
     Bottom,
     Inspector,
     Terminal,
+    Rail,
 }
 
 /// The number of [`Part`] variants.
-pub(crate) const PARTS: usize = 5;
+pub(crate) const PARTS: usize = 6;
 
 /// The last rendering of each part.
 #[derive(Default)]

@@ -1,12 +1,12 @@
 //! The lower half of a comparison: the list of differences, and the timeline with the shared playhead.
 
 use super::{Compare, CompareMsg};
-use crate::app::held::kept_as;
 use crate::base::SimTime;
 use crate::browser::icons::icon;
-use crate::course::lesson::panel::plain_prose;
+use crate::widgets::cluster::parts::kept_as;
 use crate::widgets::dialog::compose::value;
 use crate::widgets::panels::timeline::{at, face, wide};
+use crate::widgets::text::plain_prose;
 use gloo::utils::document;
 use std::cell::RefCell;
 use terrarium_model::compare::{Contrast, PairPlayer, PairSpeed};

@@ -1,8 +1,8 @@
 //! One side of a comparison: its name, its outcome, and its stage.
 
 use crate::browser::icons::icon;
-use crate::course::lesson::panel::plain_prose;
 use crate::widgets::stage::screen::{Look, Screen};
+use crate::widgets::text::plain_prose;
 use terrarium_model::compare::PairPlayer;
 use terrarium_model::playback::Player;
 use terrarium_model::scene::Tone;

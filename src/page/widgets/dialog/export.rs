@@ -1,15 +1,15 @@
 //! The dialog that exports the session as Docker files or as a test.
 
 use super::Step;
-use crate::app::{App, Msg};
 use crate::browser::download;
+use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
 use terrarium_model::link::{File, Format};
 use yew::prelude::*;
 
-pub(super) fn dialog(format: Format, app: &App, ctx: &Context<App>) -> Html {
+pub(super) fn dialog(format: Format, cluster: &Cluster) -> Html {
     let choice = |other: Format| {
-        let choose = ctx.link().callback(move |_: MouseEvent| Msg::Step(Step::Export(other)));
+        let choose = cluster.sender.callback(move |_: MouseEvent| Action::Step(Step::Export(other)));
         html! { <button aria-pressed={(other == format).to_string()} onclick={choose}>{ other.name() }</button> }
     };
     let about = match format {
@@ -19,7 +19,7 @@ pub(super) fn dialog(format: Format, app: &App, ctx: &Context<App>) -> Html {
              faults. It needs the terrarium command."
         }
     };
-    let files = app.session.exported(format);
+    let files = cluster.session.exported(format);
     let body = html! {
         <div class="inquiry wide exported">
             <div class="seg" role="group" aria-label="Export as">{ for Format::ALL.map(choice) }</div>
@@ -30,9 +30,9 @@ pub(super) fn dialog(format: Format, app: &App, ctx: &Context<App>) -> Html {
             } }
         </div>
     };
-    let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
+    let shut = cluster.sender.callback(|_: MouseEvent| Action::Close);
     let buttons = html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> };
-    dialog::frame("Export as code", ctx.link().callback(|()| Msg::Close), body, buttons)
+    dialog::frame("Export as code", cluster.sender.callback(|()| Action::Close), body, buttons)
 }
 
 fn file(file: &File) -> Html {

@@ -4,15 +4,15 @@
 //! The text is stored outside the component, because the dialog unmounts while the cluster opens, and because the user
 //! may come back to fix a line.
 
-use super::Step;
-use crate::app::{App, Msg, files};
 use crate::base::syntax::FileKind;
+use crate::browser::files;
 use crate::session::Session;
 use crate::session::use_parsed;
+use crate::widgets::cluster::{Action, Cluster, Opening};
 use crate::widgets::dialog;
+use crate::widgets::shell::Shell;
 use std::cell::RefCell;
 use std::rc::Rc;
-use terrarium_model::address::View;
 use terrarium_model::link::SetUp;
 use terrarium_model::link::{ConfigFinding, ConfigReport, Parse, Parsed};
 use web_sys::{Element, HtmlTextAreaElement};
@@ -44,31 +44,27 @@ fn bring(name: String, text: String, opens: bool) {
     });
 }
 
-fn shown() -> Vec<Msg> {
-    vec![Msg::Go(View::Sandbox), Msg::Step(Step::Import)]
-}
-
 /// Reads a file, and opens its cluster.
-pub(crate) fn read(file: gloo::file::File, link: html::Scope<App>) {
-    files::read_text(file, move |name, text| open_text(name, text, &link));
+pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
+    shell.read_text(file, |shell, name, text| open_text(name, text, shell));
 }
 
 /// Opens the cluster in a file that was already read.
-pub(crate) fn open_text(name: String, text: String, link: &html::Scope<App>) {
+pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
     bring(name, text, true);
-    link.send_message_batch(shown());
+    shell.open(Opening::Import);
 }
 
 /// Opens a pasted config.
-pub(crate) fn paste(text: String, link: &html::Scope<App>) {
-    open_text(PASTED.into(), text, link);
+pub(crate) fn paste(text: String, shell: &Shell) {
+    open_text(PASTED.into(), text, shell);
 }
 
-pub(super) fn dialog(app: &App, ctx: &Context<App>) -> Html {
-    let link = ctx.link().clone();
-    let file = Callback::from(move |file| read(file, link.clone()));
-    let (version, close) = (BROUGHT.with_borrow(|it| it.version), ctx.link().callback(|()| Msg::Close));
-    html! { <Import session={app.session.clone()} set_up={app.session.set_up()} {version} {file} {close} /> }
+pub(super) fn dialog(cluster: &Cluster) -> Html {
+    let shell = cluster.shell.clone();
+    let file = Callback::from(move |file| read(file, &shell));
+    let (version, close) = (BROUGHT.with_borrow(|it| it.version), cluster.sender.callback(|()| Action::Close));
+    html! { <Import session={cluster.session.clone()} set_up={cluster.session.set_up()} {version} {file} {close} /> }
 }
 
 #[derive(Properties)]

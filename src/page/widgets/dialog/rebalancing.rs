@@ -1,13 +1,13 @@
 //! The dialog that compares Kafka's rebalance protocols, by showing the same membership change under each on a shared
 //! time axis.
 
-use crate::app::{App, Msg};
 use crate::base::SortedSet;
 use crate::base::reports::{MemberChange, PartitionOutcome, Rebalancing, Trial, TrialResult};
+use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
 use crate::widgets::terms::marked;
 use std::fmt::Write as _;
-use terrarium_model::address::Dialog;
+use terrarium_model::route::Dialog;
 use yew::prelude::*;
 
 /// The chart's width, the height of a partition's row, and the width of the labels on the left.
@@ -34,9 +34,10 @@ const CHANGES: [(MemberChange, &str); 4] = [
 ];
 
 /// Returns the user's own group, if it has simulated consumers.
-pub(crate) fn own_group(app: &App) -> Option<String> {
-    let group = crate::widgets::panels::groups::chosen(app)?;
-    let has_members = app.session.with(|p| p.scene().consumers.values().any(|it| it.group.as_ref() == Some(&group)))?;
+pub(crate) fn own_group(cluster: &Cluster) -> Option<String> {
+    let group = crate::widgets::panels::groups::chosen(cluster)?;
+    let has_members =
+        cluster.session.with(|p| p.scene().consumers.values().any(|it| it.group.as_ref() == Some(&group)))?;
     has_members.then(|| group.to_string())
 }
 
@@ -45,21 +46,21 @@ pub(crate) fn trial(change: MemberChange) -> Trial {
     Trial { change, members: if change == MemberChange::Joins { 2 } else { 3 }, partitions: 6, seed: 1 }
 }
 
-pub(crate) fn dialog(change: MemberChange, app: &App, ctx: &Context<App>) -> Html {
-    let close = ctx.link().callback(|()| Msg::Close);
+pub(crate) fn dialog(change: MemberChange, cluster: &Cluster) -> Html {
+    let close = cluster.sender.callback(|()| Action::Close);
     let shut = close.reform(|_: MouseEvent| ());
     let buttons = html! { <button class="btn line first" onclick={shut}>{ "Close" }</button> };
     let choice = |(of, text): (MemberChange, &'static str)| {
-        let choose = ctx.link().callback(move |_: MouseEvent| Msg::Open(Dialog::Rebalancing(of)));
+        let choose = cluster.sender.callback(move |_: MouseEvent| Action::Open(Dialog::Rebalancing(of)));
         html! { <button aria-pressed={(of == change).to_string()} onclick={choose}>{ text }</button> }
     };
-    let courses = app.session.courses();
+    let courses = cluster.session.courses();
     let span = span(&courses);
     let lane = |how: Rebalancing| {
         let course = courses.iter().find(|(of, _)| *of == how).map(|(_, course)| course);
         lane(how, course, span)
     };
-    let whose = own_group(app)
+    let whose = own_group(cluster)
         .map_or("an example group".into(), |it| format!("a copy of {it}, with its topics, traffic, and timeouts"));
     let body = html! {
         <div class="rebalancing">

@@ -1,15 +1,12 @@
 //! The New cluster dialog: plain clusters first, then the scenarios with their thumbnails.
 
-use crate::app::{App, Msg};
 use crate::browser::files;
-use crate::course::sick;
+use crate::widgets::cluster::{Action, Opening, Sender};
 use crate::widgets::dialog;
 use std::cell::RefCell;
+use terrarium_model::route::Dialog;
 use terrarium_model::scenarios::{SCENARIOS, Scenario};
 use yew::prelude::*;
-
-/// The scenario of a visitor's first session.
-pub(crate) const FIRST: &str = include_str!("../../../../www/scenarios/first.terra");
 
 thread_local! {
     /// Each scenario's name and SVG thumbnail, generated from its run. `None` until the dialog first opens.
@@ -17,13 +14,13 @@ thread_local! {
 }
 
 /// Renders a scenario's thumbnail, or an empty space until the thumbnails have been downloaded.
-fn picture(ctx: &Context<App>, name: &str) -> Html {
+fn picture(sender: &Sender, name: &str) -> Html {
     let download = || {
-        let link = ctx.link().clone();
+        let link = sender.clone();
         files::static_file("thumbnails.json", move |text| {
             let value = text.ok().and_then(|text| js_sys::JSON::parse(&text).ok());
             THUMBNAILS.set(Some(value.and_then(|it| serde_wasm_bindgen::from_value(it).ok()).unwrap_or_default()));
-            link.send_message(Msg::Refresh);
+            link.send_message(Action::Refresh);
         });
         Vec::new()
     };
@@ -34,14 +31,14 @@ fn picture(ctx: &Context<App>, name: &str) -> Html {
     html! { <div class="thumbnail" aria-hidden="true">{ svg.unwrap_or_default() }</div> }
 }
 
-pub(crate) fn dialog(ctx: &Context<App>) -> Html {
+pub(crate) fn dialog(sender: &Sender) -> Html {
     let one = |scenario: &'static Scenario| {
-        let begin = ctx.link().callback(move |_| Msg::Begin(scenario));
+        let begin = sender.callback(move |_| Opening::Scenario(scenario));
         let is_first = scenario.name == SCENARIOS[0].name;
         html! {
             <button key={scenario.name} class={classes!("scenario", is_first.then_some("first"))} onclick={begin}>
                 <b>{ scenario.title() }</b><span>{ scenario.text() }</span>
-                if scenario.group.is_some() { { picture(ctx, scenario.name) } }
+                if scenario.group.is_some() { { picture(sender, scenario.name) } }
             </button>
         }
     };
@@ -55,20 +52,20 @@ pub(crate) fn dialog(ctx: &Context<App>) -> Html {
     };
     let body = html! {
         <>
+            { dialog::clusters_switch(sender, &Dialog::NewCluster) }
             <p class="q">{ "Your choice replaces the current session. Undo brings it back." }</p>
             { for SCENARIOS.chunk_by(|a, b| a.group == b.group).map(group) }
         </>
     };
-    let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
-    let bring = ctx.link().callback(|_: MouseEvent| Msg::Step(dialog::Step::Import));
-    let script = ctx.link().callback(|_: MouseEvent| Msg::EditScript(dialog::script::Source::default()));
+    let shut = sender.callback(|_: MouseEvent| Action::Close);
+    let bring = sender.callback(|_: MouseEvent| Action::Step(dialog::Step::Import));
+    let script = sender.callback(|_: MouseEvent| Opening::EditScript(dialog::script::Source::default()));
     let buttons = html! {
         <>
             <button class="btn line" onclick={script} title="Run a .terra file or a script that you paste">{ "Open a script" }</button>
             <button class="btn line" onclick={bring} title="Open a docker-compose.yml or server.properties file">{ "Import Compose or config" }</button>
-            <button class="btn line" onclick={sick::open(ctx)} title={sick::ABOUT}>{ "Start an incident" }</button>
             <button class="btn line" onclick={shut}>{ "Cancel" }</button>
         </>
     };
-    dialog::frame("New cluster", ctx.link().callback(|()| Msg::Close), body, buttons)
+    dialog::frame("New cluster", sender.callback(|()| Action::Close), body, buttons)
 }

@@ -3,9 +3,11 @@
 //! A valid script from a file or the clipboard opens immediately. The dialog is for typing one, fixing an invalid one, and
 //! choosing the seed.
 
-use crate::app::{App, Msg, files};
+use crate::browser::files;
 use crate::session::{Session, use_parsed};
+use crate::widgets::cluster::{Action, Cluster, Opening};
 use crate::widgets::dialog;
+use crate::widgets::shell::Shell;
 use std::rc::Rc;
 use terrarium_model::link::{Parse, Parsed};
 use web_sys::{HtmlInputElement, HtmlTextAreaElement};
@@ -67,19 +69,19 @@ pub(crate) fn starts_cluster(text: &str) -> bool {
 }
 
 /// Reads a script file and opens it.
-pub(crate) fn read(file: gloo::file::File, link: html::Scope<App>) {
-    files::read_text(file, move |name, text| {
-        link.send_message(Msg::Script(Source { name: Some(name), text, seed: None }))
+pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
+    shell.read_text(file, |shell, name, text| {
+        shell.open(Opening::Script(Source { name: Some(name), text, seed: None }))
     });
 }
 
-pub(super) fn dialog(app: &App, ctx: &Context<App>) -> Html {
-    let link = ctx.link().clone();
+pub(super) fn dialog(cluster: &Cluster) -> Html {
+    let shell = cluster.shell.clone();
     let file = Callback::from(move |event: Event| {
-        files::chosen(&event).into_iter().for_each(|file| read(file.into(), link.clone()));
+        files::chosen(&event).into_iter().for_each(|file| read(file.into(), &shell));
     });
-    let (open, close) = (ctx.link().callback(Msg::Script), ctx.link().callback(|()| Msg::Close));
-    html! { <Editor session={app.session.clone()} source={app.script.clone()} {file} {open} {close} /> }
+    let (open, close) = (cluster.sender.callback(Opening::Script), cluster.sender.callback(|()| Action::Close));
+    html! { <Editor session={cluster.session.clone()} source={cluster.dialog.script.clone()} {file} {open} {close} /> }
 }
 
 #[derive(Properties)]

@@ -1,28 +1,31 @@
 //! The Sessions dialog: saves, opens, renames, removes, imports, and exports sessions.
 
-use crate::app::{App, Msg, files};
 use crate::session::host::durable;
+use crate::widgets::cluster::{Action, Cluster, Opening, Sender};
 use crate::widgets::dialog;
-use gloo::file::callbacks::read_as_bytes;
-use terrarium_model::address::Dialog;
 use terrarium_model::link::{Notice, SaveStatus, SavedSessionEntry, ToWorker};
+use terrarium_model::route::Dialog;
 use terrarium_model::save::{ORIGINAL, REPLACED};
 use yew::prelude::*;
 
-pub(crate) fn sessions(app: &App, ctx: &Context<App>) -> Html {
-    let (kept, trouble) = app.session.kept();
-    let close = ctx.link().callback(|()| Msg::Close);
-    let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
-    let action = |make: fn() -> ToWorker| ctx.link().callback(move |_: MouseEvent| Msg::Saves(make()));
-    let keep = ask(ctx, "Save a copy of this session as", &app.session.title(), |title| ToWorker::Keep { title });
-    let rename = ask(ctx, "Session title", &app.session.title(), |title| ToWorker::Rename { key: None, title });
-    let share = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Share));
-    let take_home = ctx.link().callback(|_: MouseEvent| Msg::Step(dialog::Step::Export(Default::default())));
-    let import = files::chooser(ctx, Msg::Read);
+pub(crate) fn sessions(cluster: &Cluster) -> Html {
+    let (kept, trouble) = cluster.session.kept();
+    let close = cluster.sender.callback(|()| Action::Close);
+    let shut = cluster.sender.callback(|_: MouseEvent| Action::Close);
+    let action = |make: fn() -> ToWorker| cluster.sender.callback(move |_: MouseEvent| Action::Saves(make()));
+    let keep = ask(&cluster.sender, "Save a copy of this session as", &cluster.session.title(), |title| {
+        ToWorker::Keep { title }
+    });
+    let rename =
+        ask(&cluster.sender, "Session title", &cluster.session.title(), |title| ToWorker::Rename { key: None, title });
+    let share = cluster.sender.callback(|_: MouseEvent| Action::Open(Dialog::Share));
+    let take_home = cluster.sender.callback(|_: MouseEvent| Action::Step(dialog::Step::Export(Default::default())));
+    let import = cluster.shell.file_chooser(Opening::SaveFile);
     let size: u64 = kept.iter().map(|k| k.size).sum();
     let body = html! {
         <div class="sessions">
-            <p><b>{ app.session.title() }</b>{ " is open. " }{ how_saved(app) }</p>
+            { dialog::clusters_switch(&cluster.sender, &Dialog::Sessions) }
+            <p><b>{ cluster.session.title() }</b>{ " is open. " }{ how_saved(cluster) }</p>
             <div class="acts row start">
                 <button class="btn line" onclick={keep}>{ "Save a copy" }</button>
                 <button class="btn line" onclick={rename}>{ "Rename" }</button>
@@ -33,10 +36,10 @@ pub(crate) fn sessions(app: &App, ctx: &Context<App>) -> Html {
                 <label class="btn line file">{ "Import a file" }<input type="file" accept=".save,.terra" onchange={import} /></label>
             </div>
             if let Some(trouble) = trouble { <p class="bad" role="alert">{ format!("That didn’t work: {trouble}.") }</p> }
-            if kept.is_empty() { <p class="empty">{ "No other saved sessions yet." }</p> } else { <ul>{ for kept.iter().map(|kept| one(ctx, kept)) }</ul> }
+            if kept.is_empty() { <p class="empty">{ "No other saved sessions yet." }</p> } else { <ul>{ for kept.iter().map(|kept| one(&cluster.sender, kept)) }</ul> }
             <p class="q">
                 if !kept.is_empty() { { format!("{} saved ({}). ", count(kept.len()), bytes(size)) } }
-                { how_long(app) }
+                { how_long(cluster) }
             </p>
         </div>
     };
@@ -44,8 +47,8 @@ pub(crate) fn sessions(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Describes the open session's save status.
-fn how_saved(app: &App) -> &'static str {
-    match app.session.save_status() {
+fn how_saved(cluster: &Cluster) -> &'static str {
+    match cluster.session.save_status() {
         Some(SaveStatus::MemoryOnly) => "It isn’t being saved. Save a copy or export it.",
         Some(SaveStatus::Failing) => "Can’t save this session. We’ll keep trying, but export it to be safe.",
         Some(SaveStatus::Saved) | None => "It’s saved automatically, separately from any copies listed here.",
@@ -53,8 +56,8 @@ fn how_saved(app: &App) -> &'static str {
 }
 
 /// Describes how long the browser will keep sessions, as far as the page knows.
-fn how_long(app: &App) -> &'static str {
-    let is_refused = app.session.notices().iter().any(|notice| matches!(notice, Notice::NoStorage { .. }));
+fn how_long(cluster: &Cluster) -> &'static str {
+    let is_refused = cluster.session.notices().iter().any(|notice| matches!(notice, Notice::NoStorage { .. }));
     match durable::answer() {
         _ if is_refused => "You’ll lose your sessions when this tab closes. Export any that you want to keep.",
         Some(true) => "This browser will keep your sessions until you remove them.",
@@ -63,7 +66,7 @@ fn how_long(app: &App) -> &'static str {
     }
 }
 
-fn one(ctx: &Context<App>, kept: &SavedSessionEntry) -> Html {
+fn one(sender: &Sender, kept: &SavedSessionEntry) -> Html {
     let title = kept.title.clone().unwrap_or_else(|| kept.key.clone());
     let origin = match kept.key.as_str() {
         REPLACED => ", replaced by a new session",
@@ -81,15 +84,16 @@ fn one(ctx: &Context<App>, kept: &SavedSessionEntry) -> Html {
     let key = kept.key.clone();
     let action = |make: fn(String) -> ToWorker| {
         let key = key.clone();
-        ctx.link().callback(move |_: MouseEvent| Msg::Saves(make(key.clone())))
+        sender.callback(move |_: MouseEvent| Action::Saves(make(key.clone())))
     };
     let named = key.clone();
-    let rename = ask(ctx, "Session title", &title, move |title| ToWorker::Rename { key: Some(named.clone()), title });
+    let rename =
+        ask(sender, "Session title", &title, move |title| ToWorker::Rename { key: Some(named.clone()), title });
     let remove = {
         let (key, title) = (key.clone(), title.clone());
-        ctx.link().batch_callback(move |_: MouseEvent| {
+        sender.batch_callback(move |_: MouseEvent| {
             let sure = gloo::dialogs::confirm(&format!("Remove “{title}” permanently?"));
-            sure.then(|| Msg::Saves(ToWorker::Remove { key: key.clone() }))
+            sure.then(|| Action::Saves(ToWorker::Remove { key: key.clone() }))
         })
     };
     html! {
@@ -107,24 +111,15 @@ fn one(ctx: &Context<App>, kept: &SavedSessionEntry) -> Html {
 
 /// Returns a callback that asks for a title with the browser's prompt.
 fn ask(
-    ctx: &Context<App>,
+    sender: &Sender,
     what: &'static str,
     old: &str,
     action: impl Fn(String) -> ToWorker + 'static,
 ) -> Callback<MouseEvent> {
     let old = old.to_owned();
-    ctx.link().batch_callback(move |_| {
+    sender.batch_callback(move |_| {
         let title = gloo::dialogs::prompt(what, Some(&old))?.trim().to_owned();
-        (!title.is_empty()).then(|| Msg::Saves(action(title)))
-    })
-}
-
-/// Reads a save file and sends it to the worker.
-pub(crate) fn read(ctx: &Context<App>, file: gloo::file::File) -> gloo::file::callbacks::FileReader {
-    let link = ctx.link().clone();
-    read_as_bytes(&file, move |bytes| match bytes {
-        Ok(bytes) => link.send_message(Msg::Saves(ToWorker::Import { bytes })),
-        Err(error) => gloo::dialogs::alert(&format!("Cannot read this file: {error}")),
+        (!title.is_empty()).then(|| Action::Saves(action(title)))
     })
 }
 

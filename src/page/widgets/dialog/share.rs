@@ -1,30 +1,31 @@
 //! The Share dialog. Its link opens the same session at the same moment, or the same lesson.
 
-use crate::app::{App, Msg, navigation};
 use crate::base::SimTime;
 use crate::base::link::LONGEST_LINK;
+use crate::browser::url;
 use crate::browser::{clipboard, download};
-use crate::course::lesson::panel::plain_prose;
-use crate::course::own;
+use crate::store::own;
+use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
 use crate::widgets::stage::export;
-use terrarium_model::address::View;
+use crate::widgets::text::plain_prose;
 use terrarium_model::lesson::{Step, file_name};
 use terrarium_model::link::ToWorker;
+use terrarium_model::route::View;
 use wasm_bindgen::JsCast;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-pub(crate) fn share(app: &App, ctx: &Context<App>) -> Html {
-    let save = ctx.link().callback(|()| Msg::Saves(ToWorker::ExportCurrent));
-    if let Some(text) = own_lesson(app) {
+pub(crate) fn share(cluster: &Cluster) -> Html {
+    let save = cluster.sender.callback(|()| Action::Saves(ToWorker::ExportCurrent));
+    if let Some(text) = own_lesson(cluster) {
         let save = Callback::from({
             let text = text.clone();
             move |()| download::offer(&file_name(&own::title(&text).0), text.as_bytes())
         });
         let (address, opens) = (
-            navigation::address_of_lesson(&text),
-            match navigation::is_local() {
+            url::address_of_lesson(&text),
+            match url::is_local() {
                 true => "This link works only on your computer. To share it, enter a public address on the Teach page.",
                 false => {
                     "Anyone with the link can open this lesson. If you correct it, the new link replaces their copy."
@@ -32,33 +33,33 @@ pub(crate) fn share(app: &App, ctx: &Context<App>) -> Html {
             },
         );
         let link = html! { <Link {address} {opens} {save} what="lesson" /> };
-        return framed(app, ctx, if own::has_passed(&text) { link } else { warning(app, link) });
+        return framed(cluster, if own::has_passed(&text) { link } else { warning(cluster, link) });
     }
-    let (address, opens) = match &app.address.view {
-        View::Lesson(id) if app.session.is_for_lessons() => {
-            let step = app.learner.step;
-            (Some(navigation::address_of_step(id, step)), Some(opens_lesson(id, step)))
+    let (address, opens) = match &cluster.route.view {
+        View::Lesson(id) if cluster.session.is_for_lessons() => {
+            let step = cluster.lesson.step;
+            (Some(url::address_of_step(id, step)), Some(opens_lesson(id, step)))
         }
         _ => {
-            let shared = app.session.shared();
-            let address = shared.as_ref().map(|shared| navigation::address_of(&shared.link));
-            (address, shared.map(|shared| opens(&app.session.title(), shared.at)))
+            let shared = cluster.session.shared();
+            let address = shared.as_ref().map(|shared| url::address_of(&shared.link));
+            (address, shared.map(|shared| opens(&cluster.session.title(), shared.at)))
         }
     };
-    framed(app, ctx, html! { <Link {address} {opens} {save} what="session" /> })
+    framed(cluster, html! { <Link {address} {opens} {save} what="session" /> })
 }
 
 /// Returns the source of the open lesson, if it's one of the user's own.
-pub(crate) fn own_lesson(app: &App) -> Option<String> {
-    match &app.address.view {
-        View::Lesson(name) | View::Make(name) => own::text(name),
+pub(crate) fn own_lesson(cluster: &Cluster) -> Option<String> {
+    match &cluster.route.view {
+        View::Lesson(name) | View::Make(name) if cluster.session.is_for_lessons() => own::text(name),
         _ => None,
     }
 }
 
 /// Hides a lesson's link until the lesson passes its check, and shows the check's progress or problems instead.
-fn warning(app: &App, link: Html) -> Html {
-    let checked = app.session.checked();
+fn warning(cluster: &Cluster, link: Html) -> Html {
+    let checked = cluster.session.checked();
     let problems = checked.iter().flat_map(|checked| &checked.wrong).take(4);
     let status = match &checked {
         Some(checked) if checked.over => "This lesson fails its check, so it may not work for students.".to_owned(),
@@ -74,13 +75,13 @@ fn warning(app: &App, link: Html) -> Html {
     }
 }
 
-fn framed(app: &App, ctx: &Context<App>, link: Html) -> Html {
-    let close = ctx.link().callback(|()| Msg::Close);
-    let shut = ctx.link().callback(|_: MouseEvent| Msg::Close);
+fn framed(cluster: &Cluster, link: Html) -> Html {
+    let close = cluster.sender.callback(|()| Action::Close);
+    let shut = cluster.sender.callback(|_: MouseEvent| Action::Close);
     dialog::frame(
         "Share",
         close,
-        html! { <>{ link }{ export::section(app, ctx) }</> },
+        html! { <>{ link }{ export::section(cluster) }</> },
         html! { <button class="btn line" onclick={shut}>{ "Close" }</button> },
     )
 }

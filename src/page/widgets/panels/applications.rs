@@ -1,19 +1,19 @@
 //! The Applications tab: each application's topology, and which process runs each task.
 
-use crate::app::App;
 use crate::base::reports::{ProcessReport, TaskHealth, TaskReport};
+use crate::widgets::cluster::{Cluster, Sender};
 use crate::widgets::stage::choice::SelectAction;
 use terrarium_model::scene::Scene;
 use terrarium_model::stage::Selection;
 use yew::prelude::*;
 
-pub(crate) fn applications(app: &App, ctx: &Context<App>) -> Html {
-    html! { <div class="groups applications">{ app.session.with(|player| all(ctx, player.scene())) }</div> }
+pub(crate) fn applications(cluster: &Cluster) -> Html {
+    html! { <div class="groups applications">{ cluster.session.with(|player| all(&cluster.sender, player.scene())) }</div> }
 }
 
-fn all(ctx: &Context<App>, scene: &Scene) -> Html {
+fn all(sender: &Sender, scene: &Scene) -> Html {
     let flow = |line: &String| html! { <li>{ line }</li> };
-    let process = |(host, report): &(u32, &ProcessReport)| process(ctx, scene, *host, report);
+    let process = |(host, report): &(u32, &ProcessReport)| process(sender, scene, *host, report);
     let sections = scene.applications().into_iter().map(|view| html! {
         <section key={view.name.to_string()}>
             <h3>{ view.name.to_string() }{ " " }<span class="q">{ view.kind.name() }</span></h3>
@@ -28,8 +28,8 @@ fn all(ctx: &Context<App>, scene: &Scene) -> Html {
     sections.collect()
 }
 
-fn process(ctx: &Context<App>, scene: &Scene, host: u32, report: &ProcessReport) -> Html {
-    let see = ctx.link().callback(move |_| SelectAction::This(Selection::Client(host)));
+fn process(sender: &Sender, scene: &Scene, host: u32, report: &ProcessReport) -> Html {
+    let see = sender.callback(move |_| SelectAction::This(Selection::Client(host)));
     let task = |task: &TaskReport| {
         html! {
             <tr><td class="mono">{ &task.label }</td><td class={class(task.health)}>{ &task.state }</td><td>{ &task.detail }</td></tr>

@@ -2,16 +2,17 @@
 
 use super::records::Browser;
 use super::{applications, branches, details, groups, metrics, timeline, transport};
-use crate::app::panels::Panel;
-use crate::app::{App, Msg};
 use crate::base::TopicPartition;
 use crate::browser::icons::icon;
+use crate::widgets::cluster::panels::Panel;
+use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::panels;
+use crate::widgets::rail::tools_button;
 use crate::widgets::stage::choice::SelectAction;
 use crate::widgets::stage::playbar::{playbar, scrubber};
 use crate::widgets::terminal;
-use terrarium_model::address::{Dialog, Tab};
 use terrarium_model::forms::free_client;
+use terrarium_model::route::{Dialog, Tab};
 use yew::prelude::*;
 
 fn label(tab: Tab) -> &'static str {
@@ -32,91 +33,91 @@ fn label(tab: Tab) -> &'static str {
 }
 
 /// Returns the tabs that apply to this session and window.
-pub(crate) fn offered(app: &App) -> Vec<Tab> {
-    let has_registry = app.session.with(|player| player.scene().registry.is_some()).unwrap_or_default();
-    let has_applications = app.session.with(|player| !player.scene().processes.is_empty()).unwrap_or_default();
+pub(crate) fn offered(cluster: &Cluster) -> Vec<Tab> {
+    let has_registry = cluster.session.with(|player| player.scene().registry.is_some()).unwrap_or_default();
+    let has_applications = cluster.session.with(|player| !player.scene().processes.is_empty()).unwrap_or_default();
     Tab::ALL
         .into_iter()
         .filter(|tab| *tab != Tab::Applications || has_applications)
-        .filter(|tab| *tab != Tab::ZooKeeper || branches::has_zookeeper(app))
+        .filter(|tab| *tab != Tab::ZooKeeper || branches::has_zookeeper(cluster))
         .filter(|tab| *tab != Tab::Schemas || has_registry)
-        .filter(|tab| *tab != Tab::Inspector || !app.has_room_for_inspector())
+        .filter(|tab| *tab != Tab::Inspector || !cluster.has_room_for_inspector())
         .collect()
 }
 
 /// The play bar, or the drawer if it's open.
-pub(crate) fn bottom(app: &App, ctx: &Context<App>) -> Html {
-    if app.has_drawer() {
-        return drawer(app, ctx);
+pub(crate) fn bottom(cluster: &Cluster) -> Html {
+    if cluster.has_drawer() {
+        return drawer(cluster);
     }
-    let tab = |tab: Tab| html! { <button class="btn" onclick={ctx.link().callback(move |_| open(tab))}>{ label(tab) }</button> };
+    let tab = |tab: Tab| html! { <button class="btn" onclick={cluster.sender.callback(move |_| open(tab))}>{ label(tab) }</button> };
     let buttons = html! {
-        if app.has_panels() {
+        if cluster.has_panels() {
             <div class="panel-buttons">
-                <button class="btn" onclick={ctx.link().callback(|_| Msg::Open(Dialog::Laws))} aria-haspopup="dialog">{ "Guarantees" }</button>
+                <button class="btn" onclick={cluster.sender.callback(|_| Action::Open(Dialog::Guarantees))} aria-haspopup="dialog">{ "Guarantees" }</button>
                 { for [Tab::Timeline, Tab::Terminal, Tab::Log].map(tab) }
-                <button class="tbtn" onclick={ctx.link().callback(|_| open(Tab::Timeline))} aria-label="Open the panels">{ icon("list", 18) }</button>
             </div>
         }
     };
-    html! { <div class="bottom">{ terminal::refusal(app, ctx) }{ playbar(app, ctx, buttons) }</div> }
+    html! { <div class="bottom">{ terminal::refusal(cluster) }{ playbar(cluster, buttons) }</div> }
 }
 
-fn drawer(app: &App, ctx: &Context<App>) -> Html {
-    let close = ctx.link().callback(|_| Msg::Panel(Panel::Drawer, false));
-    let offered = offered(app);
-    let shown = if offered.contains(&app.address.tab) { app.address.tab } else { Tab::Timeline };
-    let made = timeline::made(app);
+fn drawer(cluster: &Cluster) -> Html {
+    let close = cluster.sender.callback(|_| Action::Panel(Panel::Drawer, false));
+    let offered = offered(cluster);
+    let shown = if offered.contains(&cluster.route.tab) { cluster.route.tab } else { Tab::Timeline };
+    let made = timeline::made(cluster);
     let content = match shown {
         Tab::Timeline => timeline::lanes(made.as_ref()),
-        Tab::Log => panels::log(app, ctx),
-        Tab::Messages => panels::messages(app, ctx),
-        Tab::ZooKeeper => super::znodes::znodes(app),
-        Tab::Groups => groups::groups(app, ctx),
-        Tab::Applications => applications::applications(app, ctx),
-        Tab::Records => browser(app, ctx),
-        Tab::Schemas => super::schemas::schemas(app),
-        Tab::Metrics => metrics::metrics(app, ctx),
-        Tab::Tables => panels::tables(app, ctx),
-        Tab::Inspector => details::details(app, ctx),
+        Tab::Log => panels::log(cluster),
+        Tab::Messages => panels::messages(cluster),
+        Tab::ZooKeeper => super::znodes::znodes(cluster),
+        Tab::Groups => groups::groups(cluster),
+        Tab::Applications => applications::applications(cluster),
+        Tab::Records => browser(cluster),
+        Tab::Schemas => super::schemas::schemas(cluster),
+        Tab::Metrics => metrics::metrics(cluster),
+        Tab::Tables => panels::tables(cluster),
+        Tab::Inspector => details::details(cluster),
         // The terminal is rendered separately.
         Tab::Terminal => Html::default(),
     };
-    let height = format!("min-height: {:.0}px", height(app, shown));
+    let height = format!("min-height: {:.0}px", height(cluster, shown));
     html! {
         <section class="bottom" aria-label="Playback and panels">
-            <div class="tabs">{ tabs(ctx, &offered, shown) }{ branches::buttons(app, ctx) }if shown != Tab::Terminal { { room(app, ctx) } }
+            <div class="tabs">{ tabs(&cluster.sender, &offered, shown) }{ branches::buttons(cluster) }if shown != Tab::Terminal { { room(cluster) } }
+                { tools_button(&cluster.shell) }
                 <button class="tbtn close" onclick={close} aria-label="Close the panel">{ icon("x", 14) }</button>
             </div>
-            { transport::transport(app, ctx) }
-            if app.session.tour().is_some() { <div class="tour-row" role="group" aria-label="Steps">{ scrubber(app, ctx) }</div> }
-            { timeline::track(app, ctx, made.as_ref()) }
-            { branches::lines(app, ctx, made.as_ref()) }
+            { transport::transport(cluster) }
+            if cluster.session.tour().is_some() { <div class="tour-row" role="group" aria-label="Steps">{ scrubber(cluster) }</div> }
+            { timeline::track(cluster, made.as_ref()) }
+            { branches::lines(cluster, made.as_ref()) }
             if shown != Tab::Terminal {
                 <div class="panel" role="tabpanel" id="panel" aria-labelledby={tab_id(shown)} tabindex="0" style={height}>{ content }</div>
             }
-            { terminal::refusal(app, ctx) }
+            { terminal::refusal(cluster) }
         </section>
     }
 }
 
 /// Returns a panel's minimum height. Long lists also get whatever the stage can spare.
-fn height(app: &App, tab: Tab) -> f64 {
+fn height(cluster: &Cluster, tab: Tab) -> f64 {
     // The top bar, the caption, a stage that needs no scrolling, and the playback controls.
     const REST: f64 = 580.0;
-    let window = app.canvas.height;
+    let window = cluster.canvas.height;
     let (least, most) = ((window * 0.2).clamp(130.0, 220.0), window * 0.45);
     match tab {
-        _ if app.tall => most,
+        _ if cluster.panels.tall => most,
         Tab::Timeline | Tab::Log => least,
         _ => (window - REST).min(most).max(least),
     }
 }
 
 /// Renders the button that expands or shrinks the panel.
-fn room(app: &App, ctx: &Context<App>) -> Html {
-    let is_tall = app.tall;
-    let change = ctx.link().callback(move |_| Msg::Tall(!is_tall));
+fn room(cluster: &Cluster) -> Html {
+    let is_tall = cluster.panels.tall;
+    let change = cluster.sender.callback(move |_| Action::Tall(!is_tall));
     let label = if is_tall { "Shrink the panel" } else { "Expand the panel" };
     html! {
         <button class={classes!("tbtn", "room", is_tall.then_some("tall"))} onclick={change} aria-expanded={is_tall.to_string()}
@@ -124,32 +125,32 @@ fn room(app: &App, ctx: &Context<App>) -> Html {
     }
 }
 
-fn browser(app: &App, ctx: &Context<App>) -> Html {
+fn browser(cluster: &Cluster) -> Html {
     let look = |p: &terrarium_model::playback::Player| {
         let scene = p.scene();
         let partitions: Vec<TopicPartition> = scene.partitions.keys().cloned().collect();
         (partitions, scene.producers.keys().cloned().collect::<Vec<_>>(), free_client(scene, "me"))
     };
-    let (partitions, producers, me) = app.session.with(look).unwrap_or_default();
+    let (partitions, producers, me) = cluster.session.with(look).unwrap_or_default();
     let ask = {
-        let session = app.session.clone();
+        let session = cluster.session.clone();
         Callback::from(move |query| session.browse(query))
     };
-    let send = ctx.link().callback(Msg::Do);
-    let see = ctx.link().callback(|it| SelectAction::Record(Some(it)));
-    html! { <Browser {partitions} selected={app.partition()} {producers} {me} records={app.session.records()} {ask} {send} {see} /> }
+    let send = cluster.sender.callback(Action::Do);
+    let see = cluster.sender.callback(|it| SelectAction::Record(Some(it)));
+    html! { <Browser {partitions} selected={cluster.partition()} {producers} {me} records={cluster.session.records()} {ask} {send} {see} /> }
 }
 
 /// The message that opens a tab. The terminal also takes the focus, or typing would trigger shortcuts.
-pub(crate) fn open(tab: Tab) -> Msg {
-    if tab == Tab::Terminal { Msg::Typing(terminal::TerminalAction::Begin) } else { Msg::Tab(tab) }
+pub(crate) fn open(tab: Tab) -> Action {
+    if tab == Tab::Terminal { Action::Typing(terminal::TerminalAction::Begin) } else { Action::Tab(tab) }
 }
 
-fn tabs(ctx: &Context<App>, offered: &[Tab], shown: Tab) -> Html {
+fn tabs(sender: &Sender, offered: &[Tab], shown: Tab) -> Html {
     let at = offered.iter().position(|tab| *tab == shown).unwrap_or(0);
     let beside = |n: usize| offered[n % offered.len()];
     let (next, before) = (beside(at + 1), beside(at + offered.len() - 1));
-    let keys = ctx.link().batch_callback(move |event: KeyboardEvent| {
+    let keys = sender.batch_callback(move |event: KeyboardEvent| {
         let tab = match event.key().as_str() {
             "ArrowRight" => next,
             "ArrowLeft" => before,
@@ -158,11 +159,11 @@ fn tabs(ctx: &Context<App>, offered: &[Tab], shown: Tab) -> Html {
         event.prevent_default();
         event.stop_propagation();
         focus(tab);
-        Some(Msg::Tab(tab))
+        Some(Action::Tab(tab))
     });
     let one = |tab: &Tab| {
         let tab = *tab;
-        let choose = ctx.link().callback(move |_| open(tab));
+        let choose = sender.callback(move |_| open(tab));
         html! {
             <button class="tab" role="tab" id={tab_id(tab)} aria-controls="panel" aria-selected={(tab == shown).to_string()}
                 tabindex={if tab == shown { "0" } else { "-1" }} onclick={choose}>{ label(tab) }</button>

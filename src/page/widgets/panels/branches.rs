@@ -1,29 +1,28 @@
 //! The sandbox's branch controls: the buttons, the lines on the timeline, and the Branches dialog.
 
 use super::timeline::{TimelineLayout, wide};
-use crate::app::{App, Msg};
 use crate::base::reports::Branch;
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
-use terrarium_model::address::Dialog;
 use terrarium_model::compare::{BranchEdit, BranchList, BranchView, Sides};
+use terrarium_model::route::Dialog;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
 /// Renders the buttons next to the tabs.
-pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn buttons(cluster: &Cluster) -> Html {
     let button = |dialog: Dialog, name, label: &'static str, title: &'static str| {
-        let onclick = ctx.link().callback(move |_| Msg::Open(dialog.clone()));
+        let onclick = cluster.sender.callback(move |_| Action::Open(dialog.clone()));
         html! { <button class="btn" {onclick} aria-label={label} {title}>{ icon(name, 16) }<span>{ label }</span></button> }
     };
     html! {
         <div class="branch-buttons">
-            { button(Dialog::WhatIf, "branch", "What if…?", "Change one thing in the past and compare (W)") }
-            if has_zookeeper(app) {
+            if has_zookeeper(cluster) {
                 { button(Dialog::Compare(Sides::Modes), "swap", "Compare to KRaft", "Show this session with ZooKeeper and with KRaft") }
             }
-            if let Some(pair) = app.session.branches().pair() {
+            if let Some(pair) = cluster.session.branches().pair() {
                 { button(Dialog::Compare(Sides::Branches(pair)), "split", "Compare", "Show two branches side by side") }
                 { button(Dialog::Branches, "list", "Branches", "Rename or remove branches") }
             }
@@ -31,9 +30,37 @@ pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
     }
 }
 
+/// Names the open branch unless it's the first one, and offers the way back.
+pub(crate) fn bar(cluster: &Cluster) -> Html {
+    let list = cluster.session.branches();
+    let Some(Branch { id, name, fork: Some(fork) }) = list.get(list.open).filter(|_| !cluster.session.is_for_lessons())
+    else {
+        return Html::default();
+    };
+    let (parent, at, sides) = (fork.parent, fork.at, Sides::Branches([fork.parent, *id]));
+    let parent_name = list.get(parent).map_or("", |parent| &parent.name);
+    let (session, scripted) = (cluster.session.clone(), cluster.session.clone());
+    let has_script = session.has_hidden_script();
+    let detail = match has_script {
+        true => "The scenario’s remaining faults and restarts will still happen.".to_owned(),
+        false => format!("It split from {parent_name} at {:.1} s, and {parent_name} is unchanged.", at.0 as f64 / 1e6),
+    };
+    html! {
+        <div class="branch-bar" role="status">
+            { icon("branch", 16) }
+            <p title={fork.change()}><b>{ format!("You’re in the branch “{name}”.") }</b>{ " " }<span>{ detail }</span></p>
+            if has_script { <button class="btn line" onclick={move |_| scripted.cancel_script()}>{ "Stop the scenario" }</button> }
+            else if !cluster.has_drawer() {
+                <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
+            }
+            <button class="btn line" onclick={move |_| session.open_branch(parent, at)}>{ format!("Back to {parent_name}") }</button>
+        </div>
+    }
+}
+
 /// Whether the cluster is in ZooKeeper mode.
-pub(crate) fn has_zookeeper(app: &App) -> bool {
-    app.session.with(|player| player.scene().ensemble.is_some()).unwrap_or_default()
+pub(crate) fn has_zookeeper(cluster: &Cluster) -> bool {
+    cluster.session.with(|player| player.scene().ensemble.is_some()).unwrap_or_default()
 }
 
 /// Describes where a branch forked.
@@ -44,8 +71,8 @@ fn origin(branch: &Branch, list: &BranchList) -> String {
 }
 
 /// Renders a line for each branch, from its fork to its end. Clicking one opens the branch.
-pub(crate) fn lines(app: &App, ctx: &Context<App>, made: Option<&TimelineLayout>) -> Html {
-    let list = app.session.branches();
+pub(crate) fn lines(cluster: &Cluster, made: Option<&TimelineLayout>) -> Html {
+    let list = cluster.session.branches();
     let Some((whole, ..)) = made.filter(|_| list.all.len() > 1) else { return Html::default() };
     let line = |(n, BranchView { branch, end }): (usize, &BranchView)| {
         let (id, fork) = (branch.id, branch.fork.as_ref());
@@ -55,7 +82,7 @@ pub(crate) fn lines(app: &App, ctx: &Context<App>, made: Option<&TimelineLayout>
         let title = format!("Branch {}, {}", branch.name, origin(branch, &list));
         html! {
             <button key={id} class={classes!("branch-line", fork.map(|_| "forked"))} aria-pressed={(id == list.open).to_string()}
-                onclick={ctx.link().callback(move |_| PlaybackAction::Branch(id))} {title}>
+                onclick={cluster.sender.callback(move |_| PlaybackAction::Branch(id))} {title}>
                 <span class="vh">{ "Branch " }</span>
                 <span class="lab"><span>{ &branch.name }</span></span>
                 <span class="course-of"><i {style}>if let Some(fork) = fork { <code class={(from > 0.5).then_some("before")}>{ fork.change() }</code> }</i></span>
@@ -72,25 +99,25 @@ pub(crate) fn lines(app: &App, ctx: &Context<App>, made: Option<&TimelineLayout>
 }
 
 /// Renders the Branches dialog.
-pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
-    let list = app.session.branches();
-    let close = ctx.link().callback(|()| Msg::Close);
+pub(crate) fn dialog(cluster: &Cluster) -> Html {
+    let list = cluster.session.branches();
+    let close = cluster.sender.callback(|()| Action::Close);
     let body = html! {
         <>
             <p>{ "Changing something in the past starts a branch. Saves and links include every branch." }</p>
-            <ul class="branch-list">{ for list.all.iter().map(|view| entry(app, ctx, &view.branch, &list)) }</ul>
+            <ul class="branch-list">{ for list.all.iter().map(|view| entry(cluster, &view.branch, &list)) }</ul>
         </>
     };
     let buttons = html! { <button class="btn line first" onclick={close.reform(|_| ())}>{ "Close" }</button> };
     dialog::frame("Branches", close, body, buttons)
 }
 
-fn entry(app: &App, ctx: &Context<App>, branch: &Branch, list: &BranchList) -> Html {
-    let (id, session) = (branch.id, app.session.clone());
+fn entry(cluster: &Cluster, branch: &Branch, list: &BranchList) -> Html {
+    let (id, session) = (branch.id, cluster.session.clone());
     let rename = Callback::from(move |event: Event| {
         session.edit_branch(BranchEdit::Rename(id, event.target_unchecked_into::<HtmlInputElement>().value()));
     });
-    let (session, question) = (app.session.clone(), format!("Remove the branch “{}” permanently?", branch.name));
+    let (session, question) = (cluster.session.clone(), format!("Remove the branch “{}” permanently?", branch.name));
     let remove = Callback::from(move |_| {
         if gloo::dialogs::confirm(&question) {
             session.edit_branch(BranchEdit::Remove(id));
@@ -101,8 +128,8 @@ fn entry(app: &App, ctx: &Context<App>, branch: &Branch, list: &BranchList) -> H
         <li key={id}>
             <Name name={branch.name.clone()} {rename} />
             if id == list.open { <b>{ "Current" }</b> } else {
-                <button class="btn line" onclick={ctx.link().batch_callback(move |_| vec![Msg::Close, PlaybackAction::Branch(id).into()])}>{ "Open" }</button>
-                <button class="btn line" onclick={ctx.link().callback(move |_| Msg::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
+                <button class="btn line" onclick={cluster.sender.batch_callback(move |_| vec![Action::Close, PlaybackAction::Branch(id).into()])}>{ "Open" }</button>
+                <button class="btn line" onclick={cluster.sender.callback(move |_| Action::Open(Dialog::Compare(sides)))}>{ "Compare" }</button>
                 if branch.fork.is_some() { <button class="btn line fault" onclick={remove}>{ "Remove" }</button> }
             }
             <small>{ origin(branch, list) }</small>

@@ -1,23 +1,23 @@
 //! The inspector: the selection's details and actions.
 
 use super::bytes::Bytes;
-use crate::app::{App, Msg};
 use crate::base::{EventId, SimTime, TopicPartition};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::choice::SelectAction;
 use crate::widgets::terms::marked;
-use terrarium_model::address::{Dialog, View};
 use terrarium_model::forms::Owner;
 use terrarium_model::inspector::{Cause, Link, Sheet, Table, Why, sheet};
 use terrarium_model::playback::Player;
+use terrarium_model::route::{Dialog, View};
 use terrarium_model::scene::{Cell, HostView, Role, Scene, Token, Tone};
 use terrarium_model::stage::{Selection, StageAction, offers};
 use terrarium_model::timeline::Mark;
 use yew::prelude::*;
 
-pub(crate) fn details(app: &App, ctx: &Context<App>) -> Html {
-    let Some(selected) = app.selected() else {
+pub(crate) fn details(cluster: &Cluster) -> Html {
+    let Some(selected) = cluster.selected() else {
         return html! { <p class="empty">{ "Select something on the stage to inspect it." }</p> };
     };
     let look = |player: &Player| {
@@ -25,12 +25,12 @@ pub(crate) fn details(app: &App, ctx: &Context<App>) -> Html {
         let packets = player.flights().iter().chain(player.messages());
         let last = player.chronicle().last_about(&selected.name(scene), player.now()).cloned();
         let sheet = sheet(&selected, scene, player.now(), packets);
-        (sheet, offers(&selected, scene), records(ctx, scene, &selected), last)
+        (sheet, offers(&selected, scene), records(&cluster.sender, scene, &selected), last)
     };
-    if let Some(at) = &app.choice.record {
-        return record(app, ctx, at);
+    if let Some(at) = &cluster.choice.record {
+        return record(cluster, at);
     }
-    let Some((sheet, offers, records, last)) = app.session.with(look) else { return Html::default() };
+    let Some((sheet, offers, records, last)) = cluster.session.with(look) else { return Html::default() };
     let asked = match &selected {
         Selection::Packet(id) => Some(*id),
         _ => last.as_ref().map(|mark| mark.id),
@@ -38,20 +38,20 @@ pub(crate) fn details(app: &App, ctx: &Context<App>) -> Html {
     html! {
         <>
             { self::shown(&sheet) }
-            { last.map(|mark| changed(ctx, &mark)) }
-            { asked.map(|id| why(app, ctx, id)) }
+            { last.map(|mark| changed(&cluster.sender, &mark)) }
+            { asked.map(|id| why(cluster, id)) }
             { records }
-            { message(app, ctx, &selected) }
-            { configure(app, ctx, &selected) }
-            { actions(ctx, &offers) }
+            { message(cluster, &selected) }
+            { configure(cluster, &selected) }
+            { actions(&cluster.sender, &offers) }
         </>
     }
 }
 
 /// Renders the last event that involved the selection, with a link to its moment.
-fn changed(ctx: &Context<App>, mark: &Mark) -> Html {
+fn changed(sender: &Sender, mark: &Mark) -> Html {
     let at = mark.at;
-    let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
+    let go = sender.callback(move |_| PlaybackAction::Seek(at));
     html! {
         <section class="sec">
             <h3>{ "Last change" }</h3>
@@ -61,17 +61,17 @@ fn changed(ctx: &Context<App>, mark: &Mark) -> Html {
 }
 
 /// Renders a message's fields and bytes.
-fn message(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
+fn message(cluster: &Cluster, selected: &Selection) -> Html {
     let Selection::Packet(id) = selected else { return Html::default() };
-    let known = app.session.dissection().filter(|it| it.id == id.0);
-    let see = ctx.link().callback(|id| SelectAction::This(Selection::Packet(id)));
+    let known = cluster.session.dissection().filter(|it| it.id == id.0);
+    let see = cluster.sender.callback(|id| SelectAction::This(Selection::Packet(id)));
     html! { if let Some(it) = known { <Bytes {it} {see} /> } }
 }
 
 /// Renders the buttons that open the selection's configs or its related tab.
-fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
+fn configure(cluster: &Cluster, selected: &Selection) -> Html {
     let button = |owner: Owner, label: String| {
-        let open = ctx.link().callback(move |_| Msg::Open(Dialog::Configs(owner.clone())));
+        let open = cluster.sender.callback(move |_| Action::Open(Dialog::Configs(owner.clone())));
         html! { <button class="btn line wide" onclick={open} aria-haspopup="dialog">{ icon("gear", 16) }<span>{ label }</span></button> }
     };
     match selected {
@@ -82,27 +82,27 @@ fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
             </>
         },
         Selection::ZooKeeper(_) => {
-            let open = ctx.link().callback(|_| Msg::Tab(terrarium_model::address::Tab::ZooKeeper));
+            let open = cluster.sender.callback(|_| Action::Tab(terrarium_model::route::Tab::ZooKeeper));
             html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show znodes and sessions" }</span></button> }
         }
         Selection::Group(id) => {
             let id = id.clone();
-            let open = ctx.link().callback(move |_| Msg::Group(id.clone()));
+            let open = cluster.sender.callback(move |_| Action::Group(id.clone()));
             html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show lag and rebalances" }</span></button> }
         }
         Selection::Client(host) => {
-            let found = app.session.with(|p| p.scene().hosts.get(host).cloned());
+            let found = cluster.session.with(|p| p.scene().hosts.get(host).cloned());
             let Some(HostView { role, name, program, .. }) = found.flatten() else { return Html::default() };
             let (producer, consumer) = (Owner::Producer(name.clone()), Owner::Consumer(name.clone()));
             match role {
                 _ if terrarium_model::scene::is_real(*host) => Html::default(),
                 _ if program.is_some() => {
-                    let open = ctx.link().callback(|_| Msg::Go(View::Lab(String::new())));
+                    let open = cluster.shell.go(View::Lab(String::new()));
                     html! { <button class="btn line wide" onclick={open}>{ icon("code", 16) }<span>{ "Show code and console" }</span></button> }
                 }
                 Role::Producer => button(producer, format!("Configure {name}")),
                 Role::Registry => {
-                    let open = ctx.link().callback(|_| Msg::Tab(terrarium_model::address::Tab::Schemas));
+                    let open = cluster.sender.callback(|_| Action::Tab(terrarium_model::route::Tab::Schemas));
                     html! { <button class="btn line wide" onclick={open}>{ icon("list", 16) }<span>{ "Show schemas" }</span></button> }
                 }
                 Role::Consumer => button(consumer, format!("Configure {name}")),
@@ -123,16 +123,16 @@ fn configure(app: &App, ctx: &Context<App>, selected: &Selection) -> Html {
 }
 
 /// Renders what led to an event: the main causes, and the chain of messages behind them.
-fn why(app: &App, ctx: &Context<App>, id: EventId) -> Html {
-    let Some(why) = app.session.why(id) else { return Html::default() };
+fn why(cluster: &Cluster, id: EventId) -> Html {
+    let Some(why) = cluster.session.why(id) else { return Html::default() };
     let has_chain = why.links.len() >= 2 || why.before.is_some();
     let body = match (&why.causes[..], has_chain) {
         ([], false) => return Html::default(),
-        ([], true) => chain(ctx, &why),
+        ([], true) => chain(&cluster.sender, &why),
         (causes, _) => html! {
             <>
-                <ol class="causes">{ for causes.iter().map(|it| cause(ctx, it)) }</ol>
-                if has_chain { <details><summary>{ "Message chain" }</summary>{ chain(ctx, &why) }</details> }
+                <ol class="causes">{ for causes.iter().map(|it| cause(&cluster.sender, it)) }</ol>
+                if has_chain { <details><summary>{ "Message chain" }</summary>{ chain(&cluster.sender, &why) }</details> }
             </>
         },
     };
@@ -140,25 +140,25 @@ fn why(app: &App, ctx: &Context<App>, id: EventId) -> Html {
 }
 
 /// Renders a link to a moment.
-fn moment(ctx: &Context<App>, at: SimTime) -> Html {
-    let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
+fn moment(sender: &Sender, at: SimTime) -> Html {
+    let go = sender.callback(move |_| PlaybackAction::Seek(at));
     html! { <button class="link mono" onclick={go} title="Go to this moment">{ format!("{:.3} s", at.0 as f64 / 1e6) }</button> }
 }
 
-fn cause(ctx: &Context<App>, it: &Cause) -> Html {
+fn cause(sender: &Sender, it: &Cause) -> Html {
     html! {
-        <li class={it.kind.word()}>{ moment(ctx, it.at) }{ " " }{ &it.text }if let Some(setting) = &it.setting { <code>{ setting.to_string() }</code> }</li>
+        <li class={it.kind.word()}>{ moment(sender, it.at) }{ " " }{ &it.text }if let Some(setting) = &it.setting { <code>{ setting.to_string() }</code> }</li>
     }
 }
 
 /// Renders the messages that led to an event, back to a command or the start of the chain. Each one links to its
 /// moment.
-fn chain(ctx: &Context<App>, why: &Why) -> Html {
+fn chain(sender: &Sender, why: &Why) -> Html {
     let row = |link: &Link| {
         let (id, at) = (link.id, link.at);
         let is_message = link.is_message;
-        let go = ctx.link().callback(move |_| {
-            if is_message { Msg::from(SelectAction::Visit(id, at)) } else { PlaybackAction::Seek(at).into() }
+        let go = sender.callback(move |_| {
+            if is_message { Action::from(SelectAction::Visit(id, at)) } else { PlaybackAction::Seek(at).into() }
         });
         let waited = (link.waited.0 >= 1_000).then(|| format!("after {:.3} s", link.waited.0 as f64 / 1e6));
         html! {
@@ -174,16 +174,16 @@ fn chain(ctx: &Context<App>, why: &Why) -> Html {
             <ol>{ for why.links.iter().map(row) }</ol>
             if why.more { <p class="q">{ "The chain goes back further." }</p> }
             if let Some((at, line)) = &why.before {
-                <p class="q">{ "Last command before this: " }{ moment(ctx, *at) }{ " " }<code>{ line.to_string() }</code></p>
+                <p class="q">{ "Last command before this: " }{ moment(sender, *at) }{ " " }<code>{ line.to_string() }</code></p>
             }
         </>
     }
 }
 
 /// Renders a record's details.
-fn record(app: &App, ctx: &Context<App>, (tp, offset): &(TopicPartition, i64)) -> Html {
-    let back = ctx.link().callback(|_| SelectAction::Record(None));
-    let known = app.session.record().filter(|it| it.tp == *tp && it.offset == *offset);
+fn record(cluster: &Cluster, (tp, offset): &(TopicPartition, i64)) -> Html {
+    let back = cluster.sender.callback(|_| SelectAction::Record(None));
+    let known = cluster.session.record().filter(|it| it.tp == *tp && it.offset == *offset);
     let pairs = |title: &str, rows: &[(String, String)]| {
         let row = |(name, value): &(String, String)| html! { <tr key={name.clone()}><th scope="row">{ name }</th><td>{ value }</td></tr> };
         html! {
@@ -203,7 +203,7 @@ fn record(app: &App, ctx: &Context<App>, (tp, offset): &(TopicPartition, i64)) -
                 <dl class="kv">{ for it.rows.iter().map(row) }</dl>
                 { pairs("Replicas", &it.replicas) }
                 { pairs("Groups", &it.groups) }
-                { it.written.map(|id| why(app, ctx, id)) }
+                { it.written.map(|id| why(cluster, id)) }
             }
         </>
     }
@@ -260,7 +260,7 @@ pub(super) fn table(table: &Table) -> Html {
 }
 
 /// Renders the latest records of the selected replica, or of the partition's leader.
-fn records(ctx: &Context<App>, scene: &Scene, selected: &Selection) -> Html {
+fn records(sender: &Sender, scene: &Scene, selected: &Selection) -> Html {
     let of = |tp: &TopicPartition, broker: Option<i32>| {
         let broker = broker.or(scene.partitions.get(tp)?.leader)?;
         scene.replicas.get(&(tp.clone(), broker))
@@ -276,7 +276,7 @@ fn records(ctx: &Context<App>, scene: &Scene, selected: &Selection) -> Html {
         let key = cell.key.as_deref().unwrap_or("no key").to_string();
         let see = selected.partition().map(|tp| {
             let it = (tp.clone(), cell.offset);
-            ctx.link().callback(move |_| SelectAction::Record(Some(it.clone())))
+            sender.callback(move |_| SelectAction::Record(Some(it.clone())))
         });
         let state = match replica.diverges {
             Some(from) if cell.offset >= from => "diverged",
@@ -301,13 +301,13 @@ fn records(ctx: &Context<App>, scene: &Scene, selected: &Selection) -> Html {
     }
 }
 
-fn actions(ctx: &Context<App>, offers: &[StageAction]) -> Html {
+fn actions(sender: &Sender, offers: &[StageAction]) -> Html {
     if offers.is_empty() {
         return Html::default();
     }
     let action = |offer: &StageAction| {
         let line = offer.line.clone();
-        let act = ctx.link().callback(move |_| Msg::Do(line.clone()));
+        let act = sender.callback(move |_| Action::Do(line.clone()));
         html! {
             <button key={offer.line.clone()} class={classes!("btn", "line", offer.breaks.then_some("fault"))} onclick={act} title={offer.line.clone()}>
                 { icon(offer.icon, 16) }<span>{ &offer.label }</span>

@@ -2,18 +2,18 @@
 
 use super::metrics::steps;
 use super::seconds;
-use crate::app::{App, Msg};
 use crate::base::reports::{MemberChange, MemberInfo};
 use crate::base::{Sort, TopicPartition};
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::choice::SelectAction;
 use crate::widgets::terms::{marked, named};
 use std::sync::Arc;
-use terrarium_model::address::Dialog;
 use terrarium_model::forms::member_line;
 use terrarium_model::inspector::{Note, Round, share_records};
 use terrarium_model::metrics::{Drain, LagSample, Stretch};
 use terrarium_model::playback::Player;
+use terrarium_model::route::Dialog;
 use terrarium_model::scene::{AssignmentStatus, GroupState, GroupView, Scene};
 use terrarium_model::stage::Selection;
 use terrarium_model::text::quoted;
@@ -31,8 +31,8 @@ const WIDTH: f64 = 190.0;
 const HEIGHT: f64 = 88.0;
 
 /// Returns the group to show: the chosen one if it still exists, or the selection's group, or else the first.
-pub(crate) fn chosen(app: &App) -> Option<Arc<str>> {
-    let selected = app.selected();
+pub(crate) fn chosen(cluster: &Cluster) -> Option<Arc<str>> {
+    let selected = cluster.selected();
     let find = |player: &Player| {
         let scene = player.scene();
         let known = |group: &Arc<str>| scene.groups.contains_key(group);
@@ -44,14 +44,14 @@ pub(crate) fn chosen(app: &App) -> Option<Arc<str>> {
             scene.consumers.values().find(|consumer| consumer.host == host)?.group.clone()
         };
         let first = || scene.groups.keys().next().cloned();
-        app.choice.group.clone().filter(known).or_else(|| of_selection().filter(known)).or_else(first)
+        cluster.choice.group.clone().filter(known).or_else(|| of_selection().filter(known)).or_else(first)
     };
-    app.session.with(find).flatten()
+    cluster.session.with(find).flatten()
 }
 
-pub(crate) fn groups(app: &App, ctx: &Context<App>) -> Html {
-    let Some(group) = chosen(app) else {
-        let add = ctx.link().callback(|_| Msg::Add(terrarium_model::forms::Addition::Group));
+pub(crate) fn groups(cluster: &Cluster) -> Html {
+    let Some(group) = chosen(cluster) else {
+        let add = cluster.sender.callback(|_| Action::Add(terrarium_model::forms::Addition::Group));
         return html! {
             <div class="groups">
                 <p class="empty">{ "No groups yet. Starting a consumer with a group.id creates one." }</p>
@@ -64,28 +64,28 @@ pub(crate) fn groups(app: &App, ctx: &Context<App>) -> Html {
         let view = scene.groups.get(&group)?;
         Some(html! {
             <>
-                { head(app, ctx, scene, &group, view) }
+                { head(cluster, scene, &group, view) }
                 { charts(player, &group, view) }
-                { members(ctx, scene, view) }
+                { members(&cluster.sender, scene, view) }
                 { lags(player, &group, view) }
                 { for share_records(view, player.now(), &|_, _| true).as_ref().map(super::details::table) }
             </>
         })
     };
-    let shown = app.session.with(look).flatten();
+    let shown = cluster.session.with(look).flatten();
     html! {
         <div class="groups">
             { shown }
-            { actions(app, ctx, &group) }
-            { rebalances(app, ctx, &group) }
+            { actions(cluster, &group) }
+            { rebalances(cluster, &group) }
         </div>
     }
 }
 
-fn head(app: &App, ctx: &Context<App>, scene: &Scene, group: &Arc<str>, view: &GroupView) -> Html {
+fn head(cluster: &Cluster, scene: &Scene, group: &Arc<str>, view: &GroupView) -> Html {
     let choice = |name: &Arc<str>| {
         let (pressed, to) = ((name == group).to_string(), name.clone());
-        let choose = ctx.link().callback(move |_| Msg::Group(to.clone()));
+        let choose = cluster.sender.callback(move |_| Action::Group(to.clone()));
         html! { <button key={name.to_string()} aria-pressed={pressed} onclick={choose}>{ name.to_string() }</button> }
     };
     let coordinator = view.coordinator.map_or("no coordinator".into(), |id| format!("coordinator broker {id}"));
@@ -99,8 +99,8 @@ fn head(app: &App, ctx: &Context<App>, scene: &Scene, group: &Arc<str>, view: &G
         _ => "classic",
     };
     let protocol = view.protocol.as_deref().map(|protocol| format!(", {protocol}")).unwrap_or_default();
-    let now = app.session.with(Player::now).unwrap_or_default();
-    let drain = app.session.with(|p| drain(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
+    let now = cluster.session.with(Player::now).unwrap_or_default();
+    let drain = cluster.session.with(|p| drain(p.gauges().lags().drain(group, scene, now))).unwrap_or_default();
     html! {
         <div class="bar">
             <div class="seg" role="group" aria-label="Group">{ for scene.groups.keys().map(choice) }</div>
@@ -201,7 +201,7 @@ fn chart(history: &[Stretch<'_, LagSample>], now: f64, end: f64) -> Html {
     }
 }
 
-fn members(ctx: &Context<App>, scene: &Scene, view: &GroupView) -> Html {
+fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
     if view.members.is_empty() {
         return html! { <p class="q">{ "The group has no members." }</p> };
     }
@@ -210,7 +210,7 @@ fn members(ctx: &Context<App>, scene: &Scene, view: &GroupView) -> Html {
         let name = known.map_or_else(|| member.client.clone(), |(name, _)| name.clone());
         let see = known.map(|(_, consumer)| {
             let host = consumer.host;
-            ctx.link().callback(move |_| SelectAction::This(Selection::Client(host)))
+            sender.callback(move |_| SelectAction::This(Selection::Client(host)))
         });
         let holdings = match known {
             Some((_, consumer)) => scene.holdings(consumer),
@@ -324,16 +324,16 @@ const RESETS: [(&str, &str); 6] = [
     ("--by-duration", "back by a duration, such as PT30S"),
 ];
 
-fn actions(app: &App, ctx: &Context<App>, group: &Arc<str>) -> Html {
-    let topic = app.partition().map(|tp| tp.topic.to_string());
-    let member = app.session.with(|p| member_line(p.scene(), group, topic.as_deref())).flatten();
-    let act = |line: String| ctx.link().callback(move |_: MouseEvent| Msg::Do(line.clone()));
-    let tool = app.session.with(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
-    let is_share = app.session.with(|p| p.scene().is_share(group)).unwrap_or_default();
+fn actions(cluster: &Cluster, group: &Arc<str>) -> Html {
+    let topic = cluster.partition().map(|tp| tp.topic.to_string());
+    let member = cluster.session.with(|p| member_line(p.scene(), group, topic.as_deref())).flatten();
+    let act = |line: String| cluster.sender.callback(move |_: MouseEvent| Action::Do(line.clone()));
+    let tool = cluster.session.with(|p| p.scene().groups.get(group).map(GroupView::tool)).flatten().unwrap_or_default();
+    let is_share = cluster.session.with(|p| p.scene().is_share(group)).unwrap_or_default();
     let describe = act(format!("{tool} --describe --group {}", quoted(group)));
     let delete = act(format!("{tool} --delete --group {}", quoted(group)));
-    let run = ctx.link().callback(Msg::Do);
-    let compare = ctx.link().callback(|_: MouseEvent| Msg::Open(Dialog::Rebalancing(MemberChange::Joins)));
+    let run = cluster.sender.callback(Action::Do);
+    let compare = cluster.sender.callback(|_: MouseEvent| Action::Open(Dialog::Rebalancing(MemberChange::Joins)));
     html! {
         <>
             <div class="acts row start">
@@ -343,7 +343,7 @@ fn actions(app: &App, ctx: &Context<App>, group: &Arc<str>) -> Html {
                 <button class="btn line fault" onclick={delete}>{ "Delete the group" }</button>
             </div>
             <Reset group={group.clone()} {tool} ways={if is_share { 4 } else { RESETS.len() }} {run} />
-            { answer(app, group) }
+            { answer(cluster, group) }
         </>
     }
 }
@@ -390,7 +390,7 @@ fn reset(props: &ResetProps) -> Html {
 }
 
 /// Renders the output of the last command for this group.
-fn answer(app: &App, group: &str) -> Html {
+fn answer(cluster: &Cluster, group: &str) -> Html {
     let about = |line: &str| {
         let mut words = line.split_whitespace();
         words
@@ -398,7 +398,7 @@ fn answer(app: &App, group: &str) -> Html {
             .is_some_and(|tool| matches!(tool.trim_end_matches(".sh"), "kafka-consumer-groups" | "kafka-share-groups"))
             && words.any(|word| word == group)
     };
-    let typed = app.session.typed();
+    let typed = cluster.session.typed();
     let Some(last) = typed.iter().rev().find(|typed| about(&typed.line)) else { return Html::default() };
     let text = match &last.answer {
         None => "…".to_owned(),
@@ -408,15 +408,15 @@ fn answer(app: &App, group: &str) -> Html {
     html! { <pre class="answer" role="status" tabindex="0">{ format!("› {}\n{text}", last.line) }</pre> }
 }
 
-fn rebalances(app: &App, ctx: &Context<App>, group: &str) -> Html {
-    let Some(report) = app.session.rebalances().filter(|report| &*report.group == group) else {
+fn rebalances(cluster: &Cluster, group: &str) -> Html {
+    let Some(report) = cluster.session.rebalances().filter(|report| &*report.group == group) else {
         return Html::default();
     };
     if report.rounds.is_empty() {
         return Html::default();
     }
     let last = report.rounds.len() - 1;
-    let one = |(n, round): (usize, &Round)| self::round(ctx, n, round, n == last);
+    let one = |(n, round): (usize, &Round)| self::round(&cluster.sender, n, round, n == last);
     html! {
         <section class="rounds">
             <h3>{ "Rebalances" }</h3>
@@ -425,7 +425,7 @@ fn rebalances(app: &App, ctx: &Context<App>, group: &str) -> Html {
     }
 }
 
-fn round(ctx: &Context<App>, n: usize, round: &Round, open: bool) -> Html {
+fn round(sender: &Sender, n: usize, round: &Round, open: bool) -> Html {
     let word = if round.is_of_consumers { "Epoch" } else { "Generation" };
     let generation = round.generation.map_or("Rebalance".into(), |generation| format!("{word} {generation}"));
     let took = match round.to {
@@ -439,15 +439,15 @@ fn round(ctx: &Context<App>, n: usize, round: &Round, open: bool) -> Html {
     html! {
         <details key={n} open={open}>
             <summary><b>{ generation }</b>{ format!(", {took}{reason}") }</summary>
-            <ol class="log">{ for round.notes.iter().map(|note| noted(ctx, note)) }</ol>
+            <ol class="log">{ for round.notes.iter().map(|note| noted(sender, note)) }</ol>
         </details>
     }
 }
 
-fn noted(ctx: &Context<App>, note: &Note) -> Html {
+fn noted(sender: &Sender, note: &Note) -> Html {
     let (at, id) = (note.at, note.id);
-    let go = ctx.link().callback(move |_| PlaybackAction::Seek(at));
-    let see = ctx.link().callback(move |_| SelectAction::Visit(id, at));
+    let go = sender.callback(move |_| PlaybackAction::Seek(at));
+    let see = sender.callback(move |_| SelectAction::Visit(id, at));
     html! {
         <li key={id.0} class={(!note.is_message).then_some("notable")}>
             <button class="link" onclick={go} title="Go to this moment"><time>{ seconds(at.0) }</time></button>

@@ -1,10 +1,10 @@
 //! The Metrics tab: charts and totals for the whole run, and metrics under Kafka's JMX names.
 
 use super::charts::{Charts, Column, Plot};
-use crate::app::{App, Msg};
 use crate::base::SimTime;
 use crate::base::reports::{Measure, RunMetrics, Series, Unit};
 use crate::browser::download;
+use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::export::file_name;
 use crate::widgets::terms::marked;
 use std::rc::Rc;
@@ -17,17 +17,17 @@ const WIDTH: f64 = 132.0;
 
 const HEIGHT: f64 = 26.0;
 
-pub(crate) fn metrics(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn metrics(cluster: &Cluster) -> Html {
     let look = |p: &Player| {
         let metrics = p.gauges().metrics(p.scene(), p.now());
         let starts = metrics.iter().filter_map(|metric| Some(metric.history.first()?.samples[0].0));
         let time = Time { start: starts.fold(p.now(), f64::min), now: p.now(), end: p.end() };
         metrics.iter().map(|metric| row(metric, time)).collect::<Html>()
     };
-    let rows = app.session.with(look).unwrap_or_default();
+    let rows = cluster.session.with(look).unwrap_or_default();
     html! {
         <>
-            <div>{ app.session.metrics().map(|runs| whole_run(&runs, app, ctx)) }</div>
+            <div>{ cluster.session.metrics().map(|runs| whole_run(&runs, cluster)) }</div>
             <p class="q">{ "The JMX metrics below are sampled four times per simulated second during playback, so time that you skip leaves a gap. Rates cover up to the last two seconds. Kafka has many more metrics than these." }</p>
             <table class="grid metrics">
                 <thead><tr><th scope="col">{ marked("MBean") }</th><th scope="col">{ "Source" }</th><th scope="col">{ "Attribute" }</th>
@@ -38,9 +38,9 @@ pub(crate) fn metrics(app: &App, ctx: &Context<App>) -> Html {
     }
 }
 
-fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html {
+fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
     use Series::{Acknowledged, EndToEnd, Errors, Lag, Offline, Processed, Produce, UnderReplicated, Unowned};
-    let (run, session) = (&runs[0], app.session.clone());
+    let (run, session) = (&runs[0], cluster.session.clone());
     let column = |series| {
         let plot = Plot { axes: Axes::of(series, &[run]), runs: runs.clone(), line: 0, color: "key-0" };
         Column { head: Html::default(), plots: vec![plot], foot: Html::default() }
@@ -50,7 +50,8 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html 
     let has_consumers = has(Lag) || has(Processed) || has(Unowned);
     let shown = all.into_iter().filter(|it| has_consumers || !matches!(it, Lag | EndToEnd | Processed | Unowned));
     // Real clients don't report their latency or their work, so a 0 would be wrong.
-    let has_real = app.session.with(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false);
+    let has_real =
+        cluster.session.with(|player| terrarium_model::scene::has_real_clients(player.scene())).unwrap_or(false);
     let is_measured = |series: &Series| !has_real || has(*series) || matches!(series, UnderReplicated | Offline);
     let shown = shown.filter(is_measured);
     let is_unknown = |measure: Measure| {
@@ -67,7 +68,7 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html 
     let now = SimTime(session.with(Player::now).unwrap_or(0.0) as u64);
     let playback = Some((now, Callback::from(move |at| session.seek(Goal::Time(at)))));
     let total = |label: &str, value: String| html! { <span>{ label }{ " " }<b>{ value }</b></span> };
-    let (name, exported) = (file_name(&app.session.title(), "csv"), runs.clone());
+    let (name, exported) = (file_name(&cluster.session.title(), "csv"), runs.clone());
     let unknown_totals =
         Measure::ALL.into_iter().filter(|measure| is_unknown(*measure)).map(|measure| measure.quantity().name);
     let unknown_series = all.into_iter().filter(|series| !is_measured(series)).map(|series| series.quantity().name);
@@ -80,10 +81,10 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, app: &App, ctx: &Context<App>) -> Html 
     html! {
         <>
             if has_real { <p class="q">{ "Lag, latency, throughput, errors, and duplicates cover only simulated clients. Brokers can’t see when a real client waits, fails, or processes a record." }</p> }
-            <Charts columns={shown.map(column).collect::<Vec<_>>()} width={app.canvas.center_width() - 20.0} height={96.0} {playback} />
+            <Charts columns={shown.map(column).collect::<Vec<_>>()} width={cluster.canvas.center_width() - 20.0} height={96.0} {playback} />
             <p class="run-totals">
                 <button class="btn line" onclick={csv}>{ "CSV" }</button>
-                <button class="btn line" onclick={ctx.link().callback(|_| Msg::CompareRuns)}>{ "Compare runs" }</button>
+                <button class="btn line" onclick={cluster.sender.callback(|_| Action::CompareRuns)}>{ "Compare runs" }</button>
                 { for Measure::ALL.map(|it| total(it.quantity().label, value(it))) }
                 { for run.errors.iter().map(|(kind, count)| total(kind, Unit::Count.format(*count))) }
             </p>

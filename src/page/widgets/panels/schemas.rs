@@ -1,16 +1,16 @@
 //! The Schemas tab: the registry's subjects, their versions, and what changed in each version.
 
-use crate::app::App;
+use crate::widgets::cluster::Cluster;
 use crate::widgets::terms::marked;
 use terrarium_model::inspector::{Format, shown};
 use yew::prelude::*;
 
-pub(crate) fn schemas(app: &App) -> Html {
+pub(crate) fn schemas(cluster: &Cluster) -> Html {
     let look = |player: &terrarium_model::playback::Player| {
         let registry = player.scene().registry.clone()?;
         Some((player.scene().hosts.get(&registry.host)?.process.is_up(), registry))
     };
-    let Some((is_up, registry)) = app.session.with(look).flatten() else { return Html::default() };
+    let Some((is_up, registry)) = cluster.session.with(look).flatten() else { return Html::default() };
     let state = match (is_up, registry.is_ready) {
         (false, _) => "The schema registry is down. This is its last known state.".to_owned(),
         (true, false) => "The schema registry is loading its schemas from the _schemas topic.".to_owned(),

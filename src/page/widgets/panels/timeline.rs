@@ -1,9 +1,9 @@
 //! The timeline: a scrubber for the whole session, markers for notable events, and a lane for each partition.
 
-use crate::app::{App, Msg};
 use crate::base::{SimTime, TopicPartition};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::{Action, Cluster, Sender};
 use terrarium_model::playback::{Piece, Player};
 use terrarium_model::scene::Health;
 use terrarium_model::timeline::{Lane, MarkGroup, MarkKind, MemberLane, MemberSpan, Span, Timeline, timeline};
@@ -18,25 +18,25 @@ const LABELS: f64 = 104.0;
 pub(crate) type TimelineLayout = (Timeline, f64, f64);
 
 /// Lays out the timeline for the page's width.
-pub(crate) fn made(app: &App) -> Option<TimelineLayout> {
-    let width = (app.canvas.center_width() - LABELS).max(200.0);
-    let longest = app.session.branches().all.iter().map(|branch| branch.end.0).max().unwrap_or(0) as f64;
+pub(crate) fn made(cluster: &Cluster) -> Option<TimelineLayout> {
+    let width = (cluster.canvas.center_width() - LABELS).max(200.0);
+    let longest = cluster.session.branches().all.iter().map(|branch| branch.end.0).max().unwrap_or(0) as f64;
     let make = |p: &Player| {
         let whole = timeline(p.chronicle(), p.scene(), p.end().max(longest), width);
         let (now, tip) = (p.now() / whole.end, p.end() / whole.end);
         (whole, now, tip)
     };
-    app.session.with(make)
+    cluster.session.with(make)
 }
 
 /// Renders the scrubber, with the markers above it and a ruler below.
-pub(crate) fn track(app: &App, ctx: &Context<App>, made: Option<&TimelineLayout>) -> Html {
+pub(crate) fn track(cluster: &Cluster, made: Option<&TimelineLayout>) -> Html {
     let Some((whole, now, tip)) = made else { return Html::default() };
     let (now, tip) = (*now, *tip);
-    let ribbon = app.session.with(|p| p.ribbon().pieces(whole.end, PIECES)).unwrap_or_default();
-    let scrub = ctx.link().batch_callback(|event: InputEvent| {
+    let ribbon = cluster.session.with(|p| p.ribbon().pieces(whole.end, PIECES)).unwrap_or_default();
+    let scrub = cluster.sender.batch_callback(|event: InputEvent| {
         let input = event.target()?.dyn_into::<HtmlInputElement>().ok()?;
-        Some(Msg::from(PlaybackAction::Seek(SimTime((input.value_as_number().max(0.0) * 1e3) as u64))))
+        Some(Action::from(PlaybackAction::Seek(SimTime((input.value_as_number().max(0.0) * 1e3) as u64))))
     });
     // On the scrubber, the arrow keys scrub instead of stepping.
     let keys = Callback::from(|event: KeyboardEvent| {
@@ -53,7 +53,7 @@ pub(crate) fn track(app: &App, ctx: &Context<App>, made: Option<&TimelineLayout>
                 <div class="rail" aria-hidden="true"><i class="done" style={wide(0.0, now)}></i><i class="rest" style={wide(now, tip)}></i></div>
                 <input type="range" min="0" max={ms(whole.end)} step="1" value={ms(now * whole.end)} oninput={scrub} onkeydown={keys}
                     aria-label="Moment" aria-valuetext={text} />
-                { for whole.marks.iter().map(|marks| self::marks(ctx, marks, now)) }
+                { for whole.marks.iter().map(|marks| self::marks(&cluster.sender, marks, now)) }
                 <div class="tempo" aria-hidden="true" title="Playback speed">{ for ribbon.iter().map(piece) }</div>
                 <div class="ruler" aria-hidden="true">{ for whole.ticks.iter().map(|(x, label)| html! { <span style={at(*x)}>{ label }</span> }) }</div>
             </div>
@@ -69,10 +69,10 @@ fn piece(piece: &Piece) -> Html {
     html! { <i style={format!("{}; height: {:.0}px", wide(piece.from, piece.to), 1.0 + piece.thickness * 8.0)}></i> }
 }
 
-fn marks(ctx: &Context<App>, marks: &MarkGroup, now: f64) -> Html {
+fn marks(sender: &Sender, marks: &MarkGroup, now: f64) -> Html {
     let (name, class) = face(marks.kind);
     let moment = marks.at;
-    let go = ctx.link().callback(move |_| PlaybackAction::Seek(moment));
+    let go = sender.callback(move |_| PlaybackAction::Seek(moment));
     let many = if marks.count > 1 { format!("{} events, the most serious at ", marks.count) } else { String::new() };
     let label = format!("{many}{:.3} s: {}", moment.0 as f64 / 1e6, marks.text);
     let ahead = (marks.x > now).then_some("ahead");

@@ -1,18 +1,18 @@
 //! The drawer's playback controls: play, pause, step, speed, and the simulated clock.
 
-use crate::app::App;
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::Cluster;
 use crate::widgets::stage::breakpoints;
 use terrarium_model::playback::{Player, Speed};
 use yew::prelude::*;
 
-pub(crate) fn transport(app: &App, ctx: &Context<App>) -> Html {
-    let playing = app.session.playing();
+pub(crate) fn transport(cluster: &Cluster) -> Html {
+    let playing = cluster.session.playing();
     let (name, label) = if playing { ("pause", "Pause") } else { ("play", "Play") };
-    let step_main = app.preferences.still && !playing;
+    let step_main = cluster.preferences.still && !playing;
     let button = |msg: fn() -> PlaybackAction, name, label: &'static str, hint, key: &'static str, class| {
-        let act = ctx.link().callback(move |_| msg());
+        let act = cluster.sender.callback(move |_| msg());
         html! {
             <button class={classes!("tbtn", class)} onclick={act} aria-label={label} title={format!("{label} ({hint})")}
                 aria-keyshortcuts={key}>{ icon(name, 20) }</button>
@@ -25,19 +25,19 @@ pub(crate) fn transport(app: &App, ctx: &Context<App>) -> Html {
             { button(|| PlaybackAction::Toggle, name, label, "Space", "Space", (!step_main).then_some("main")) }
             { button(|| PlaybackAction::Step, "stepf", "Step forward one event", "→", "ArrowRight", step_main.then_some("main")) }
             { button(|| PlaybackAction::Mark(true), "live", "Next notable event", "Shift →", "Shift+ArrowRight", Some("far")) }
-            { clock(app) }
-            { speeds(app, ctx) }
-            { auto_tempo(app, ctx) }
+            { clock(cluster) }
+            { speeds(cluster) }
+            { auto_tempo(cluster) }
             <span class="grow"></span>
-            { undo(app, ctx) }
-            { breakpoints::button(app, ctx) }
+            { undo(cluster) }
+            { breakpoints::button(cluster) }
         </div>
     }
 }
 
-fn clock(app: &App) -> Html {
-    let (now, events) = app.session.with(|p: &Player| (p.now(), p.position().steps)).unwrap_or_default();
-    let of = app.session.with(|p| p.tip().map(|tip| tip.steps)).flatten();
+fn clock(cluster: &Cluster) -> Html {
+    let (now, events) = cluster.session.with(|p: &Player| (p.now(), p.position().steps)).unwrap_or_default();
+    let of = cluster.session.with(|p| p.tip().map(|tip| tip.steps)).flatten();
     html! {
         <>
             <span class="clock" role="timer" aria-label="Simulated time, in seconds" aria-live="off">
@@ -48,13 +48,13 @@ fn clock(app: &App) -> Html {
     }
 }
 
-fn speeds(app: &App, ctx: &Context<App>) -> Html {
-    let chosen = app.session.speed();
+fn speeds(cluster: &Cluster) -> Html {
+    let chosen = cluster.session.speed();
     let one = |n: usize| {
         let speed = Speed::nth(n)?;
-        let choose = ctx.link().callback(move |_| PlaybackAction::Speed(speed));
+        let choose = cluster.sender.callback(move |_| PlaybackAction::Speed(speed));
         let label = format!("Speed {}", speed.label());
-        let title = app.session.with(|p| speed_text(p, speed));
+        let title = cluster.session.with(|p| speed_text(p, speed));
         Some(html! {
             <button onclick={choose} aria-pressed={(speed == chosen).to_string()} aria-label={label} {title}>{ speed.label() }</button>
         })
@@ -80,9 +80,9 @@ fn tempo(seconds_per_second: f64) -> String {
     }
 }
 
-fn auto_tempo(app: &App, ctx: &Context<App>) -> Html {
-    let (auto, seconds) = app.session.with(|p| (p.auto_tempo(), p.seconds_per_second())).unwrap_or((true, 0.0));
-    let switch = ctx.link().callback(|_| PlaybackAction::AutoTempo);
+fn auto_tempo(cluster: &Cluster) -> Html {
+    let (auto, seconds) = cluster.session.with(|p| (p.auto_tempo(), p.seconds_per_second())).unwrap_or((true, 0.0));
+    let switch = cluster.sender.callback(|_| PlaybackAction::AutoTempo);
     html! {
         <button class="auto" role="switch" aria-checked={auto.to_string()} onclick={switch} aria-keyshortcuts="A" aria-label="Auto-tempo"
             title="Speed up quiet stretches and slow down for important events (A)">
@@ -92,10 +92,10 @@ fn auto_tempo(app: &App, ctx: &Context<App>) -> Html {
     }
 }
 
-fn undo(app: &App, ctx: &Context<App>) -> Html {
-    let undoable = app.session.undoable();
+fn undo(cluster: &Cluster) -> Html {
+    let undoable = cluster.session.undoable();
     let button = |line: Option<String>, name, label: &'static str, key: &'static str, msg: fn() -> PlaybackAction| {
-        let act = ctx.link().callback(move |_| msg());
+        let act = cluster.sender.callback(move |_| msg());
         let title = line.as_ref().map_or(format!("{label} (unavailable)"), |line| format!("{label}: {line} ({key})"));
         html! {
             <button class="tbtn" onclick={act} disabled={line.is_none()} aria-label={label} {title}>{ icon(name, 18) }</button>

@@ -1,7 +1,7 @@
 //! The ZooKeeper tab: the controller, the brokers' sessions, the latest writes, and the znode tree.
 
 use super::seconds;
-use crate::app::App;
+use crate::widgets::cluster::Cluster;
 use crate::widgets::terms::{marked, named};
 use terrarium_model::inspector::{ZnodeRow, watched_absent, znode_rows};
 use terrarium_model::playback::Player;
@@ -13,7 +13,7 @@ const SESSIONS: usize = 12;
 
 const NAMED: usize = 4;
 
-pub(crate) fn znodes(app: &App) -> Html {
+pub(crate) fn znodes(cluster: &Cluster) -> Html {
     let look = |player: &Player| {
         let (scene, now) = (player.scene(), player.now());
         let ensemble = scene.ensemble.as_ref()?;
@@ -24,7 +24,7 @@ pub(crate) fn znodes(app: &App) -> Html {
             </div>
         })
     };
-    app.session.with(look).flatten().unwrap_or_default()
+    cluster.session.with(look).flatten().unwrap_or_default()
 }
 
 fn controller(ensemble: &EnsembleView) -> Html {

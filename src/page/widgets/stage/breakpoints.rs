@@ -1,11 +1,11 @@
 //! Breakpoint controls: the button, the dialog, and the bar that says why playback stopped. Each control runs a `break`
 //! command.
 
-use crate::app::{App, Msg};
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::dialog;
-use terrarium_model::address::Dialog;
+use terrarium_model::route::Dialog;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -18,9 +18,9 @@ const READY: [(&str, &str); 4] = [
 ];
 
 /// Renders the button that opens the dialog.
-pub(crate) fn button(app: &App, ctx: &Context<App>) -> Html {
-    let open = ctx.link().callback(|_| Msg::Open(Dialog::Breakpoints));
-    let count = app.session.breakpoints().len();
+pub(crate) fn button(cluster: &Cluster) -> Html {
+    let open = cluster.sender.callback(|_| Action::Open(Dialog::Breakpoints));
+    let count = cluster.session.breakpoints().len();
     html! {
         <button class="tbtn breaks" onclick={open} aria-haspopup="dialog" aria-label="Breakpoints" title="Breakpoints: stop when something happens">
             { icon("flag", 18) }if count > 0 { <b aria-hidden="true">{ count }</b> }
@@ -29,9 +29,9 @@ pub(crate) fn button(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Shows which breakpoint stopped playback, if one did.
-pub(crate) fn bar(app: &App, ctx: &Context<App>) -> Html {
-    let Some(hit) = app.session.hit() else { return Html::default() };
-    let go_on = ctx.link().callback(|_| PlaybackAction::Toggle);
+pub(crate) fn bar(cluster: &Cluster) -> Html {
+    let Some(hit) = cluster.session.hit() else { return Html::default() };
+    let go_on = cluster.sender.callback(|_| PlaybackAction::Toggle);
     html! {
         <div class="notice hit" role="status">
             { icon("flag", 16) }<p>{ hit.to_string() }</p><button class="btn line" onclick={go_on}>{ "Continue" }</button>
@@ -39,12 +39,12 @@ pub(crate) fn bar(app: &App, ctx: &Context<App>) -> Html {
     }
 }
 
-pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
-    let set = app.session.breakpoints();
+pub(crate) fn dialog(cluster: &Cluster) -> Html {
+    let set = cluster.session.breakpoints();
     let switch = |(text, label): (&str, &str)| {
         let place = set.iter().position(|known| known == text);
         let line = place.map_or_else(|| format!("break when {text}"), |at| format!("break remove {}", at + 1));
-        let toggle = ctx.link().callback(move |_| Msg::Do(line.clone()));
+        let toggle = cluster.sender.callback(move |_| Action::Do(line.clone()));
         html! {
             <button key={text} class="tick-box" role="checkbox" aria-checked={place.is_some().to_string()} onclick={toggle}>
                 <i>{ icon("check", 13) }</i><span class={(text == label).then_some("mono")}>{ label }</span>
@@ -52,13 +52,13 @@ pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
         }
     };
     let own = set.iter().filter(|text| READY.iter().all(|(ready, _)| ready != text));
-    let last = app.session.typed().pop().filter(|typed| typed.line.starts_with("break "));
+    let last = cluster.session.typed().pop().filter(|typed| typed.line.starts_with("break "));
     let refused = last.and_then(|typed| typed.answer.clone()?.err());
     let body = html! {
         <div class="inquiry">
             <h3>{ "Stop when" }</h3>
             <div>{ for READY.into_iter().chain(own.map(|text| (text.as_str(), text.as_str()))).map(switch) }</div>
-            <Own run={ctx.link().callback(Msg::Do)} />
+            <Own run={cluster.sender.callback(Action::Do)} />
             if let Some(refused) = refused { <p class="bad" role="alert">{ refused.message }</p> }
             <p class="q">
                 { "For example: " }<code>{ "key alice is read" }</code>{ ", " }<code>{ "leader changes orders-0" }</code>{ ", or " }
@@ -66,7 +66,7 @@ pub(crate) fn dialog(app: &App, ctx: &Context<App>) -> Html {
             </p>
         </div>
     };
-    let close = ctx.link().callback(|()| Msg::Close);
+    let close = cluster.sender.callback(|()| Action::Close);
     let buttons =
         html! { <button class="btn line first" onclick={close.reform(|_: MouseEvent| ())}>{ "Close" }</button> };
     dialog::frame("Breakpoints", close, body, buttons)

@@ -3,7 +3,6 @@
 use super::Listing;
 use super::screen::{Look, Screen};
 use crate::base::TopicPartition;
-use gloo::utils::window;
 use std::cell::RefCell;
 use std::rc::Rc;
 use terrarium_model::stage::{Rect, Selection};
@@ -101,12 +100,6 @@ impl Canvas {
         self.zoom = 0;
     }
 
-    /// Reads the window's size.
-    pub(crate) fn measure(&mut self) {
-        let size = |value: Result<wasm_bindgen::JsValue, _>| value.ok().and_then(|v| v.as_f64()).unwrap_or(0.0);
-        (self.width, self.height) = (size(window().inner_width()), size(window().inner_height()));
-    }
-
     /// The width of the column between the toolbox and the inspector, without its margins.
     pub(crate) fn center_width(&self) -> f64 {
         let center = self.node.cast::<Element>().and_then(|canvas| canvas.closest(".center").ok().flatten());
@@ -115,10 +108,7 @@ impl Canvas {
 
     /// Converts an area of the canvas to the window's coordinates.
     pub(crate) fn in_window(&self, area: Rect) -> Rect {
-        let Some(canvas) = self.node.cast::<Element>().map(|canvas| canvas.get_bounding_client_rect()) else {
-            return area;
-        };
-        Rect { x: area.x + canvas.left(), y: area.y + canvas.top(), ..area }
+        in_window(&self.node, area)
     }
 
     /// Scrolls to something that is out of sight.
@@ -127,4 +117,10 @@ impl Canvas {
             self.screen.with(|screen| screen.reveal(area));
         }
     }
+}
+
+/// Converts an area of an element to the window's coordinates.
+pub(crate) fn in_window(element: &NodeRef, area: Rect) -> Rect {
+    let Some(bounds) = element.cast::<Element>().map(|element| element.get_bounding_client_rect()) else { return area };
+    Rect { x: area.x + bounds.left(), y: area.y + bounds.top(), ..area }
 }

@@ -1,10 +1,8 @@
 //! The caption above the stage: a tour's current step, or else what matters in the cluster right now.
 
 use super::choice::SelectAction;
-use crate::app::panels::Panel;
-use crate::app::{App, Msg};
-use crate::browser::icons::icon;
-use crate::course::lesson::panel::takes_turns;
+use crate::widgets::cluster::panels::Panel;
+use crate::widgets::cluster::{Action, Cluster};
 use std::f64::consts::TAU;
 use terrarium_model::caption::{CaptionSpan, CaptionWeight, names, pieces};
 use terrarium_model::lesson::Step;
@@ -29,30 +27,30 @@ pub(crate) struct Narration {
 }
 
 /// The caption that applies now, in any view.
-pub(crate) fn current(app: &App) -> Narration {
-    let step =
-        app.session.current_step().and_then(|n| app.session.with(|player| player.tour()?.steps.get(n).cloned())?);
+pub(crate) fn current(cluster: &Cluster) -> Narration {
+    let step = cluster
+        .session
+        .current_step()
+        .and_then(|n| cluster.session.with(|player| player.tour()?.steps.get(n).cloned())?);
     if let Some(step) = step {
         return Narration { headline: step.caption, detail: step.detail, class: tone_class(step.tone), is_live: false };
     }
-    let live = app.speech.caption();
-    if let Some(lesson) = app.session.lesson() {
-        // Where the challenge's text is hidden, the stage says how it went.
-        let is_alone = app.address.present || takes_turns(app);
-        if let Some((is_solved, text)) = app.learner.outcome(&lesson).filter(|_| is_alone) {
+    let live = cluster.speech.caption();
+    if let Some(lesson) = cluster.session.lesson() {
+        if let Some((is_solved, text)) = cluster.lesson.outcome.clone() {
             let (headline, class) = if is_solved { ("*Solved!*", "tone-plain") } else { ("*Not yet.*", "tone-bad") };
-            return Narration { headline: headline.into(), detail: text.into(), class, is_live: false };
+            return Narration { headline: headline.into(), detail: text, class, is_live: false };
         }
-        let subject = lesson.stage_in(app.learner.step);
+        let subject = lesson.stage_in(cluster.lesson.step);
         let headline = match subject {
-            _ if app.hides_causes() => Some(HIDDEN.to_owned()),
-            _ if app.learner.step == Step::Run && app.session.is_in_tour() => lesson.watch.first().cloned(),
+            _ if cluster.lesson.hides_causes => Some(HIDDEN.to_owned()),
+            _ if cluster.lesson.step == Step::Run && cluster.session.is_in_tour() => lesson.watch.first().cloned(),
             // The live caption talks about brokers, which a lesson about a topic hasn't introduced.
-            Subject::Topic(_) => app.session.with(|player| summary(subject, player.scene())),
-            _ if live.weight == CaptionWeight::Calm => app.session.with(|player| summary(subject, player.scene())),
+            Subject::Topic(_) => cluster.session.with(|player| summary(subject, player.scene())),
+            _ if live.weight == CaptionWeight::Calm => cluster.session.with(|player| summary(subject, player.scene())),
             _ => None,
         };
-        match (headline, app.learner.latest_move(&lesson)) {
+        match (headline, &cluster.lesson.latest_move) {
             (Some(detail), Some(label)) => {
                 return Narration {
                     headline: format!("Your move: *{label}*"),
@@ -107,44 +105,41 @@ fn summary(subject: &Subject, scene: &Scene) -> String {
     }
 }
 
-/// The sandbox's caption. Its height is fixed, so the stage doesn't move when the text changes.
-pub(crate) fn caption(app: &App, ctx: &Context<App>) -> Html {
-    let mut caption = current(app);
-    if app.preferences.greets
-        && app.has_panels()
-        && !app.has_drawer()
+/// The sandbox's caption, with `status` at its end. Its height is fixed, so the stage doesn't move when the text changes.
+pub(crate) fn caption(cluster: &Cluster, status: Html) -> Html {
+    let mut caption = current(cluster);
+    if cluster.preferences.suggestions
+        && cluster.has_panels()
+        && !cluster.has_drawer()
         && caption.is_live
-        && app.speech.caption().weight == CaptionWeight::Calm
+        && cluster.speech.caption().weight == CaptionWeight::Calm
     {
         caption.detail = "*Click anything* to change it.".into();
     }
-    if caption.is_live && app.session.is_in_tour() && !app.session.playing() {
+    if caption.is_live && cluster.session.is_in_tour() && !cluster.session.playing() {
         caption.detail = "*Play* the scenario, or take it one step at a time.".into();
     }
-    let now = app.session.with(Player::now).unwrap_or_default();
-    let muted = app.speech.muted();
-    let mute = ctx.link().callback(|_| Msg::Mute);
-    let wait = app.speech.caption().wait.as_ref().filter(|_| caption.is_live);
+    let now = cluster.session.with(Player::now).unwrap_or_default();
+    let wait = cluster.speech.caption().wait.as_ref().filter(|_| caption.is_live);
     html! {
-        <section class={classes!("story", caption.class, app.session.is_in_tour().then_some("with-steps"))} aria-label="Caption">
+        <section class={classes!("story", caption.class, cluster.session.is_in_tour().then_some("with-steps"))} aria-label="Caption">
             if let Some(wait) = wait { { ring(wait, now, 32.0) } }
             <p title={caption.detail.replace(['`', '*'], "")}><b>{ sentence(&caption.headline) }</b>{ " " }<span>{ sentence(&caption.detail) }</span></p>
-            if caption.is_live && app.has_panels() { { why(app, ctx) } }
-            <button class="tbtn" onclick={mute} aria-pressed={muted.to_string()} aria-label="Mute announcements"
-                title="Stop screen readers from announcing captions">{ icon(if muted { "mute" } else { "say" }, 18) }</button>
+            if caption.is_live && cluster.has_panels() { { why(cluster) } }
+            { status }
         </section>
     }
 }
 
 /// Renders the button that opens the inspector at the caption's subject, where its causes are listed.
-fn why(app: &App, ctx: &Context<App>) -> Html {
-    let caption = app.speech.caption();
+fn why(cluster: &Cluster) -> Html {
+    let caption = cluster.speech.caption();
     let Some(about) = caption.about.clone().filter(|_| caption.weight > CaptionWeight::Calm) else {
         return Html::default();
     };
-    let see = ctx
-        .link()
-        .batch_callback(move |_| vec![SelectAction::This(about.clone()).into(), Msg::Panel(Panel::Inspector, true)]);
+    let see = cluster
+        .sender
+        .batch_callback(move |_| vec![SelectAction::This(about.clone()).into(), Action::Panel(Panel::Inspector, true)]);
     html! { <button class="btn line" onclick={see} title="What led to it">{ "Why?" }</button> }
 }
 

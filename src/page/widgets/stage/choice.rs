@@ -54,6 +54,9 @@ pub(crate) struct Choice {
     pub(crate) armed: Option<(Tool, u32)>,
     /// Why the last action did nothing. The next action clears it.
     pub(crate) hint: Option<String>,
+    /// The selection that was last scrolled into view.
+    revealed: Option<Selection>,
+    is_menu_focused: bool,
 }
 
 impl Choice {
@@ -95,6 +98,23 @@ impl Choice {
             SelectAction::CloseMenu => self.menu = None,
             SelectAction::Tool(tool) => self.tool(tool, session),
         }
+    }
+
+    /// Scrolls to a new selection, and moves the focus into a menu or back out of it. Call this after rendering.
+    pub(crate) fn settle(&mut self, shown: Option<&Selection>, canvas: &Canvas) {
+        if let Some(selected) = shown.filter(|_| shown != self.revealed.as_ref()) {
+            canvas.reveal(selected);
+            self.revealed = Some(selected.clone());
+        }
+        if self.menu.is_some() != self.is_menu_focused {
+            self.is_menu_focused = self.menu.is_some();
+            if self.is_menu_focused { menu::focus_first() } else { super::focus(&canvas.node) }
+        }
+    }
+
+    /// Scrolls to the selection again, because the stage's size has changed.
+    pub(crate) fn reveal_again(&mut self) {
+        self.revealed = None;
     }
 
     fn point(&mut self, record: Option<(RecordId, Rect)>, session: &Session) {

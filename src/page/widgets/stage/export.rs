@@ -5,16 +5,16 @@
 
 use super::screen::Look;
 use super::surface::Surface;
-use crate::app::{App, Msg};
 use crate::browser::download;
 use crate::browser::icons::icon;
+use crate::widgets::cluster::{Action, Cluster};
 use gloo::events::EventListener;
 use gloo::timers::callback::Interval;
 use gloo::utils::{document, window};
 use js_sys::{Date, Reflect};
-use terrarium_model::address::Dialog;
 use terrarium_model::lesson::Step;
 use terrarium_model::picture::{Align, Fill, Font, Op, Picture, Shape};
+use terrarium_model::route::Dialog;
 use terrarium_model::stage::Rect;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
@@ -82,11 +82,11 @@ impl Drop for Recording {
     }
 }
 
-impl App {
+impl Cluster {
     /// Handles an export action. Returns whether the page has to be rendered again.
-    pub(crate) fn export(&mut self, ctx: &Context<Self>, action: Export) -> bool {
+    pub(crate) fn export(&mut self, action: Export) -> bool {
         self.exporter.status = match action {
-            Export::Frame if self.address.dialog == Some(Dialog::Share) => {
+            Export::Frame if self.route.dialog == Some(Dialog::Share) => {
                 if let Some(mut recording) = self.exporter.recording.take() {
                     self.record(&mut recording);
                     self.exporter.recording = Some(recording);
@@ -107,7 +107,7 @@ impl App {
                 self.save_image().map_or("This browser can't save the image.", |()| "The image is in your downloads.")
             }
             Export::Video => {
-                self.exporter.recording = self.start_recording(ctx);
+                self.exporter.recording = self.start_recording();
                 if self.exporter.recording.is_some() { "Recording. Keep this tab visible." } else { UNSUPPORTED }
             }
         };
@@ -120,22 +120,22 @@ impl App {
         save_png(&surface, self.file_name("png"))
     }
 
-    fn start_recording(&self, ctx: &Context<Self>) -> Option<Recording> {
+    fn start_recording(&self) -> Option<Recording> {
         let ((format, extension), mut surface) = (video_format()?, new_surface()?);
         self.paint_frame(&mut surface, VIDEO_PIXELS, false);
         let options = MediaRecorderOptions::new();
         options.set_mime_type(format);
         let stream = surface.canvas().capture_stream().ok()?;
         let recorder = MediaRecorder::new_with_media_stream_and_media_recorder_options(&stream, &options).ok()?;
-        let (name, link) = (self.file_name(extension), ctx.link().clone());
+        let (name, link) = (self.file_name(extension), self.sender.clone());
         let saves = EventListener::new(&recorder, "dataavailable", move |event| {
             if let Some(blob) = event.unchecked_ref::<BlobEvent>().data() {
                 download::offer_blob(&name, blob);
             }
-            link.send_message(Msg::Export(Export::Saved));
+            link.send_message(Action::Export(Export::Saved));
         });
-        let link = ctx.link().clone();
-        let frames = Some(Interval::new(33, move || link.send_message(Msg::Export(Export::Frame))));
+        let link = self.sender.clone();
+        let frames = Some(Interval::new(33, move || link.send_message(Action::Export(Export::Frame))));
         let tour = self.session.tour();
         match &tour {
             Some(tour) => self.session.play_steps(tour.start, tour.end()),
@@ -231,21 +231,21 @@ fn video_format() -> Option<(&'static str, &'static str)> {
 }
 
 /// The export section of the Share dialog.
-pub(crate) fn section(app: &App, ctx: &Context<App>) -> Html {
-    let click = |action| ctx.link().callback(move |_| Msg::Export(action));
+pub(crate) fn section(cluster: &Cluster) -> Html {
+    let click = |action| cluster.sender.callback(move |_| Action::Export(action));
     let obstacle = match () {
         () if video_format().is_none() => Some(UNSUPPORTED),
-        () if app.session.is_for_lessons() && app.learner.step < Step::Run => {
+        () if cluster.session.is_for_lessons() && cluster.lesson.step < Step::Run => {
             Some("You can save a video after you've made your prediction.")
         }
         () => None,
     };
-    let covers = if app.session.tour().is_some() {
+    let covers = if cluster.session.tour().is_some() {
         "The video shows every step, with captions."
     } else {
         "The video shows the next 15 seconds, with captions."
     };
-    let (action, label) = match app.exporter.recording {
+    let (action, label) = match cluster.exporter.recording {
         Some(_) => (Export::Cancel, "Cancel recording"),
         None => (Export::Video, "Save video"),
     };
@@ -255,7 +255,7 @@ pub(crate) fn section(app: &App, ctx: &Context<App>) -> Html {
             <button class="btn line" onclick={click(Export::Image)}>{ icon("screen", 16) }{ "Save image" }</button>
             <button class="btn line" onclick={click(action)} disabled={obstacle.is_some()}>{ icon("play", 16) }{ label }</button>
             <p>{ obstacle.unwrap_or(covers) }</p>
-            <p class="q" aria-live="polite">{ app.exporter.status }</p>
+            <p class="q" aria-live="polite">{ cluster.exporter.status }</p>
         </section>
     }
 }

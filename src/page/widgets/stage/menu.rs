@@ -2,12 +2,12 @@
 
 use super::choice::SelectAction;
 use super::suggestions::{acks_question, consumer_line};
-use crate::app::panels::Panel;
-use crate::app::{App, Msg};
 use crate::base::Sort;
 use crate::browser::icons::icon;
-use crate::course::lesson::panel::plain_prose;
+use crate::widgets::cluster::panels::Panel;
+use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage;
+use crate::widgets::text::plain_prose;
 use terrarium_model::scene::{Scene, is_real};
 use terrarium_model::stage::{Rect, Selection, StageAction, Tool, offers};
 use wasm_bindgen::JsCast;
@@ -27,22 +27,23 @@ pub(crate) struct Menu {
 const WIDTH: f64 = 288.0;
 
 /// Renders the menu, if one is open.
-pub(crate) fn menu(app: &App, ctx: &Context<App>) -> Html {
-    let Some(menu) = &app.choice.menu else { return Html::default() };
-    let look = |scene: &Scene| (menu.of.name(scene), ranked(&menu.of, scene), what_if(app, ctx, &menu.of, scene));
-    let (name, offers, what_if) = app.session.with(|player| look(player.scene())).unwrap_or_default();
-    let run = ctx.link().callback(Msg::Do);
+pub(crate) fn menu(cluster: &Cluster) -> Html {
+    let Some(menu) = &cluster.choice.menu else { return Html::default() };
+    let look = |scene: &Scene| (menu.of.name(scene), ranked(&menu.of, scene), what_if(cluster, &menu.of, scene));
+    let (name, offers, what_if) = cluster.session.with(|player| look(player.scene())).unwrap_or_default();
+    let run = cluster.sender.callback(Action::Do);
     let mut entries: Vec<Html> = offers.iter().map(|offer| entry(&run, offer)).collect();
-    let inspect = app
+    let inspect = cluster
         .has_panels()
-        .then(|| plain_entry(ctx.link().callback(|_| Msg::Panel(Panel::Inspector, true)), "search", "Inspect"));
+        .then(|| plain_entry(cluster.sender.callback(|_| Action::Panel(Panel::Inspector, true)), "search", "Inspect"));
     // A broker has a dozen faults, so these come right after the first action.
     let second = entries.len().min(1);
     entries.splice(second..second, what_if.into_iter().chain(inspect));
-    let scale = if app.address.present { 1.4 } else { 1.0 };
-    let at = app.canvas.in_window(Rect::new(menu.x, menu.y, 0.0, 0.0));
-    let place = Place { at, window: (app.canvas.width, app.canvas.height), scale, canvas: app.canvas.node.clone() };
-    popup(name, &[], entries, place, ctx.link().callback(|()| SelectAction::CloseMenu))
+    let scale = if cluster.route.present { 1.4 } else { 1.0 };
+    let at = cluster.canvas.in_window(Rect::new(menu.x, menu.y, 0.0, 0.0));
+    let place =
+        Place { at, window: (cluster.canvas.width, cluster.canvas.height), scale, canvas: cluster.canvas.node.clone() };
+    popup(name, &[], entries, place, cluster.sender.callback(|()| SelectAction::CloseMenu))
 }
 
 /// Where a menu opens.
@@ -111,11 +112,11 @@ pub(crate) fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
 }
 
 /// For a producer, the entry that compares its `acks` setting with another one.
-fn what_if(app: &App, ctx: &Context<App>, of: &Selection, scene: &Scene) -> Option<Html> {
-    let is_it = |host| *of == Selection::Client(host) && !is_real(host) && !app.session.is_for_lessons();
+fn what_if(cluster: &Cluster, of: &Selection, scene: &Scene) -> Option<Html> {
+    let is_it = |host| *of == Selection::Client(host) && !is_real(host) && !cluster.session.is_for_lessons();
     let (name, _) = scene.producers.iter().find(|(_, producer)| is_it(producer.host))?;
     let (question, label) = acks_question(scene, name)?;
-    Some(plain_entry(ctx.link().callback(move |_| Msg::Suggest(question.clone())), "branch", &label))
+    Some(plain_entry(cluster.sender.callback(move |_| Action::Suggest(question.clone())), "branch", &label))
 }
 
 fn plain_entry(onclick: Callback<MouseEvent>, name: &str, label: &str) -> Html {

@@ -1,10 +1,11 @@
 //! The play bar: play and pause, the clock, the scrubber, and a tour's steps.
 
 use super::caption::tone_class;
-use crate::app::App;
 use crate::base::SimTime;
 use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
+use crate::widgets::cluster::Cluster;
+use crate::widgets::rail::tools_button;
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::tour::Tour;
@@ -15,21 +16,22 @@ use yew::prelude::*;
 const NOTCHES: f64 = 1_000.0;
 
 /// The play bar, with `more` at its right end.
-pub(crate) fn playbar(app: &App, ctx: &Context<App>, more: Html) -> Html {
-    let playing = app.session.playing();
+pub(crate) fn playbar(cluster: &Cluster, more: Html) -> Html {
+    let playing = cluster.session.playing();
     let (name, label) = if playing { ("pause", "Pause") } else { ("play", "Play") };
-    let (now, rate) = app.session.with(|player| (player.now(), player.seconds_per_second())).unwrap_or_default();
+    let (now, rate) = cluster.session.with(|player| (player.now(), player.seconds_per_second())).unwrap_or_default();
     // Before the prediction, scrubbing would give the answer away.
-    let has_scrubber = !app.session.is_for_lessons() || app.learner.step >= Step::Run;
+    let has_scrubber = !cluster.session.is_for_lessons() || cluster.lesson.step >= Step::Run;
     html! {
         <div class="playbar" role="group" aria-label="Playback">
-            <button class="play" onclick={ctx.link().callback(|_| PlaybackAction::Toggle)} aria-label={label} title={label}>{ icon(name, 20) }</button>
+            <button class="play" onclick={cluster.sender.callback(|_| PlaybackAction::Toggle)} aria-label={label} title={label}>{ icon(name, 20) }</button>
             <div class="time">
                 <b role="timer" aria-live="off" aria-label="Simulated time">{ format!("{:.2} s", now / 1e6) }</b>
                 <small>{ if playing { tempo(rate) } else { "Paused".into() } }</small>
             </div>
-            if has_scrubber { { scrubber(app, ctx) } } else { <span class="grow"></span> }
+            if has_scrubber { { scrubber(cluster) } } else { <span class="grow"></span> }
             { more }
+            { tools_button(&cluster.shell) }
         </div>
     }
 }
@@ -46,9 +48,9 @@ fn tempo(rate: f64) -> String {
 }
 
 /// The scrubber. A tour adds a segment for each step, and buttons for the previous and the next step.
-pub(crate) fn scrubber(app: &App, ctx: &Context<App>) -> Html {
-    let (tour, now) = (app.session.tour(), app.session.playhead());
-    let edges = edges(app, tour.as_ref());
+pub(crate) fn scrubber(cluster: &Cluster) -> Html {
+    let (tour, now) = (cluster.session.tour(), cluster.session.playhead());
+    let edges = edges(cluster, tour.as_ref());
     let count = edges.len() - 1;
     let filled = |pair: &[f64]| if now >= pair[1] { 1.0 } else { ((now - pair[0]) / (pair[1] - pair[0])).max(0.0) };
     let mut parts: Vec<f64> = edges.windows(2).map(filled).collect();
@@ -60,9 +62,9 @@ pub(crate) fn scrubber(app: &App, ctx: &Context<App>) -> Html {
         let class = tour.as_ref().map(|tour| tour.steps.get(n).map_or("after", |step| tone_class(step.tone)));
         html! { <i {class} style={format!("--filled: {:.1}%", part * 100.0)}></i> }
     };
-    let step = tour.as_ref().zip(app.session.current_step());
+    let step = tour.as_ref().zip(cluster.session.current_step());
     let step = step.map(|(tour, n)| format!("Step {} of {}, ", n + 1, tour.steps.len())).unwrap_or_default();
-    let oninput = ctx.link().callback(move |event: InputEvent| {
+    let oninput = cluster.sender.callback(move |event: InputEvent| {
         let position = event.target_unchecked_into::<HtmlInputElement>().value_as_number() / NOTCHES;
         let n = (position as usize).min(count - 1);
         PlaybackAction::Seek(SimTime((edges[n] + (position - n as f64) * (edges[n + 1] - edges[n])) as u64))
@@ -75,18 +77,18 @@ pub(crate) fn scrubber(app: &App, ctx: &Context<App>) -> Html {
                     {oninput} aria-label="Time" aria-valuetext={format!("{step}{:.2} seconds", now / 1e6)} />
                 <u style={format!("left: {:.2}%", position / count as f64 * 100.0)}></u>
             </div>
-            if let Some(tour) = &tour { { step_buttons(app, ctx, tour, now) } }
+            if let Some(tour) = &tour { { step_buttons(cluster, tour, now) } }
         </>
     }
 }
 
 /// The times at which the scrubber's segments start and end. Every step is equally wide, however long it takes.
-fn edges(app: &App, tour: Option<&Tour>) -> Vec<f64> {
-    let lesson = app.session.lesson().map(|lesson| (lesson.moments.bet.0 as f64, lesson.moments.end.0 as f64));
-    let end = app.session.with(Player::end).unwrap_or_default();
+fn edges(cluster: &Cluster, tour: Option<&Tour>) -> Vec<f64> {
+    let lesson = cluster.session.lesson().map(|lesson| (lesson.moments.bet.0 as f64, lesson.moments.end.0 as f64));
+    let end = cluster.session.with(Player::end).unwrap_or_default();
     let Some(tour) = tour else {
         return match lesson {
-            Some((_, task)) if app.learner.step == Step::Task => vec![task, end.max(task)],
+            Some((_, task)) if cluster.lesson.step == Step::Task => vec![task, end.max(task)],
             Some((from, to)) => vec![from, to],
             None => vec![0.0, end],
         };
@@ -96,13 +98,15 @@ fn edges(app: &App, tour: Option<&Tour>) -> Vec<f64> {
     keys.map(|key| key.0 as f64).chain(lesson.is_none().then(|| end.max(tour.end().0 as f64))).collect()
 }
 
-fn step_buttons(app: &App, ctx: &Context<App>, tour: &Tour, now: f64) -> Html {
-    let (previous, next) =
-        (ctx.link().callback(|_| PlaybackAction::Slide(false)), ctx.link().callback(|_| PlaybackAction::Slide(true)));
+fn step_buttons(cluster: &Cluster, tour: &Tour, now: f64) -> Html {
+    let (previous, next) = (
+        cluster.sender.callback(|_| PlaybackAction::Slide(false)),
+        cluster.sender.callback(|_| PlaybackAction::Slide(true)),
+    );
     // After a lesson's last step comes its question.
-    let has_next = tour.next_key(now).is_some() || app.session.is_for_lessons() && app.learner.step == Step::Run;
-    let has_next =
-        has_next || app.address.present && !app.session.is_for_lessons() && app.address.other("playlist").is_some();
+    let has_next = tour.next_key(now).is_some() || cluster.session.is_for_lessons() && cluster.lesson.step == Step::Run;
+    let has_next = has_next
+        || cluster.route.present && !cluster.session.is_for_lessons() && cluster.route.other("playlist").is_some();
     // A button that became `disabled` would lose the focus.
     let off = |is_off: bool| is_off.then_some("true");
     html! {

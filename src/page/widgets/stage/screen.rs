@@ -1,12 +1,13 @@
 //! Keeps a player's picture on a canvas that fills its box.
 
 use super::surface::Surface;
+use crate::session::is_inside;
 use gloo::utils::window;
 use terrarium_model::picture::{Detail, Moment, Picture, Setup, TEXT, draw};
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
 use terrarium_model::stage::{Rect, Selection};
-use terrarium_model::tour::{Cast, Tour};
+use terrarium_model::tour::Cast;
 use wasm_bindgen::JsCast;
 use web_sys::{HtmlCanvasElement, HtmlElement};
 
@@ -76,11 +77,6 @@ impl Look {
         };
         draw(Moment::of(player), &setup)
     }
-}
-
-/// Whether a time in microseconds is within a tour.
-pub(crate) fn is_inside(tour: &Tour, now: f64) -> bool {
-    (tour.start.0..=tour.end().0).contains(&(now as u64))
 }
 
 /// The size of the stage's smallest text, in a window of this size.

@@ -1,7 +1,6 @@
 //! Keeps the live caption up to date, and announces captions to screen readers.
 
 use super::caption::Narration;
-use crate::browser::keep;
 use crate::session::Session;
 use gloo::timers::callback::Timeout;
 use terrarium_model::caption::{Caption, Captioner};
@@ -13,13 +12,11 @@ const OFTEN_MS: f64 = 90.0;
 /// While paused, how long to wait before checking again for a pending caption. Nothing else triggers a refresh then.
 const LATER_MS: u32 = 250;
 
-const MUTED: &str = "terrarium-muted";
-
+#[derive(Default)]
 pub(crate) struct Speech {
     teller: Captioner,
     /// The caption that was announced last.
     announced: Narration,
-    muted: bool,
     turned_at: f64,
     polite: String,
     alarm: String,
@@ -27,19 +24,6 @@ pub(crate) struct Speech {
 }
 
 impl Speech {
-    /// Loads the stored mute setting.
-    pub(crate) fn new() -> Self {
-        Self {
-            teller: Captioner::default(),
-            announced: Narration::default(),
-            muted: keep::get(MUTED).unwrap_or(false),
-            turned_at: 0.0,
-            polite: String::new(),
-            alarm: String::new(),
-            later: None,
-        }
-    }
-
     /// Updates the caption from the player. If another caption is pending, `again` is called a little later.
     pub(crate) fn hear(&mut self, session: &Session, again: impl FnOnce() + 'static) {
         let now = gloo::utils::window().performance().map_or(0.0, |p| p.now());
@@ -59,24 +43,16 @@ impl Speech {
     }
 
     /// Announces the caption above the stage, if it has changed. A loss interrupts the screen reader.
-    pub(crate) fn announce(&mut self, caption: Narration) {
-        if caption != self.announced && !self.muted {
+    pub(crate) fn announce(&mut self, caption: Narration, muted: bool) {
+        if muted {
+            self.polite.clear();
+            self.alarm.clear();
+        } else if caption != self.announced {
             let region =
                 if caption.is_live && caption.class == "tone-bad" { &mut self.alarm } else { &mut self.polite };
             *region = format!("{} {}", caption.headline, caption.detail).replace(['`', '*'], "").trim_end().to_owned();
         }
         self.announced = caption;
-    }
-
-    pub(crate) fn muted(&self) -> bool {
-        self.muted
-    }
-
-    /// Toggles announcements.
-    pub(crate) fn mute(&mut self) {
-        self.muted = !self.muted;
-        keep::set(MUTED, self.muted);
-        (self.polite, self.alarm) = (String::new(), String::new());
     }
 
     /// Renders the two ARIA live regions: one polite and one assertive.

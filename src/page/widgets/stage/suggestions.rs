@@ -1,13 +1,18 @@
 //! One-click experiments, for a first visit and for a teacher who is presenting.
 
-use crate::app::{App, Msg};
 use crate::base::{SimTime, TopicPartition};
 use crate::browser::icons::icon;
+use crate::store::preferences::Preference;
+use crate::widgets::cluster::{Action, Cluster, Sender};
+use crate::widgets::detour::{Detour, Start};
+use crate::widgets::panels::bottom;
+use crate::widgets::shell::ShellAction;
 use std::sync::Arc;
 use terrarium_model::compare::WhatIf;
 use terrarium_model::forms::{Addition, Draft, Owner, member_line};
 use terrarium_model::picture::Detail;
 use terrarium_model::playback::Player;
+use terrarium_model::route::Tab;
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, is_system_topic};
 use terrarium_model::timeline::MarkKind;
@@ -28,24 +33,18 @@ pub(crate) enum Suggestion {
     Dismiss,
 }
 
-impl App {
+impl Cluster {
     /// Carries out a suggestion, and plays so that its result can be seen.
     pub(crate) fn suggest(&mut self, suggestion: Suggestion) {
-        self.preferences.end_greeting();
         self.choice.leave();
         let selected = self.partition();
         let (line, obstacle) = match suggestion {
-            Suggestion::Dismiss => return,
+            Suggestion::Dismiss => return self.shell.send(ShellAction::Preference(Preference::Suggestions(false))),
             Suggestion::Acks(producer, acks) => {
                 let at = self.session.with(|player| before_first_fault(player, &producer)).unwrap_or_default();
                 return self.session.what_if(WhatIf::setting(at, Owner::Producer(producer), "acks", acks));
             }
-            Suggestion::LoseRecord => {
-                let scenario = Scenario::named("leader-cut-off").expect("the gallery has this scenario");
-                self.address.dialog = None;
-                self.session.play(!self.preferences.still);
-                return self.session.begin(Some(scenario.script.into()), scenario.seed());
-            }
+            Suggestion::LoseRecord => return self.show_loss(),
             Suggestion::CrashLeader => (
                 self.session.with(|player| crash_line(player.scene(), selected.as_ref())),
                 "No partition has a running leader. Add a topic or start a broker first.",
@@ -60,6 +59,16 @@ impl App {
             Some(line) => self.run_and_play(&line),
             None => self.choice.hint = Some(obstacle.into()),
         }
+    }
+
+    /// Plays the scenario in which an acknowledged record is lost, as a detour.
+    fn show_loss(&self) {
+        let scenario = Scenario::named("leader-cut-off").expect("the gallery has this scenario");
+        let start = Start::Run { script: scenario.script.into(), seed: scenario.seed(), at: None };
+        let description = format!("The scenario “{}”, in a separate cluster.", scenario.title());
+        let detour = Detour::new(&self.route, scenario.title().into(), description, self.back_label(), start);
+        detour.pending.set(vec![Action::Play(!self.preferences.still)]);
+        self.shell.send(ShellAction::Detour(detour));
     }
 
     /// Runs a command, and plays unless the user prefers reduced motion.
@@ -100,21 +109,25 @@ pub(crate) fn acks_question(scene: &Scene, producer: &Arc<str>) -> Option<(Sugge
     Some((Suggestion::Acks(producer.clone(), acks), format!("What if acks={acks}?")))
 }
 
-fn click(ctx: &Context<App>, suggestion: Suggestion) -> Callback<MouseEvent> {
-    ctx.link().callback(move |_| Msg::Suggest(suggestion.clone()))
+fn click(sender: &Sender, suggestion: Suggestion) -> Callback<MouseEvent> {
+    sender.callback(move |_| Action::Suggest(suggestion.clone()))
 }
 
 /// The suggestions that greet a first visit.
-pub(crate) fn greeting(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn greeting(cluster: &Cluster) -> Html {
     let has_topic =
-        app.session.with(|player| player.tour().is_none() && !player.scene().topics.is_empty()) == Some(true);
-    let is_busy = app.has_drawer() || app.panels.toolbox || app.panels.inspector;
-    if !app.preferences.greets || app.preferences.detail == Detail::Expert || app.address.embed || is_busy || !has_topic
+        cluster.session.with(|player| player.tour().is_none() && !player.scene().topics.is_empty()) == Some(true);
+    let is_busy = cluster.has_drawer() || cluster.panels.toolbox || cluster.panels.inspector;
+    if !cluster.preferences.suggestions
+        || cluster.preferences.detail == Detail::Expert
+        || cluster.route.embed
+        || is_busy
+        || !has_topic
     {
         return Html::default();
     }
     let one = |suggestion, name, label: &'static str, question: &'static str| {
-        html! { <button class={name} onclick={click(ctx, suggestion)}>{ icon(name, 22) }<span><b>{ label }</b><small>{ question }</small></span></button> }
+        html! { <button class={name} onclick={click(&cluster.sender, suggestion)}>{ icon(name, 22) }<span><b>{ label }</b><small>{ question }</small></span></button> }
     };
     html! {
         <section class="try-this" aria-label="Try this">
@@ -122,26 +135,30 @@ pub(crate) fn greeting(app: &App, ctx: &Context<App>) -> Html {
             { one(Suggestion::CrashLeader, "crash", "Crash a leader", "Who takes over?") }
             { one(Suggestion::AddConsumer, "consumer", "Add a consumer", "Who stops reading?") }
             { one(Suggestion::LoseRecord, "lost", "Lose a record", "Is acks=1 safe?") }
-            <button class="tbtn" onclick={click(ctx, Suggestion::Dismiss)} aria-label="Hide suggestions">{ icon("x", 14) }</button>
+            <button class="tbtn" onclick={click(&cluster.sender, Suggestion::Dismiss)} aria-label="Hide suggestions">{ icon("x", 14) }</button>
         </section>
     }
 }
 
 /// The buttons that a teacher has in presenter mode.
-pub(crate) fn for_teacher(app: &App, ctx: &Context<App>) -> Html {
-    let question = app.session.with(|player| {
+pub(crate) fn for_teacher(cluster: &Cluster) -> Html {
+    let question = cluster.session.with(|player| {
         let scene = player.scene();
         let (producer, _) = scene.producers.iter().min_by_key(|(_, producer)| producer.acks == 1)?;
         acks_question(scene, producer)
     });
-    let is_running = app.session.computes_what_if();
+    let is_running = cluster.session.computes_what_if();
     html! {
         <>
-            <button class="btn line" onclick={click(ctx, Suggestion::AddConsumer)}>{ "Add a consumer" }</button>
-            <button class="btn line" onclick={click(ctx, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
-            <button class="btn line" onclick={click(ctx, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
+            <button class="btn line" onclick={click(&cluster.sender, Suggestion::AddConsumer)}>{ "Add a consumer" }</button>
+            <button class="btn line" onclick={click(&cluster.sender, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
+            if cluster.route.detour {
+                <button class="btn line" onclick={cluster.sender.callback(|_| bottom::open(Tab::Terminal))}>{ "Terminal" }</button>
+            } else if !cluster.offers_detour() {
+                <button class="btn line" onclick={click(&cluster.sender, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
+            }
             if let Some((question, label)) = question.flatten() {
-                <button class="btn line" onclick={click(ctx, question)} disabled={is_running}>{ if is_running { "Running…".into() } else { label } }</button>
+                <button class="btn line" onclick={click(&cluster.sender, question)} disabled={is_running}>{ if is_running { "Running…".into() } else { label } }</button>
             }
         </>
     }

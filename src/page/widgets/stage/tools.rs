@@ -1,20 +1,19 @@
 //! The toolbox: buttons that add or break things. Each one runs a script command.
 
 use super::choice::SelectAction;
-use crate::app::preferences::Preference;
-use crate::app::{App, Msg};
 use crate::browser::icons::icon;
-use terrarium_model::address::Dialog;
+use crate::widgets::cluster::{Action, Cluster};
 use terrarium_model::forms::Addition;
+use terrarium_model::route::Dialog;
 use terrarium_model::stage::Tool;
 use terrarium_model::terms::term;
 use yew::prelude::*;
 
-pub(crate) fn tools(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn tools(cluster: &Cluster) -> Html {
     let add = |addition: Addition| {
         let (label, key) = (addition.label(), addition.key().to_string());
         let name = picture(addition);
-        let add = ctx.link().callback(move |_| Msg::Add(addition));
+        let add = cluster.sender.callback(move |_| Action::Add(addition));
         html! {
             <button class="tool" onclick={add} aria-keyshortcuts={key.clone()} data-term={term(label).map(|term| term.name)}>
                 { icon(name, 22) }<kbd aria-hidden="true">{ key }</kbd><span class="vh">{ "Add " }</span><span>{ label }</span>
@@ -22,20 +21,19 @@ pub(crate) fn tools(app: &App, ctx: &Context<App>) -> Html {
         }
     };
     let broken = |tool: Tool| {
-        let act = ctx.link().callback(move |_| SelectAction::Tool(tool));
-        let armed = app.choice.armed.is_some_and(|(armed, _)| armed == tool);
+        let act = cluster.sender.callback(move |_| SelectAction::Tool(tool));
+        let armed = cluster.choice.armed.is_some_and(|(armed, _)| armed == tool);
         let key = tool.key().to_string();
         html! {
             <button class={classes!("tool", "fault", armed.then_some("armed"))} onclick={act} aria-keyshortcuts={key.clone()}
-                aria-pressed={tool.wants_link().then(|| armed.to_string())} title={title(app, tool)}>
+                aria-pressed={tool.wants_link().then(|| armed.to_string())} title={title(cluster, tool)}>
                 { icon(tool.icon(), 22) }<kbd aria-hidden="true">{ key }</kbd><span>{ tool.label() }</span>
             </button>
         }
     };
-    let letters = app.preferences.keys.letters.get();
-    let switch = ctx.link().callback(|_| Msg::Preference(Preference::Letters));
-    let compose = ctx.link().callback(|_| Msg::Open(Dialog::New));
-    let menu = ctx.link().callback(|_| SelectAction::Menu(None));
+    let letters = cluster.preferences.letters;
+    let compose = cluster.sender.callback(|_| Action::Open(Dialog::Add));
+    let menu = cluster.sender.callback(|_| SelectAction::Menu(None));
     html! {
         <nav class={classes!("tools", (!letters).then_some("mute"))} aria-label="Toolbox">
             <h2>{ "Add" }</h2>
@@ -48,16 +46,13 @@ pub(crate) fn tools(app: &App, ctx: &Context<App>) -> Html {
             <button class="tool more" onclick={menu} aria-haspopup="menu" title="Show all actions for the selection (Enter on the stage)">
                 { icon("menu", 22) }<span>{ "More" }</span>
             </button>
-            <button class="tool keys" onclick={switch} aria-pressed={letters.to_string()} title="Turn single-letter shortcuts on or off">
-                { icon("keys", 22) }<span>{ "Letters" }</span>
-            </button>
         </nav>
     }
 }
 
-fn title(app: &App, tool: Tool) -> String {
-    let selected = app.selected();
-    let name = selected.and_then(|s| app.session.with(|p| s.name(p.scene()))).unwrap_or_default();
+fn title(cluster: &Cluster, tool: Tool) -> String {
+    let selected = cluster.selected();
+    let name = selected.and_then(|s| cluster.session.with(|p| s.name(p.scene()))).unwrap_or_default();
     let key = tool.key();
     if tool.wants_link() {
         format!("{} from {name} ({key})", tool.label())
@@ -67,12 +62,12 @@ fn title(app: &App, tool: Tool) -> String {
 }
 
 /// Shows what a tool is waiting for, or why it did nothing.
-pub(crate) fn hint(app: &App) -> Html {
-    let armed = app.choice.armed.and_then(|(tool, host)| {
-        let name = app.session.with(|p| p.scene().host_name(host))?;
+pub(crate) fn hint(cluster: &Cluster) -> Html {
+    let armed = cluster.choice.armed.and_then(|(tool, host)| {
+        let name = cluster.session.with(|p| p.scene().host_name(host))?;
         Some(format!("{}: choose the other end of the link from {name}. Press Esc to cancel.", tool.label()))
     });
-    match armed.or_else(|| app.choice.hint.clone()) {
+    match armed.or_else(|| cluster.choice.hint.clone()) {
         Some(text) => html! { <p class="hint" role="status">{ text }</p> },
         None => Html::default(),
     }

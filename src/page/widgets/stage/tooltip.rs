@@ -1,7 +1,7 @@
 //! The tooltip that shows what is in a record.
 
 use super::canvas::RecordId;
-use crate::app::App;
+use crate::widgets::cluster::Cluster;
 use terrarium_model::playback::Player;
 use terrarium_model::scene::Token;
 use yew::prelude::*;
@@ -13,30 +13,30 @@ const WIDTH: f64 = 280.0;
 const ROWS: [&str; 4] = ["Key", "Value", "Timestamp", "Header"];
 
 /// The tooltip of the record that the user is pointing at or has tapped.
-pub(crate) fn tooltip(app: &App) -> Html {
-    let Some((record, area)) = app.choice.pointed.as_ref().filter(|_| app.choice.menu.is_none()) else {
+pub(crate) fn tooltip(cluster: &Cluster) -> Html {
+    let Some((record, area)) = cluster.choice.pointed.as_ref().filter(|_| cluster.choice.menu.is_none()) else {
         return Html::default();
     };
-    let area = app.canvas.in_window(*area);
-    let left = (area.center() - WIDTH / 2.0).min(app.canvas.width - WIDTH - 8.0).max(8.0);
-    let side = match area.middle() < app.canvas.height / 2.0 {
+    let area = cluster.canvas.in_window(*area);
+    let left = (area.center() - WIDTH / 2.0).min(cluster.canvas.width - WIDTH - 8.0).max(8.0);
+    let side = match area.middle() < cluster.canvas.height / 2.0 {
         true => format!("top: {:.0}px", area.bottom() + 8.0),
-        false => format!("bottom: {:.0}px", app.canvas.height - area.y + 8.0),
+        false => format!("bottom: {:.0}px", cluster.canvas.height - area.y + 8.0),
     };
     html! {
         <div class="record-tip" role="tooltip" style={format!("left: {left:.0}px; width: {WIDTH}px; {side}")}>
-            { app.session.with(|player| contents(app, player, record)) }
+            { cluster.session.with(|player| contents(cluster, player, record)) }
         </div>
     }
 }
 
-fn contents(app: &App, player: &Player, (tp, broker, offset): &RecordId) -> Html {
+fn contents(cluster: &Cluster, player: &Player, (tp, broker, offset): &RecordId) -> Html {
     let scene = player.scene();
     let replica = scene.replicas.get(&(tp.clone(), *broker));
     let cell = replica.and_then(|replica| replica.tail.iter().find(|cell| cell.offset == *offset));
     // The worker describes the leader's record, and a replica that has diverged has a different one.
     let has_diverged = replica.and_then(|replica| replica.diverges).is_some_and(|from| *offset >= from);
-    let view = app.session.peeked().filter(|_| !has_diverged);
+    let view = cluster.session.peeked().filter(|_| !has_diverged);
     let mut rows: Vec<(&str, &str)> = Vec::new();
     for wanted in ROWS {
         let found = view.iter().flat_map(|view| &view.rows).filter(|(name, _)| name.starts_with(wanted));

@@ -2,8 +2,8 @@
 //!
 //! The user scrolls to the rest with the wheel, by touch, by dragging, or with the arrow keys.
 
-use crate::app::{App, Msg};
 use crate::browser::icons::icon;
+use crate::widgets::cluster::{Action, Cluster};
 use web_sys::WheelEvent;
 use yew::prelude::*;
 
@@ -31,9 +31,9 @@ impl Zoom {
 }
 
 /// Renders the buttons in the stage's corner.
-pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
+pub(crate) fn buttons(cluster: &Cluster) -> Html {
     let button = |zoom: Zoom, name: &'static str, label: &'static str, key: &'static str, off: bool| {
-        let act = ctx.link().callback(move |_| Msg::Zoom(zoom));
+        let act = cluster.sender.callback(move |_| Action::Zoom(zoom));
         html! {
             <button class="tbtn" onclick={act} disabled={off} aria-label={label} aria-keyshortcuts={key} title={format!("{label} ({key})")}>
                 { icon(name, 16) }
@@ -42,18 +42,18 @@ pub(crate) fn buttons(app: &App, ctx: &Context<App>) -> Html {
     };
     html! {
         <div class="zoom" role="group" aria-label="Zoom">
-            { button(Zoom::In, "plus", "Zoom in", "+", app.canvas.zoom + 1 == LEVELS.len()) }
-            { button(Zoom::Out, "minus", "Zoom out", "-", app.canvas.zoom == 0) }
-            { button(Zoom::Fit, "fit", "Fit the stage", "0", app.canvas.zoom == 0) }
+            { button(Zoom::In, "plus", "Zoom in", "+", cluster.canvas.zoom + 1 == LEVELS.len()) }
+            { button(Zoom::Out, "minus", "Zoom out", "-", cluster.canvas.zoom == 0) }
+            { button(Zoom::Fit, "fit", "Fit the stage", "0", cluster.canvas.zoom == 0) }
         </div>
     }
 }
 
 /// Returns the zoom action for Ctrl+wheel, as in drawing applications.
-pub(crate) fn wheel(event: &WheelEvent) -> Option<Msg> {
+pub(crate) fn wheel(event: &WheelEvent) -> Option<Action> {
     if !event.ctrl_key() || event.delta_y() == 0.0 {
         return None;
     }
     event.prevent_default();
-    Some(Msg::Zoom(if event.delta_y() < 0.0 { Zoom::In } else { Zoom::Out }))
+    Some(Action::Zoom(if event.delta_y() < 0.0 { Zoom::In } else { Zoom::Out }))
 }

@@ -1,34 +1,31 @@
 //! A glossary card: the definition, the term's current value in this cluster, and the related setting.
 
 use super::figure::figure;
-use super::{CardAction, OpenCard, OpenedBy, moment};
-use crate::app::{App, Msg};
+use super::{CardAction, OpenCard, OpenedBy, Props, TermCards, moment};
 use crate::browser::icons::icon;
 use terrarium_model::playback::Player;
 use terrarium_model::terms::Figure;
 use yew::prelude::*;
 
 /// Renders the card, if one is open.
-pub(crate) fn card(app: &App, ctx: &Context<App>) -> Html {
-    let Some(open) = &app.terms.open else { return Html::default() };
+pub(crate) fn card(cards: &TermCards, ctx: &Context<TermCards>) -> Html {
+    let Some(open) = &cards.open else { return Html::default() };
     let look = |player: &Player| {
         let moment = moment(player, open.about.as_ref());
         (open.term.now(&moment), open.term.figure(&moment))
     };
-    // During a diagnosis, live values could give away the cause.
-    let hides = app.hides_causes();
-    let (now, picture) = app.session.with(look).filter(|_| !hides).unwrap_or_default();
-    let close = ctx.link().callback(|_: MouseEvent| Msg::Explain(CardAction::Close));
+    let (now, picture) = ctx.props().with(look).filter(|_| is_live(ctx.props())).unwrap_or_default();
+    let close = ctx.link().callback(|_: MouseEvent| CardAction::Close);
     let body = html! {
         <>
-            <svg class="term-line" aria-hidden="true"><path ref={app.terms.line.clone()} /></svg>
-            <div class="card" ref={app.terms.card.clone()} role="dialog" aria-label={open.term.name}>
+            <svg class="term-line" aria-hidden="true"><path ref={cards.line.clone()} /></svg>
+            <div class="card" ref={cards.card.clone()} role="dialog" aria-label={open.term.name}>
                 <div class="title">
                     <h2>{ open.term.name }</h2>
                     if let Some(short) = open.term.short { <span class="mono">{ short }</span> }
                     <button class="tbtn" aria-label="Close" onclick={close}>{ icon("x", 16) }</button>
                 </div>
-                { said(app, open, now, picture) }
+                { content(ctx.props(), open, now, picture) }
             </div>
         </>
     };
@@ -36,28 +33,28 @@ pub(crate) fn card(app: &App, ctx: &Context<App>) -> Html {
 }
 
 /// Renders the card's content. Screen readers announce it unless it was opened by hovering.
-fn said(app: &App, open: &OpenCard, now: Option<String>, picture: Option<Figure>) -> Html {
+fn content(props: &Props, open: &OpenCard, now: Option<String>, picture: Option<Figure>) -> Html {
     let asked = (open.by == OpenedBy::Press).then_some("polite");
     html! {
         <>
             <p class="what" aria-live={asked}>{ open.term.text }</p>
-            { for picture.and_then(|picture| app.session.with(|player| figure(&picture, &player.scene().keys))) }
-            if !app.hides_causes() && !open.term.now.is_empty() && app.address.view.has_stage() {
+            { for picture.and_then(|picture| props.with(|player| figure(&picture, &player.scene().keys))) }
+            if is_live(props) && !open.term.now.is_empty() {
                 <p class="now"><b>{ "Now" }</b>{ now.unwrap_or_else(|| "This cluster doesn’t have one.".into()) }</p>
             }
-            { setting(app, open) }
+            { setting(props, open) }
         </>
     }
 }
 
-fn setting(app: &App, open: &OpenCard) -> Html {
+fn setting(props: &Props, open: &OpenCard) -> Html {
     let Some((_, name)) = open.term.setting else {
         return html! { if !open.term.effect.is_empty() { <div class="setting"><p>{ open.term.effect }</p></div> } };
     };
-    if app.hides_causes() {
+    if !is_live(props) {
         return html! { <div class="setting"><code>{ name }</code></div> };
     }
-    let known = open.owner.as_ref().and_then(|owner| app.session.setting(owner, name));
+    let known = open.owner.as_ref().and_then(|owner| props.subject.as_ref()?.session.setting(owner, name));
     let (value, effect) = match &known {
         None => ("…".to_owned(), open.term.effect(None)),
         Some(None) => ("not set".to_owned(), open.term.effect(None)),
@@ -69,4 +66,9 @@ fn setting(app: &App, open: &OpenCard) -> Html {
             <p>{ effect.unwrap_or_else(|| "…".into()) }</p>
         </div>
     }
+}
+
+/// Whether there is a cluster whose values the card may show.
+fn is_live(props: &Props) -> bool {
+    props.subject.as_ref().is_some_and(|subject| !subject.hides_causes)
 }

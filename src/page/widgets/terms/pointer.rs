@@ -2,7 +2,7 @@
 //! page.
 
 use super::{CardAction, OpenedBy};
-use crate::widgets::stage::canvas::{Canvas, SharedScreen};
+use crate::widgets::stage::canvas::SharedScreen;
 use gloo::events::{EventListener, EventListenerOptions, EventListenerPhase};
 use gloo::timers::callback::Timeout;
 use gloo::utils::document;
@@ -48,10 +48,10 @@ pub(super) struct Pointer {
 
 impl Pointer {
     /// Starts listening. Sends card actions to `action`.
-    pub(super) fn new(action: Callback<CardAction>, canvas: &Canvas) -> Self {
+    pub(super) fn new(action: Callback<CardAction>, screen: SharedScreen) -> Self {
         let known = Rc::new(PointerState {
             action,
-            screen: canvas.screen.clone(),
+            screen,
             on: RefCell::default(),
             waits: RefCell::default(),
             open: Cell::default(),

@@ -1,0 +1,131 @@
+//! Searches the glossary, the lessons, and the scenarios.
+
+use crate::modules;
+use terrarium_base::Sort;
+use terrarium_model::scenarios::SCENARIOS;
+use terrarium_model::terms::{term, terms};
+
+/// The most results of one kind.
+const MOST: usize = 4;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Term,
+    Lesson,
+    Scenario,
+}
+
+/// A search result.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hit {
+    pub kind: Kind,
+    /// A term's or a scenario's name, or a lesson's number.
+    pub id: &'static str,
+    pub title: String,
+    pub summary: String,
+}
+
+/// Returns the best matches of each kind. Every word of the query has to start a word of the result.
+pub fn search(query: &str) -> Vec<Hit> {
+    let query = words(query);
+    if query.is_empty() {
+        return Vec::new();
+    }
+    let glossary = terms().iter().map(|term| {
+        (
+            Hit { kind: Kind::Term, id: term.name, title: term.name.into(), summary: term.text.into() },
+            keywords(term.name),
+        )
+    });
+    let mut lessons = Vec::new();
+    for module in modules() {
+        for lesson in module.lessons {
+            let title = format!("{} {}", lesson.id, lesson.title);
+            let hit = Hit { kind: Kind::Lesson, id: &lesson.id, title, summary: module.title.into() };
+            lessons.push((hit, lesson.terms.iter().flat_map(|name| keywords(name)).collect()));
+        }
+    }
+    let scenarios = SCENARIOS.iter().filter_map(|it| {
+        Some((
+            Hit { kind: Kind::Scenario, id: it.name, title: it.title().into(), summary: it.text() },
+            vec![it.name, it.group?],
+        ))
+    });
+    [glossary.collect(), lessons, scenarios.collect()].into_iter().flat_map(|all| best(&query, all)).collect()
+}
+
+/// Returns a term's other names, and its setting.
+fn keywords(name: &str) -> Vec<&'static str> {
+    term(name).into_iter().flat_map(|term| term.names().chain(term.setting.map(|(_, name)| name))).collect()
+}
+
+/// Ranks an exact name first, then a match in the title, then in the keywords, and then in the summary.
+fn best(query: &[String], candidates: Vec<(Hit, Vec<&str>)>) -> Vec<Hit> {
+    let mut ranked = Vec::new();
+    for (hit, keywords) in candidates {
+        let mut known = Vec::new();
+        let field = [&hit.title, &keywords.join(" "), &hit.summary].into_iter().position(|text| {
+            known.extend(words(text));
+            query.iter().all(|wanted| known.iter().any(|word| word.starts_with(stem(wanted))))
+        });
+        let is_exact = keywords.iter().chain([&hit.id]).any(|name| words(name) == query);
+        ranked.extend(field.map(|field| ((!is_exact, field), hit)));
+    }
+    ranked.order_by_key(|(rank, _)| *rank);
+    ranked.into_iter().take(MOST).map(|(_, hit)| hit).collect()
+}
+
+/// Drops an ending, so that "rebalancing" finds "rebalance".
+fn stem(word: &str) -> &str {
+    let mut stems = ["ing", "es", "ed", "s", "e"].into_iter().filter_map(|ending| word.strip_suffix(ending));
+    stems.find(|stem| stem.len() > 3).unwrap_or(word)
+}
+
+/// Splits text into lowercase words. A number such as `6.1` is one word.
+fn words(text: &str) -> Vec<String> {
+    let mut all = Vec::new();
+    for word in text.split(|c: char| !c.is_alphanumeric() && c != '.') {
+        let is_number = word.starts_with(|c: char| c.is_ascii_digit());
+        let parts = word.trim_matches('.').split(|c| c == '.' && !is_number);
+        all.extend(parts.filter(|part| !part.is_empty()).map(str::to_ascii_lowercase));
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(query: &str, kind: Kind) -> Vec<&'static str> {
+        search(query).into_iter().filter(|hit| hit.kind == kind).map(|hit| hit.id).collect()
+    }
+
+    #[test]
+    fn everything_is_found_by_its_name() {
+        for term in terms() {
+            assert!(found(term.name, Kind::Term).contains(&term.name), "{}", term.name);
+        }
+        for lesson in modules().into_iter().flat_map(|module| module.lessons) {
+            assert_eq!(found(&lesson.id, Kind::Lesson)[0], lesson.id);
+            assert!(found(&lesson.title, Kind::Lesson).contains(&&*lesson.id), "{}", lesson.title);
+        }
+        for scenario in SCENARIOS.iter().filter(|it| it.group.is_some()) {
+            assert!(found(scenario.title(), Kind::Scenario).contains(&scenario.name), "{}", scenario.name);
+        }
+    }
+
+    #[test]
+    fn one_word_finds_all_three_kinds() {
+        assert!(found("Coordinator", Kind::Term).contains(&"group coordinator"));
+        assert!(found("coordinators", Kind::Lesson).contains(&"3.6"));
+        assert!(found("coord", Kind::Scenario).contains(&"coordinator-crash"));
+        assert_eq!(found("isr", Kind::Term)[0], term("ISR").unwrap().name);
+    }
+
+    #[test]
+    fn every_word_has_to_match() {
+        for query in ["", " . ", "leader giraffe", "é…\u{0}"] {
+            assert_eq!(search(query), [], "{query}");
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! Decides which view a route shows, and remembers where the user was in the views that they left.
+
+use super::navigation::Navigation;
+use super::topbar::Section;
+use crate::store::{own, playlist};
+use crate::views::presenter::is_on_cover;
+use crate::widgets::detour::Detour;
+use crate::widgets::links::module_title;
+use gloo::utils::{document, window};
+use std::rc::Rc;
+use terrarium_course::ExamKind;
+use terrarium_model::lesson::case_seed;
+use terrarium_model::route::{Route, Tab, View};
+use terrarium_model::scenarios::Scenario;
+
+/// The component that shows a route.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Screen {
+    Learn,
+    Lesson,
+    Maker,
+    Sandbox,
+    /// A scenario in its own session, as in a playlist.
+    Scenario(&'static Scenario),
+    Experiments,
+    Live,
+    OnCall,
+    Teach,
+    /// A playlist's first or last slide.
+    Cover,
+}
+
+impl Screen {
+    fn of(route: &Route) -> Self {
+        match &route.view {
+            _ if is_on_cover(route) => Self::Cover,
+            View::Lesson(name) if let Some(scenario) = Scenario::named(name) => Self::Scenario(scenario),
+            View::Lesson(id) if own::heading(id).is_some() => Self::Lesson,
+            View::Make(name) if own::text(name).is_some() => Self::Maker,
+            // The sandbox says which lesson is missing.
+            View::Sandbox | View::Lab(_) | View::Lesson(_) | View::Make(_) => Self::Sandbox,
+            // A view without a cluster has nothing else to present.
+            _ if route.present => Self::Sandbox,
+            View::Course | View::Summary(_) | View::Exam(_) | View::Handout(_) => Self::Learn,
+            View::Experiments(_) => Self::Experiments,
+            View::Live(_) => Self::Live,
+            View::OnCall => Self::OnCall,
+            View::Teach => Self::Teach,
+        }
+    }
+
+    pub(super) fn has_cluster(self) -> bool {
+        matches!(self, Self::Lesson | Self::Maker | Self::Sandbox | Self::Scenario(_))
+    }
+}
+
+pub(super) struct Router {
+    /// What's open. The page's URL mirrors this.
+    route: Route,
+    navigation: Navigation,
+    /// The latest routes of the two views that stay mounted.
+    pub(super) sandbox: Route,
+    pub(super) experiments: Route,
+    /// The token from the gateway's link, for the way back to the live view.
+    live_token: String,
+    /// The latest detour. It's open only while the route says so.
+    detour: Option<Rc<Detour>>,
+    /// How many times the open view was told to start over.
+    restarts: u32,
+    pub(super) is_landing: bool,
+}
+
+impl Router {
+    /// Reads the page's URL. Call [`Self::visit`] next.
+    pub(super) fn start() -> Self {
+        let (navigation, route) = Navigation::start();
+        Self {
+            sandbox: Route {
+                seed: route.seed,
+                scenario: route.scenario.clone(),
+                embed: route.embed,
+                ..View::Sandbox.into()
+            },
+            experiments: View::Experiments(String::new()).into(),
+            route,
+            navigation,
+            live_token: String::new(),
+            detour: Detour::load().map(Rc::new),
+            restarts: 0,
+            is_landing: true,
+        }
+    }
+
+    pub(super) fn route(&self) -> &Route {
+        &self.route
+    }
+
+    /// The detour that's open.
+    pub(super) fn detour(&self) -> Option<Rc<Detour>> {
+        self.detour.clone().filter(|_| self.route.detour)
+    }
+
+    /// The route of the view itself, whether or not a detour covers it.
+    pub(super) fn view_route(&self) -> Route {
+        self.detour().map_or_else(|| self.route.clone(), |detour| detour.origin())
+    }
+
+    pub(super) fn screen(&self) -> Screen {
+        Screen::of(&self.view_route())
+    }
+
+    /// The view's key. Another key gets a new component, so no state carries over.
+    pub(super) fn view_key(&self) -> String {
+        format!("{} {}", Route::from(self.route.view.clone()).query(), self.restarts)
+    }
+
+    pub(super) fn restart_view(&mut self) {
+        self.restarts += 1;
+    }
+
+    /// The top bar's entry for the open view.
+    pub(super) fn section(&self) -> Section {
+        match (self.screen(), &self.route.view) {
+            (Screen::Lesson, View::Lesson(id)) if case_seed(id).is_some() => Section::OnCall,
+            (Screen::Scenario(_), _) if playlist::of(&self.route).is_some() => Section::Learn,
+            (Screen::Teach | Screen::Maker | Screen::Cover, _) | (_, View::Handout(0)) => Section::Teach,
+            (Screen::Learn | Screen::Lesson, _) => Section::Learn,
+            (Screen::Sandbox | Screen::Scenario(_) | Screen::Live, _) => Section::Sandbox,
+            (Screen::Experiments, _) => Section::Experiments,
+            (Screen::OnCall, _) => Section::OnCall,
+        }
+    }
+
+    /// Where each of the top bar's entries leads.
+    pub(super) fn section_routes(&self) -> [Route; 5] {
+        let sandbox = Route { tab: self.sandbox.tab, scenario: self.sandbox.scenario.clone(), ..View::Sandbox.into() };
+        [Route::default(), sandbox, self.experiments.view.clone().into(), View::OnCall.into(), View::Teach.into()]
+    }
+
+    pub(super) fn visit(&mut self, route: Route) {
+        if route.view != self.route.view {
+            window().scroll_to_with_x_and_y(0.0, 0.0);
+        }
+        self.open(Route { embed: self.route.embed, ..route });
+    }
+
+    /// Applies a view's change to its own route.
+    pub(super) fn update(&mut self, route: Route) {
+        if (&route.view, route.detour) == (&self.route.view, self.route.detour) {
+            self.open(route);
+        }
+    }
+
+    pub(super) fn moved(&mut self) {
+        let route = self.navigation.moved(&self.route);
+        self.open(route);
+    }
+
+    pub(super) fn start_detour(&mut self, detour: Detour) {
+        let origin = detour.origin();
+        // The user may have moved on while the cluster was being copied.
+        if origin.view == self.route.view && !self.route.detour {
+            detour.store();
+            self.detour = Some(Rc::new(detour));
+            self.open(Route { detour: true, tab: Tab::default(), ..origin });
+        }
+    }
+
+    pub(super) fn leave_detour(&mut self) {
+        self.open(self.view_route());
+    }
+
+    fn open(&mut self, mut route: Route) {
+        self.redirect(&mut route);
+        self.is_landing &= route.view == self.route.view;
+        self.route = route;
+        self.sandbox.dialog = None;
+        match self.screen() {
+            Screen::Sandbox => self.sandbox = self.view_route(),
+            Screen::Experiments => self.experiments = self.view_route(),
+            _ => {}
+        }
+        self.navigation.follow(&self.route);
+        document().set_title(&title(&self.route.view));
+    }
+
+    /// Corrects a route that can't open as it is.
+    fn redirect(&mut self, route: &mut Route) {
+        match &mut route.view {
+            // A link to a merged lesson opens its replacement.
+            View::Lesson(id) if let Some(lesson) = terrarium_course::lesson(id) => id.clone_from(&lesson.id),
+            // Editing a lesson from a link makes a copy.
+            View::Make(name) if let Some(text) = own::text(name).filter(|_| own::is_received(name)) => {
+                *name = own::add(&text);
+            }
+            View::Live(token) if token.is_empty() => token.clone_from(&self.live_token),
+            View::Live(token) => self.live_token.clone_from(token),
+            _ => {}
+        }
+        if matches!(playlist::read(route), Some(Err(_))) {
+            // The overview says what's wrong.
+            route.view = View::Course;
+            route.present = false;
+        }
+        route.detour &= self.detour.as_ref().is_some_and(|detour| detour.origin().view == route.view);
+    }
+}
+
+/// The browser tab's title for a view.
+fn title(view: &View) -> String {
+    let name = match view {
+        View::Lesson(id) => own::heading(id).map(|(title, _)| title.replace('`', "")),
+        View::Summary(module) => Some(format!("Summary: {}", module_title(*module))),
+        View::Teach => Some("Teach".into()),
+        View::OnCall => Some("On call".into()),
+        View::Handout(0) => Some("Handout".into()),
+        View::Handout(module) => Some(format!("Handout: {}", module_title(*module))),
+        View::Experiments(_) => Some("Experiments".into()),
+        View::Live(_) => Some("Live".into()),
+        View::Exam(kind) => Some(ExamKind::of(kind).title().to_owned()),
+        View::Course | View::Sandbox | View::Lab(_) | View::Make(_) => None,
+    };
+    name.map_or_else(|| "Kafka Terrarium".to_owned(), |name| format!("{name} · Kafka Terrarium"))
+}

@@ -1,0 +1,105 @@
+//! The search for terms, lessons, and scenarios.
+
+use crate::browser::dom;
+use crate::browser::icons::icon;
+use crate::widgets::rail::use_popup;
+use crate::widgets::shell::Shell;
+use crate::widgets::text::plain_prose;
+use terrarium_course::search::{Hit, Kind, search};
+use terrarium_model::route::View;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+const LABEL: &str = "Search terms, lessons, scenarios";
+
+#[derive(PartialEq, Properties)]
+pub(super) struct Props {
+    pub(super) shell: Shell,
+    /// Opens the list of all terms.
+    pub(super) glossary: Callback<()>,
+}
+
+#[function_component(Search)]
+pub(super) fn search_box(Props { shell, glossary }: &Props) -> Html {
+    // The query, and the highlighted result. `None` while the search is closed.
+    let state = use_state_eq(|| None::<(String, usize)>);
+    let setter = state.setter();
+    let set = Callback::from(move |value| setter.set(value));
+    let close = set.reform(|()| None);
+    let shade = use_popup(state.is_some(), ".search input", close.clone());
+    let (query, current) = (*state).clone().unwrap_or_default();
+    let hits = search(&query);
+
+    let typed = |event: &Event| event.target_unchecked_into::<HtmlInputElement>().value();
+    let oninput = set.reform(move |event: InputEvent| Some((typed(&event), 0)));
+    let count = hits.len().max(1);
+    let select = set.clone();
+    let onkeydown = move |event: KeyboardEvent| {
+        let next = match event.key().as_str() {
+            "ArrowDown" => (current + 1) % count,
+            "ArrowUp" => (current + count - 1) % count,
+            "Enter" => {
+                // After this event, so that the click isn't handled in the middle of it.
+                let Some(result) = dom::find(".search [aria-selected=true]") else { return };
+                wasm_bindgen_futures::spawn_local(async move { result.click() });
+                return;
+            }
+            _ => return,
+        };
+        event.prevent_default();
+        select.emit(Some((typed(&event), next)));
+    };
+    let group = |(kind, heading): (Kind, &'static str)| {
+        let found = hits.iter().enumerate().filter(|(_, hit)| hit.kind == kind);
+        let results: Vec<Html> = found.map(|(n, hit)| result(hit, n, n == current, shell, &close)).collect();
+        html! {
+            if !results.is_empty() {
+                <div role="group" aria-label={heading}><p class="kind" aria-hidden="true">{ heading }</p>{ results }</div>
+            }
+        }
+    };
+    let groups = [(Kind::Term, "Terms"), (Kind::Lesson, "Lessons"), (Kind::Scenario, "Scenarios")];
+    let (glossary, opened) = (glossary.clone(), Some((query.clone(), current)));
+    let open = set.reform(move |_: MouseEvent| opened.clone());
+    html! {
+        <div class={classes!("search", state.is_some().then_some("open"))} role="search">
+            { shade }
+            <button class="btn" onclick={open.clone()}>{ icon("search", 18) }{ "Search" }</button>
+            <label>
+                { icon("search", 18) }
+                <input role="combobox" aria-label={LABEL} placeholder={LABEL} autocomplete="off" spellcheck="false"
+                    aria-expanded={(!hits.is_empty()).to_string()} aria-controls="search-results"
+                    aria-activedescendant={(!hits.is_empty()).then(|| format!("result-{current}"))}
+                    value={query.clone()} {oninput} {onkeydown} onclick={open} />
+            </label>
+            if state.is_some() {
+                <div class="popup">
+                    if !hits.is_empty() {
+                        <div id="search-results" role="listbox" aria-label="Results">{ for groups.map(group) }</div>
+                    } else if !query.trim().is_empty() {
+                        <p class="no-match" role="status">
+                            <b>{ format!("No results for “{}”", query.trim()) }</b>{ " Try fewer words." }
+                        </p>
+                    }
+                    <footer>
+                        <button class="link" onclick={close.reform(move |_| glossary.emit(()))}>{ "Browse all terms" }</button>
+                    </footer>
+                </div>
+            }
+        </div>
+    }
+}
+
+/// Renders a result. A term opens its card, and anything else opens its view.
+fn result(hit: &Hit, n: usize, is_current: bool, shell: &Shell, close: &Callback<()>) -> Html {
+    let is_term = hit.kind == Kind::Term;
+    let (shell, view) = (shell.clone(), View::Lesson(hit.id.to_owned()));
+    let onclick = (!is_term).then(|| close.reform(move |_: MouseEvent| shell.visit(view.clone())));
+    html! {
+        <div class="item" role="option" id={format!("result-{n}")} aria-selected={is_current.to_string()} {onclick}
+            data-term={is_term.then_some(hit.id)} aria-haspopup={is_term.then_some("dialog")}>
+            { icon(if is_term { "book" } else { "play" }, 20) }<b>{ plain_prose(&hit.title) }</b>
+            if !hit.summary.is_empty() { <small>{ plain_prose(&hit.summary) }</small> }
+        </div>
+    }
+}

@@ -1,0 +1,26 @@
+//! Values that survive a reload, and end with the browser tab.
+
+use super::keep;
+use gloo::storage::{SessionStorage, Storage};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// Returns whether storage is available. Using it while it's blocked is an error.
+fn is_allowed() -> bool {
+    matches!(gloo::utils::window().session_storage(), Ok(Some(_)))
+}
+
+pub(crate) fn get<T: DeserializeOwned>(name: &str) -> Option<T> {
+    is_allowed().then(|| SessionStorage::get(keep::own(name)).ok()).flatten()
+}
+
+/// Stores a value, and returns whether that worked.
+pub(crate) fn set(name: &str, value: impl Serialize) -> bool {
+    is_allowed() && SessionStorage::set(keep::own(name), value).is_ok()
+}
+
+pub(crate) fn remove(name: &str) {
+    if is_allowed() {
+        SessionStorage::delete(keep::own(name));
+    }
+}

@@ -1,0 +1,117 @@
+//! Copies of the session: links, forks for detours, and the copy that lets a temporary session survive a reload.
+
+use super::{Event, Phase, Session, SessionOptions};
+use crate::browser::tab_storage;
+use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
+use std::rc::Rc;
+use terrarium_model::detour::Request;
+use terrarium_model::link::{SaveStatus, Shared, ToWorker};
+
+type LinkReply = Box<dyn FnOnce(&Session, Shared)>;
+type FileReply = Box<dyn FnOnce(Vec<u8>)>;
+
+#[derive(Default)]
+pub(super) struct Copies {
+    /// The callbacks that are waiting for a link, oldest first.
+    links: RefCell<VecDeque<LinkReply>>,
+    /// The callback that gets the next exported file, instead of the user's downloads.
+    file: Cell<Option<FileReply>>,
+    /// The share link, once it's ready.
+    shared: RefCell<Option<Shared>>,
+}
+
+impl Copies {
+    /// Drops the pending requests after the worker has stopped.
+    pub(super) fn forget(&self) {
+        self.links.take();
+        self.file.take();
+    }
+}
+
+/// A session that lasts as long as the browser tab.
+pub(super) struct TabSession {
+    key: String,
+    pub(super) script: String,
+    /// The session's latest state. Without one, the script runs.
+    pub(super) link: RefCell<Option<String>>,
+    pub(super) status: Cell<Option<SaveStatus>>,
+}
+
+impl Session {
+    /// Creates a paused session that's stored in the browser tab under `key`. If nothing is stored there, it continues
+    /// `link`, or else runs `script`.
+    pub(crate) fn in_tab(key: String, link: Option<String>, script: String, seed: Option<u64>) -> Rc<Self> {
+        let link = RefCell::new(tab_storage::get(&key).or(link));
+        let options = SessionOptions { seed, scenario: None, alone: true, is_aside: true };
+        Rc::new_cyclic(|me| Self {
+            tab: Some(TabSession { key, script, link, status: Cell::new(None) }),
+            ..Self::bare(me.clone(), false, options)
+        })
+    }
+
+    /// Stores the current state in the browser tab, if the session lives there.
+    pub(super) fn store_in_tab(&self) {
+        if self.tab.is_none() || self.phase() != Phase::Open || self.computes_what_if() {
+            return;
+        }
+        self.request_link(&Request::Session(Box::new(ToWorker::Share)), |session, shared| {
+            let Some(tab) = &session.tab else { return };
+            let is_stored = tab_storage::set(&tab.key, &shared.link);
+            tab.status.set(Some(if is_stored { SaveStatus::Saved } else { SaveStatus::MemoryOnly }));
+            tab.link.replace(Some(shared.link));
+        });
+    }
+
+    /// Requests a link that opens the session at the playhead.
+    pub(crate) fn share(&self) {
+        self.copies.shared.take();
+        if self.playing() {
+            self.pull_back();
+        }
+        self.request_link(&Request::Session(Box::new(ToWorker::Share)), |session, shared| {
+            session.copies.shared.replace(Some(shared));
+        });
+    }
+
+    /// Returns the share link, once it's ready.
+    pub(crate) fn shared(&self) -> Option<Shared> {
+        self.copies.shared.borrow().clone()
+    }
+
+    /// Calls `reply` with a link to a copy of the session that ends at the playhead, without the rest of its script.
+    pub(crate) fn fork(&self, title: String, reply: impl FnOnce(Shared) + 'static) {
+        if self.playing() {
+            self.pull_back();
+        }
+        self.request_link(&Request::Fork { title }, |_, shared| reply(shared));
+    }
+
+    fn request_link(&self, request: &Request, reply: impl FnOnce(&Self, Shared) + 'static) {
+        if let Some(host) = self.host.borrow().as_ref().filter(|_| self.phase() == Phase::Open) {
+            self.copies.links.borrow_mut().push_back(Box::new(reply));
+            host.send(request);
+        }
+    }
+
+    pub(super) fn on_link(&self, shared: Shared) {
+        let reply = self.copies.links.borrow_mut().pop_front();
+        if let Some(reply) = reply {
+            reply(self, shared);
+        }
+        self.emit(&Event::Changed);
+    }
+
+    /// Calls `reply` with the session as a save file.
+    pub(crate) fn to_file(&self, reply: impl FnOnce(Vec<u8>) + 'static) {
+        self.copies.file.set(Some(Box::new(reply)));
+        self.ask(&ToWorker::ExportCurrent);
+    }
+
+    pub(super) fn on_file(&self, key: String, bytes: Vec<u8>) {
+        match self.copies.file.take() {
+            Some(reply) => reply(bytes),
+            None => self.emit(&Event::Download(key, bytes)),
+        }
+    }
+}

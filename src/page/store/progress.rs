@@ -1,0 +1,88 @@
+//! The learner's progress through the course, and their assessments.
+
+use crate::browser::keep;
+use std::cell::RefCell;
+use terrarium_course::{Answered, Exam, ExamKind, Path, Progress};
+use terrarium_model::route::{Route, View};
+
+const PROGRESS: &str = "terrarium-course";
+const EXAMS: &str = "terrarium-exams";
+const DAY_MS: f64 = 86_400_000.0;
+
+thread_local! {
+    // What the browser wouldn't store lasts until the page closes.
+    static UNSTORED_PROGRESS: RefCell<Option<Progress>> = const { RefCell::new(None) };
+    static UNSTORED_EXAMS: RefCell<Option<Vec<Exam>>> = const { RefCell::new(None) };
+}
+
+pub(crate) fn load() -> Progress {
+    UNSTORED_PROGRESS.with_borrow(Clone::clone).or_else(|| keep::get(PROGRESS)).unwrap_or_default()
+}
+
+/// Changes a fresh read of the progress, because another tab may have added to it. Returns the result.
+pub(crate) fn update(change: impl FnOnce(&mut Progress)) -> Progress {
+    let mut progress = load();
+    change(&mut progress);
+    UNSTORED_PROGRESS.set((!keep::set(PROGRESS, &progress)).then(|| progress.clone()));
+    progress
+}
+
+/// Returns the number of days since January 1, 1970.
+pub(crate) fn today() -> u32 {
+    (js_sys::Date::now() / DAY_MS) as u32
+}
+
+/// The route of a lesson on a path.
+pub(crate) fn lesson_route(id: &str, path: Path) -> Route {
+    Route { view: View::Lesson(id.to_owned()), path: path.word().map(str::to_owned), ..Route::default() }
+}
+
+/// The learner's latest attempt at each assessment.
+#[derive(Default)]
+pub(crate) struct Exams(Vec<Exam>);
+
+impl Exams {
+    pub(crate) fn load() -> Self {
+        Self(UNSTORED_EXAMS.with_borrow(Clone::clone).or_else(|| keep::get(EXAMS)).unwrap_or_default())
+    }
+
+    /// The latest attempt, or the one that would start now.
+    pub(crate) fn get(&self, kind: ExamKind) -> Exam {
+        self.0.iter().find(|exam| exam.kind == kind).cloned().unwrap_or_else(|| self.fresh(kind))
+    }
+
+    fn fresh(&self, kind: ExamKind) -> Exam {
+        Exam { kind, attempt: self.0.iter().map(|exam| exam.attempt + 1).max().unwrap_or(0), answers: Vec::new() }
+    }
+
+    pub(crate) fn record(&mut self, kind: ExamKind, answer: Answered) {
+        let mut exam = self.get(kind);
+        exam.record(answer);
+        self.put(exam);
+    }
+
+    /// Starts another attempt.
+    pub(crate) fn retake(&mut self, kind: ExamKind) {
+        self.put(self.fresh(kind));
+    }
+
+    fn put(&mut self, exam: Exam) {
+        self.0.retain(|other| other.kind != exam.kind);
+        self.0.push(exam);
+        UNSTORED_EXAMS.set((!keep::set(EXAMS, &self.0)).then(|| self.0.clone()));
+    }
+
+    /// The first unanswered question, or the results.
+    pub(crate) fn next(&self, kind: ExamKind) -> Route {
+        self.get(kind).next().map_or_else(|| exam_route(kind), |id| question_route(kind, &id))
+    }
+}
+
+/// The route of an assessment.
+pub(crate) fn exam_route(kind: ExamKind) -> Route {
+    Route { view: View::Exam(kind.word().to_owned()), ..Route::default() }
+}
+
+pub(crate) fn question_route(kind: ExamKind, id: &str) -> Route {
+    lesson_route(id, if kind == ExamKind::Core { Path::Core } else { Path::Full })
+}

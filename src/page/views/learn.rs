@@ -1,0 +1,82 @@
+//! Learn: the home page, a playlist's overview, summaries, assessments, and handouts.
+
+mod exam;
+mod handout;
+mod hero;
+mod home;
+mod playlist;
+mod summary;
+
+use crate::browser::icons::icon;
+use crate::store::own;
+use crate::store::progress::{self, Exams};
+use crate::widgets::shell::ViewProps;
+use handout::Handout;
+pub(crate) use hero::keep_first_frame;
+use playlist::{CodeAction, Student};
+use terrarium_course::{ExamKind, Progress};
+use terrarium_model::route::View;
+use yew::prelude::*;
+
+pub(crate) enum Msg {
+    /// Start another attempt at an assessment.
+    Retake(ExamKind),
+    Code(CodeAction),
+    /// Remove one of the user's own lessons.
+    Remove(String),
+    /// Put a removed lesson back, given its name and source.
+    Restore(String, String),
+}
+
+pub(crate) struct LearnView {
+    progress: Progress,
+    exams: Exams,
+    student: Student,
+}
+
+impl Component for LearnView {
+    type Message = Msg;
+    type Properties = ViewProps;
+
+    fn create(_: &Context<Self>) -> Self {
+        Self { progress: progress::load(), exams: Exams::load(), student: Student::load() }
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
+        let shell = &ctx.props().shell;
+        match msg {
+            Msg::Retake(kind) => {
+                self.exams.retake(kind);
+                shell.visit(self.exams.next(kind));
+            }
+            Msg::Code(action) => self.student.update(ctx, action),
+            Msg::Remove(name) => {
+                let Some(text) = own::text(&name) else { return true };
+                own::remove(&name);
+                let message = format!("Removed “{}”.", own::title(&text).0);
+                shell.notify(message, "Undo", ctx.link().callback(move |()| Msg::Restore(name.clone(), text.clone())));
+            }
+            Msg::Restore(name, text) => {
+                own::put(&name, &text);
+            }
+        }
+        true
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let route = &ctx.props().route;
+        match &route.view {
+            View::Summary(module) => summary::summary(self, ctx, *module),
+            View::Exam(kind) => exam::exam(self, ctx, ExamKind::of(kind)),
+            View::Handout(number) => html! { <Handout number={*number} route={route.clone()} /> },
+            _ => playlist::overview(self, ctx).unwrap_or_else(|| home::home(self, ctx)),
+        }
+    }
+}
+
+/// A button that prints the page.
+fn print_button(label: &'static str) -> Html {
+    // This fails only where nothing can be printed.
+    let onclick = |_| drop(gloo::utils::window().print());
+    html! { <button class="btn line print" {onclick}>{ icon("print", 16) }{ label }</button> }
+}

@@ -1,0 +1,209 @@
+//! A lesson, an incident, or an assessment's question, for a learner or in presenter mode.
+
+mod assessment;
+mod challenge;
+mod explain;
+mod learner;
+mod moves;
+mod panel;
+mod place;
+mod slides;
+mod watch;
+
+use crate::session::actions::PlaybackAction;
+use crate::session::{Phase, Session};
+use crate::store::own;
+use crate::widgets::cluster::parts::Part;
+use crate::widgets::cluster::{Action, Cluster, LessonKey, LessonStatus};
+use crate::widgets::links::WATCH;
+use crate::widgets::presentation::channel::PresentedContent;
+use crate::widgets::presentation::{self, Presented};
+use crate::widgets::rail::{Rail, Tool};
+use crate::widgets::shell::ViewProps;
+use learner::{Learner, LearnerAction, is_over};
+use terrarium_course::ItemKind;
+use terrarium_model::lesson::Step;
+use terrarium_model::route::{Dialog, Route, View};
+use yew::prelude::*;
+
+pub(crate) enum Msg {
+    Cluster(Action),
+    Learn(LearnerAction),
+}
+
+pub(crate) struct LessonView {
+    id: String,
+    cluster: Cluster,
+    learner: Learner,
+}
+
+impl Component for LessonView {
+    type Message = Msg;
+    type Properties = ViewProps;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let props = ctx.props();
+        let View::Lesson(id) = props.route.view.clone() else { unreachable!("the route is a lesson's") };
+        let mut cluster = Cluster::new(Session::for_lessons(), props, ctx.link().callback(Msg::Cluster));
+        let mut learner = Learner::new(props.preferences.still, props.is_landing);
+        learner.begin(&id, &props.route, &cluster.session);
+        cluster.route.rest.retain(|parameter| parameter != WATCH);
+        let mut view = Self { id, cluster, learner };
+        view.commit();
+        view
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, old: &ViewProps) -> bool {
+        self.cluster.changed(ctx.props());
+        if !old.is_shown {
+            self.learner.focus_again();
+        }
+        self.commit();
+        true
+    }
+
+    fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
+        let mut has_changed = true;
+        match msg {
+            Msg::Learn(action) => self.learn(action),
+            Msg::Cluster(Action::Lesson(key)) => self.learn(self.meaning(key)),
+            Msg::Cluster(Action::Time(PlaybackAction::Slide(true))) if self.learner.step == Step::Run => {
+                self.learn(LearnerAction::Next);
+            }
+            Msg::Cluster(Action::Time(PlaybackAction::Slide(next))) if let Some(route) = self.neighbor(next) => {
+                self.cluster.shell.visit(route);
+            }
+            Msg::Cluster(action) => {
+                let is_refresh = matches!(action, Action::Refresh);
+                has_changed = self.cluster.update(action);
+                // Under a detour, a challenge's moves wait.
+                if is_refresh && self.cluster.is_shown {
+                    self.learner.look(&self.cluster.session);
+                }
+            }
+        }
+        self.commit();
+        has_changed
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let cluster = &self.cluster;
+        cluster.view(|| match self.learner.step {
+            Step::Task if cluster.route.present => {
+                presentation::slide(cluster, || presentation::headline(cluster), Html::default)
+            }
+            _ if cluster.route.present => {
+                presentation::slide(cluster, || slides::slide(self, ctx), || slides::buttons(self, ctx))
+            }
+            _ => html! {
+                <>
+                    { panel::lesson(self, ctx, &self.id) }
+                    if !cluster.route.embed { { cluster.part(Part::Rail, || self.rail()) } }
+                </>
+            },
+        })
+    }
+
+    fn rendered(&mut self, _: &Context<Self>, _: bool) {
+        self.cluster.rendered();
+        if self.cluster.is_shown && self.cluster.route.dialog.is_none() {
+            self.learner.settle(panel::takes_turns(self));
+        }
+    }
+}
+
+impl LessonView {
+    fn meaning(&self, key: LessonKey) -> LearnerAction {
+        let is_presented = self.cluster.route.present;
+        match key {
+            LessonKey::Space if is_presented => LearnerAction::Space(Box::new(LearnerAction::Turn(true))),
+            LessonKey::Space => LearnerAction::Space(Box::new(LearnerAction::Next)),
+            LessonKey::Turn(next) => LearnerAction::Turn(next),
+            LessonKey::Replay => LearnerAction::Again,
+            LessonKey::Hands => LearnerAction::Hands,
+            LessonKey::Answer(n) if is_presented => LearnerAction::Call(n),
+            LessonKey::Answer(n) => LearnerAction::Choose(n),
+        }
+    }
+
+    fn learn(&mut self, action: LearnerAction) {
+        let neighbor = match action {
+            LearnerAction::Turn(next) => self.neighbor(next),
+            LearnerAction::Space(_) => self.neighbor(true),
+            _ => None,
+        };
+        if let Some(route) = neighbor {
+            return self.cluster.shell.visit(route);
+        }
+        self.cluster.parts.all();
+        self.learner.update(action, &self.cluster.session);
+        if let Some(kind) = self.learner.exam.filter(|_| self.learner.has_answered(&self.id)) {
+            self.cluster.shell.visit(self.learner.exams.next(kind));
+        }
+    }
+
+    /// Returns the playlist's next or previous item, if the lesson has no slides left in that direction.
+    fn neighbor(&self, next: bool) -> Option<Route> {
+        let (session, (slide, _)) = (&self.cluster.session, self.learner.slide());
+        let is_at_edge = match session.lesson() {
+            _ if matches!(session.phase(), Phase::Failed(_)) => true,
+            Some(lesson) if next => {
+                slide.step == Step::Task || slide.step == Step::Why && slide.reasons == lesson.reasons().count()
+            }
+            Some(_) => slide.step == Step::SetUp && !self.learner.is_resuming(),
+            None => false,
+        };
+        presentation::neighbor(&self.cluster.route, next).filter(|_| is_at_edge)
+    }
+
+    /// Passes the learner's state on to the widgets, the URL, storage, and the speaker notes.
+    fn commit(&mut self) {
+        let (lesson, is_presented) = (self.cluster.session.lesson(), self.cluster.route.present);
+        let (lesson, learner) = (lesson.as_deref(), &self.learner);
+        // Where the challenge's text is hidden, the stage says how it went.
+        let outcome =
+            lesson.and_then(|lesson| learner.outcome(lesson)).filter(|_| is_presented || panel::takes_turns(self));
+        let status = LessonStatus {
+            step: learner.step,
+            hides_causes: lesson.is_some_and(|lesson| learner.hides_causes(lesson)),
+            is_graded: learner.exam.is_some(),
+            outcome: outcome.map(|(is_solved, text)| (is_solved, text.to_owned())),
+            latest_move: lesson.and_then(|lesson| learner.latest_move(lesson)).map(str::to_owned),
+            prediction: learner.decided,
+            is_solved: learner.solved,
+        };
+        if status != self.cluster.lesson {
+            self.cluster.lesson = status;
+            self.cluster.parts.all();
+        }
+        if let Some(lesson) = lesson.filter(|_| is_presented && self.cluster.is_shown) {
+            let (slide, called) = learner.slide();
+            let content = PresentedContent::Lesson { id: lesson.id.clone(), seed: lesson.seed, slide, called };
+            self.cluster.shell.to.presenter.send(Presented { content, item: Some(self.id.clone()) });
+        }
+        let step = self.learner.keep_place(&self.cluster.session, is_presented);
+        if self.cluster.is_shown {
+            self.cluster.route.step = step;
+        }
+        self.cluster.commit();
+    }
+
+    fn rail(&self) -> Html {
+        let Cluster { shell, sender, preferences, .. } = &self.cluster;
+        let mut tools = Vec::from_iter(self.cluster.detour_tool());
+        if own::text(&self.id).is_some() {
+            tools.push(Tool::new("gear", "Edit", "Edit this lesson", shell.go(View::Make(self.id.clone()))));
+        }
+        let share = sender.callback(|()| Action::Open(Dialog::Share));
+        let mut footer = vec![Tool::new("share", "Share", "Share a link to this step", share)];
+        if ItemKind::of(&self.id).is_none() {
+            footer.push(Tool::new(
+                "screen",
+                "Present",
+                "Start presenter mode (F)",
+                sender.callback(|()| Action::Present),
+            ));
+        }
+        html! { <Rail shell={shell.clone()} detail={preferences.detail} {tools} {footer} /> }
+    }
+}

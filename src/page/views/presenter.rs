@@ -1,0 +1,194 @@
+//! Presenter mode. It wraps the view that's being presented, and owns what lasts from one slide to the next: the speaker
+//! notes, the QR code, and the blank screen.
+
+mod cover;
+mod speaker;
+
+use crate::browser::dom::{self, KeyOrder};
+use crate::browser::icons::icon;
+use crate::browser::{tab_storage, url};
+use crate::widgets::cluster::Action;
+use crate::widgets::presentation::channel::{NotesMessage, PresentedContent};
+use crate::widgets::presentation::{Controls, Presented, SLIDES, keep_focus, neighbor};
+use crate::widgets::shell::{ShellAction, ViewProps};
+pub(crate) use cover::is_on_cover;
+use gloo::events::EventListener;
+use speaker::Speaker;
+use terrarium_model::route::Route;
+use yew::prelude::*;
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    pub(crate) page: ViewProps,
+    pub(crate) children: Html,
+}
+
+pub(crate) enum Msg {
+    /// The view reports what's on screen.
+    Shown(Presented),
+    Notes(NotesMessage),
+    OpenNotes,
+    ToggleBlank,
+    ToggleCode,
+    /// Leave the first or last slide of a playlist, forward (`true`) or back.
+    Turn(bool),
+    Exit,
+    /// The page's public address has changed.
+    Refresh,
+}
+
+pub(crate) struct Presenter {
+    speaker: Speaker,
+    presented: Option<Presented>,
+    is_blank: bool,
+    shows_code: bool,
+    keys: Option<EventListener>,
+}
+
+impl Component for Presenter {
+    type Message = Msg;
+    type Properties = Props;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        ctx.props().page.shell.to.presenter.connect(ctx.link().callback(Msg::Shown));
+        let speaker = Speaker::new(ctx.link().callback(Msg::Notes));
+        let mut presenter = Self { speaker, presented: None, is_blank: false, shows_code: false, keys: None };
+        Component::changed(&mut presenter, ctx, ctx.props());
+        presenter
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, old: &Props) -> bool {
+        let (route, root) = (&ctx.props().page.route, gloo::utils::document_element());
+        // This fails only for an invalid attribute name.
+        let _ = if route.present {
+            root.set_attribute("data-mode", "presenter")
+        } else {
+            root.remove_attribute("data-mode")
+        };
+        self.is_blank &= route.present;
+        if !route.present || route.view != old.page.route.view {
+            self.shows_code = false;
+            self.presented = None;
+        }
+        if is_on_cover(route) {
+            self.presented = Some(cover::presented(route));
+        }
+        self.update_notes(route);
+        true
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
+        let ViewProps { route, shell, .. } = &ctx.props().page;
+        let mut has_changed = true;
+        match msg {
+            Msg::Shown(presented) => has_changed = self.presented.replace(presented).is_none(),
+            Msg::Notes(message) => {
+                if let Some(key) = self.speaker.receive(message).filter(|_| route.present) {
+                    match meaning(&key, is_on_cover(route), self.shows_code) {
+                        Some(msg) => ctx.link().send_message(msg),
+                        None => shell.to.cluster.send(Action::Clicker(key)),
+                    }
+                }
+            }
+            Msg::OpenNotes => {
+                speaker::open(&url::address_of_notes(&route.view, self.seed()));
+            }
+            Msg::ToggleBlank => self.is_blank = !self.is_blank,
+            Msg::ToggleCode if is_on_cover(route) => {}
+            Msg::ToggleCode => {
+                self.shows_code = !self.shows_code;
+                shell.to.cluster.send(Action::Play(false));
+            }
+            Msg::Turn(next) => {
+                // A new class doesn't start with the previous one's hand counts.
+                if next && route.other("end").is_none() {
+                    tab_storage::remove(SLIDES);
+                }
+                shell.visit(neighbor(route, next).unwrap_or_else(|| route.clone()));
+            }
+            Msg::Exit => shell.send(ShellAction::Update(Route { present: false, ..route.clone() })),
+            Msg::Refresh => {}
+        }
+        self.update_notes(route);
+        has_changed
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let route = &ctx.props().page.route;
+        let controls = if route.present { self.controls(ctx) } else { Controls::default() };
+        html! {
+            <ContextProvider<Controls> context={controls.clone()}>
+                if is_on_cover(route) { <main class="hall">{ cover::cover(ctx, controls.buttons) }{ controls.overlay }</main> }
+                { ctx.props().children.clone() }
+            </ContextProvider<Controls>>
+        }
+    }
+
+    fn rendered(&mut self, ctx: &Context<Self>, _: bool) {
+        let (route, link) = (&ctx.props().page.route, ctx.link().clone());
+        let (is_cover, shows_code) = (is_on_cover(route), self.shows_code);
+        let handle = move |event: &KeyboardEvent| {
+            let is_taken = |key: &String| dom::is_in(event, if key == " " { "a, button" } else { ".menu, .typed" });
+            let msg =
+                dom::shortcut(event).filter(|key| !is_taken(key)).and_then(|key| meaning(&key, is_cover, shows_code));
+            msg.map(|msg| link.send_message(msg)).is_some()
+        };
+        self.keys = (route.present && route.dialog.is_none()).then(|| dom::on_key(KeyOrder::First, handle));
+    }
+}
+
+impl Presenter {
+    /// The seed of the lesson that's on screen.
+    fn seed(&self) -> Option<u64> {
+        match self.presented.as_ref()?.content {
+            PresentedContent::Lesson { seed, .. } => Some(seed),
+            PresentedContent::Caption(_) => None,
+        }
+    }
+
+    fn update_notes(&mut self, route: &Route) {
+        match &self.presented {
+            _ if !route.present => self.speaker.end(),
+            Some(presented) => self.speaker.show(&route.view, &presented.content),
+            None => {}
+        }
+    }
+
+    fn controls(&self, ctx: &Context<Self>) -> Controls {
+        let route = &ctx.props().page.route;
+        let buttons = html! {
+            if !route.detour {
+                if !is_on_cover(route) {
+                    <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ToggleCode)} onmousedown={keep_focus()}
+                        title="Show the QR code (Q)">{ "QR" }</button>
+                }
+                { self.speaker.button(url::address_of_notes(&route.view, self.seed())) }
+                <button class="tbtn" onclick={ctx.link().callback(|_| Msg::Exit)} aria-label="Exit presenter mode"
+                    title="Exit presenter mode (Esc)">{ icon("x", 18) }</button>
+            }
+        };
+        let item = self.presented.as_ref().and_then(|presented| presented.item.clone());
+        let overlay = html! {
+            <>
+                if self.shows_code { { cover::current_code(ctx, item, self.seed()) } }
+                if self.is_blank { <div class="blank" role="img" aria-label="Blank screen"></div> }
+            </>
+        };
+        Controls { buttons, overlay }
+    }
+}
+
+/// Returns the presenter's message for a key. The view that's being presented gets all other keys.
+fn meaning(key: &str, is_cover: bool, shows_code: bool) -> Option<Msg> {
+    Some(match key {
+        "b" | "B" | "." => Msg::ToggleBlank,
+        "n" | "N" => Msg::OpenNotes,
+        "q" | "Q" => Msg::ToggleCode,
+        // A key that would change the slide only hides the QR code.
+        " " | "PageDown" | "ArrowRight" | "PageUp" | "ArrowLeft" | "Home" | "Escape" if shows_code => Msg::ToggleCode,
+        " " | "PageDown" | "ArrowRight" if is_cover => Msg::Turn(true),
+        "PageUp" | "ArrowLeft" if is_cover => Msg::Turn(false),
+        "Escape" | "f" | "F" if is_cover => Msg::Exit,
+        _ => return None,
+    })
+}

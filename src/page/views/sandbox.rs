@@ -1,0 +1,288 @@
+//! The view with all the controls for a cluster: the user's own, a playlist's scenario, or a detour.
+
+mod lab;
+mod layout;
+
+use crate::api;
+use crate::session::actions::PlaybackAction;
+use crate::session::{Phase, Session, SessionOptions};
+use crate::widgets::cluster::panels::Panel;
+use crate::widgets::cluster::parts::Part;
+use crate::widgets::cluster::{Action, Cluster, Opening};
+use crate::widgets::detour::{Detour, banner};
+use crate::widgets::presentation::channel::PresentedContent;
+use crate::widgets::presentation::{self, Presented};
+use crate::widgets::rail::{Rail, Tool};
+use crate::widgets::shell::{ShellAction, ViewProps};
+use crate::widgets::stage::caption::{self, Narration};
+use crate::widgets::stage::{self, suggestions};
+use gloo::events::EventListener;
+use gloo::utils::{document, window};
+use std::rc::Rc;
+use terrarium_model::caption::Caption;
+use terrarium_model::link::ToWorker;
+use terrarium_model::playback::Player;
+use terrarium_model::presentation::Cues;
+use terrarium_model::route::{Dialog, Route, Tab, View};
+use terrarium_model::scenarios::Scenario;
+use yew::prelude::*;
+
+/// Where the view's cluster comes from.
+#[derive(PartialEq)]
+pub(crate) enum Source {
+    /// The session that's saved in the browser. While it `waits`, its worker starts only if something needs it.
+    Sandbox {
+        waits: bool,
+    },
+    Scenario(&'static Scenario),
+    Detour(Rc<Detour>),
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    pub(crate) page: ViewProps,
+    pub(crate) source: Source,
+}
+
+pub(crate) struct SandboxView {
+    cluster: Cluster,
+    /// Whether the detour's commands went into a draft lesson.
+    is_in_draft: bool,
+    _save_on_exit: [EventListener; 2],
+}
+
+impl Component for SandboxView {
+    type Message = Action;
+    type Properties = Props;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let Props { page, source } = ctx.props();
+        let session = session(page, source);
+        let save = |target: &web_sys::EventTarget, event| {
+            let session = session.clone();
+            EventListener::new(target, event, move |_| {
+                if session.phase() == Phase::Open {
+                    session.save();
+                }
+            })
+        };
+        let _save_on_exit = [save(&document(), "visibilitychange"), save(&window(), "pagehide")];
+        api::register(&session);
+        let send = ctx.link().callback(|action: Action| action);
+        let mut cluster = Cluster::new(session, page, send.clone());
+        if let Source::Sandbox { .. } = source {
+            cluster.is_sandbox = true;
+            cluster.update(Opening::Link.into());
+            page.shell.to.sandbox.connect(send);
+        }
+        let mut view = Self { cluster, is_in_draft: false, _save_on_exit };
+        Component::changed(&mut view, ctx, ctx.props());
+        view
+    }
+
+    fn changed(&mut self, ctx: &Context<Self>, _: &Props) -> bool {
+        self.cluster.changed(&ctx.props().page);
+        if ctx.props().source != (Source::Sandbox { waits: true }) {
+            self.cluster.session.start_once();
+        }
+        self.report();
+        true
+    }
+
+    fn update(&mut self, ctx: &Context<Self>, action: Action) -> bool {
+        let (shell, has_opened) = (&ctx.props().page.shell, matches!(action, Action::Opened));
+        let has_changed = match action {
+            Action::Time(PlaybackAction::Slide(next)) if let Some(route) = self.neighbor(next) => {
+                shell.visit(route);
+                false
+            }
+            Action::Recorded(text) if self.cluster.route.detour => {
+                self.is_in_draft = true;
+                shell.send(ShellAction::Return);
+                shell.to.maker.send(text);
+                false
+            }
+            action => self.cluster.update(action),
+        };
+        match &ctx.props().source {
+            Source::Detour(detour) if has_opened => {
+                stage::focus(&self.cluster.canvas.node);
+                ctx.link().send_message_batch(detour.pending.take());
+            }
+            // The presenter has arrived from the previous item.
+            Source::Scenario(_) if has_opened && self.cluster.route.step.take().is_some() => {
+                ctx.link().send_message(PlaybackAction::Rewind);
+            }
+            _ => {}
+        }
+        self.report();
+        self.cluster.commit();
+        has_changed
+    }
+
+    fn view(&self, ctx: &Context<Self>) -> Html {
+        let (cluster, source) = (&self.cluster, &ctx.props().source);
+        cluster.view(|| {
+            let content = match cluster.lab_example() {
+                _ if cluster.route.present => presentation::slide(
+                    cluster,
+                    || presentation::headline(cluster),
+                    || suggestions::for_teacher(cluster),
+                ),
+                Some(example) => lab::lab(cluster, example),
+                None => layout::sandbox(cluster),
+            };
+            html! {
+                <>
+                    if let Source::Detour(detour) = source { { self.banner(detour) } }
+                    <>{ content }</>
+                    if cluster.has_panels() { { cluster.part(Part::Rail, || self.rail(source)) } }
+                </>
+            }
+        })
+    }
+
+    fn rendered(&mut self, _: &Context<Self>, _: bool) {
+        self.cluster.rendered();
+    }
+
+    fn destroy(&mut self, ctx: &Context<Self>) {
+        let Cluster { session, shell, route, .. } = &self.cluster;
+        api::unregister(session);
+        // An audience doesn't need to see this. The browser's Forward button does the same.
+        if matches!(ctx.props().source, Source::Detour(_))
+            && session.has_changes()
+            && !route.present
+            && !self.is_in_draft
+        {
+            let route = Route { dialog: None, ..route.clone() };
+            let reopen = shell.callback(move |shell| shell.visit(route.clone()));
+            shell.notify("You left the detour. It’s kept until you start another one.".into(), "Reopen it", reopen);
+        }
+    }
+}
+
+fn session(page: &ViewProps, source: &Source) -> Rc<Session> {
+    match source {
+        Source::Sandbox { waits } => {
+            let Route { seed, scenario, embed, .. } = &page.route;
+            let alone = scenario.is_some() || *embed && *waits;
+            let scenario = scenario.as_deref().and_then(Scenario::named);
+            Session::new(!page.preferences.still, SessionOptions { seed: *seed, scenario, alone, is_aside: false })
+        }
+        Source::Scenario(it) => {
+            Session::in_tab(format!("terrarium-scenario {}", it.name), None, it.script.into(), it.seed())
+        }
+        Source::Detour(detour) => detour.session(),
+    }
+}
+
+impl SandboxView {
+    /// Returns the playlist's next or previous item, if the scenario has no steps left in that direction.
+    fn neighbor(&self, next: bool) -> Option<Route> {
+        let (session, now) = (&self.cluster.session, self.cluster.session.playhead());
+        let is_at_edge = match (session.phase(), session.tour()) {
+            (Phase::Open, Some(tour)) if next => tour.next_key(now).is_none(),
+            (Phase::Open, Some(tour)) => now <= tour.start.0 as f64,
+            (Phase::Open | Phase::Failed(_), _) => true,
+            (Phase::Starting | Phase::Loading(_), _) => false,
+        };
+        presentation::neighbor(&self.cluster.route, next).filter(|_| is_at_edge)
+    }
+
+    /// Keeps the code lab and the speaker notes up to date.
+    fn report(&self) {
+        let Cluster { session, shell, route, .. } = &self.cluster;
+        if !self.cluster.is_shown || !self.cluster.is_due(Part::Top) {
+            return;
+        }
+        if self.cluster.lab_example().is_some() {
+            session.ask_of_programs();
+        }
+        if route.present
+            && let Some(cues) = session.with(|player| self.cues(player))
+        {
+            let item = Scenario::titled(&session.title()).map(|scenario| scenario.name.to_owned());
+            shell.to.presenter.send(Presented { content: PresentedContent::Caption(cues), item });
+        }
+    }
+
+    fn cues(&self, player: &Player) -> Cues {
+        let Narration { headline, detail, .. } = caption::current(&self.cluster);
+        let mut cues =
+            Cues::new(&self.cluster.session.title(), &Caption { headline, detail, ..Caption::default() }, player);
+        let steps = player.tour().into_iter().flat_map(|tour| &tour.steps);
+        let ahead = steps.filter(|step| step.key.0 as f64 > player.now());
+        cues.next.splice(0..0, ahead.map(|step| (step.key, step.caption.replace('*', ""))));
+        cues
+    }
+
+    fn banner(&self, detour: &Detour) -> Html {
+        let Cluster { session, shell, sender, route, .. } = &self.cluster;
+        let (kept, disabled) = (session.clone(), session.phase() != Phase::Open);
+        let keep = shell.callback(move |shell| {
+            let (shell, title) = (shell.clone(), kept.title());
+            kept.to_file(move |bytes| shell.open(Opening::Detour(title, bytes)));
+        });
+        let buttons = html! {
+            <>
+                if matches!(route.view, View::Make(_)) {
+                    <button class="btn line" onclick={sender.callback(|_| Action::Saves(ToWorker::Record))} {disabled}
+                        title="Replace the draft’s commands with what happened here">{ "Use in the lesson" }</button>
+                }
+                <button class="btn line" onclick={keep} {disabled}>{ "Keep as a session" }</button>
+            </>
+        };
+        banner(
+            "Detour",
+            &detour.description,
+            buttons,
+            &detour.back,
+            shell.callback(|shell| shell.send(ShellAction::Return)),
+        )
+    }
+
+    fn rail(&self, source: &Source) -> Html {
+        let (cluster, sender) = (&self.cluster, &self.cluster.sender);
+        let open = |dialog: Dialog| sender.callback(move |()| Action::Open(dialog.clone()));
+        let mut tools = Vec::new();
+        if cluster.lab_example().is_none() {
+            let is_open = cluster.panels.toolbox;
+            let toggle = sender.callback(move |()| Action::Panel(Panel::Toolbox, !is_open));
+            tools.push(Tool::new("plus", "Add", "A broker, topic, producer, or consumer", toggle).pressed(is_open));
+        }
+        tools.push(Tool::new("branch", "What if", "Change one thing in the past, and compare", open(Dialog::WhatIf)));
+        tools.extend(cluster.detour_tool());
+        match source {
+            Source::Sandbox { .. } => {
+                tools.push(Tool::new("broker", "Clusters", "New, saved, or imported", open(Dialog::NewCluster)));
+                tools.push(Tool::your_app(&cluster.shell));
+            }
+            &Source::Scenario(scenario) if cluster.session.has_changes() => {
+                let session = cluster.session.clone();
+                let reset = cluster.shell.callback(move |shell| {
+                    session.begin(Some(scenario.script.into()), scenario.seed());
+                    let undo = shell.callback(|shell| shell.to.cluster.send(PlaybackAction::Undo.into()));
+                    shell.notify("The scenario is back to its original state.".into(), "Undo", undo);
+                });
+                tools.push(Tool::new("restart", "Reset", "Go back to the unchanged scenario", reset));
+            }
+            _ => {}
+        }
+        if cluster.canvas.width < 900.0 {
+            let panels = sender.callback(|()| Action::Tab(Tab::Timeline));
+            tools.push(Tool::new("list", "Panels", "Guarantees, timeline, events, and terminal", panels));
+        }
+        let mut footer = vec![Tool::new("share", "Share", "Share a link to this moment (U)", open(Dialog::Share))];
+        if !cluster.route.detour {
+            footer.push(Tool::new(
+                "screen",
+                "Present",
+                "Start presenter mode (F)",
+                sender.callback(|()| Action::Present),
+            ));
+        }
+        let heading = layout::session_name(cluster);
+        html! { <Rail shell={cluster.shell.clone()} detail={cluster.preferences.detail} {heading} {tools} {footer} /> }
+    }
+}

@@ -1,0 +1,231 @@
+//! A cluster on screen: a session, with its stage, selection, terminal, panels, and dialogs.
+//!
+//! A view owns one, passes it the component's lifecycle, and lays its widgets out.
+
+mod action;
+pub(crate) mod embedding;
+pub(crate) mod frame;
+mod keys;
+mod opening;
+pub(crate) mod panels;
+pub(crate) mod parts;
+mod update;
+
+use super::shell::{Shell, ShellAction, ViewProps};
+use super::stage::canvas::Canvas;
+use super::stage::choice::Choice;
+use super::stage::export::Exporter;
+use super::stage::screen::Screen;
+use super::stage::speech::Speech;
+use super::stage::{self, breakpoints, menu, tooltip};
+use super::terminal::prompt::Prompt;
+use super::terms::{CardSubject, TermCards};
+use super::{compare, dialog, notices};
+use crate::base::TopicPartition;
+use crate::browser::download;
+use crate::session::{Event, Session};
+use crate::store::preferences::Preferences;
+pub(crate) use action::{Action, LessonKey, Sender};
+use embedding::EmbeddingPage;
+use frame::FrameLoop;
+use keys::Shortcuts;
+pub(crate) use opening::Opening;
+use panels::Panels;
+use parts::{Part, PartCache};
+use std::rc::Rc;
+use terrarium_model::lesson::Step;
+use terrarium_model::picture::Detail;
+use terrarium_model::route::Route;
+use terrarium_model::stage::Selection;
+use yew::prelude::*;
+
+/// What the widgets need to know about the lesson that a cluster belongs to.
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct LessonStatus {
+    pub(crate) step: Step,
+    /// Whether the learner is still diagnosing a problem, so the page must not reveal the cause.
+    pub(crate) hides_causes: bool,
+    /// Whether the lesson is an unanswered question of an assessment.
+    pub(crate) is_graded: bool,
+    /// Whether the challenge is solved, and the message for the caption.
+    pub(crate) outcome: Option<(bool, String)>,
+    pub(crate) latest_move: Option<String>,
+    /// The prediction that was decided during this visit, and whether it was right.
+    pub(crate) prediction: Option<(usize, bool)>,
+    pub(crate) is_solved: bool,
+}
+
+pub(crate) struct Cluster {
+    pub(crate) session: Rc<Session>,
+    pub(crate) sender: Sender,
+    pub(crate) shell: Shell,
+    pub(crate) preferences: Preferences,
+    /// The view's route. [`Self::commit`] puts changes to it in the URL.
+    pub(crate) route: Route,
+    /// The route as the root knows it.
+    reported: Route,
+    pub(crate) is_shown: bool,
+    /// Whether this is the user's own cluster, which has the saved sessions.
+    pub(crate) is_sandbox: bool,
+    pub(crate) lesson: LessonStatus,
+    pub(crate) canvas: Canvas,
+    pub(crate) choice: Choice,
+    pub(crate) panels: Panels,
+    pub(crate) prompt: Prompt,
+    pub(crate) dialog: dialog::State,
+    pub(crate) exporter: Exporter,
+    /// The live caption and its screen reader announcements.
+    pub(crate) speech: Speech,
+    pub(crate) parts: PartCache,
+    queries: update::Queries,
+    shortcuts: Shortcuts,
+    embedder: Option<EmbeddingPage>,
+    _frames: FrameLoop,
+}
+
+impl Cluster {
+    /// Creates a view's cluster. The view passes what `send` receives to [`Self::update`].
+    pub(crate) fn new(session: Rc<Session>, props: &ViewProps, send: Callback<Action>) -> Self {
+        let (sender, canvas) = (Sender(send), Canvas::default());
+        forward_events(&session, sender.clone(), props.shell.clone());
+        let refresh = sender.callback(|()| Action::Refresh);
+        let mut cluster = Self {
+            _frames: FrameLoop::start(session.clone(), canvas.screen.clone(), canvas.look.clone(), refresh),
+            shortcuts: Shortcuts::new(sender.clone()),
+            session,
+            sender,
+            shell: props.shell.clone(),
+            preferences: props.preferences,
+            route: props.route.clone(),
+            reported: props.route.clone(),
+            is_shown: false,
+            is_sandbox: false,
+            lesson: LessonStatus::default(),
+            canvas,
+            choice: Choice::default(),
+            panels: Panels::of(props.preferences.detail),
+            prompt: Prompt::new(),
+            dialog: dialog::State::default(),
+            exporter: Exporter::default(),
+            speech: Speech::default(),
+            parts: PartCache::default(),
+            queries: update::Queries::default(),
+            embedder: None,
+        };
+        cluster.session.watch(false);
+        cluster.changed(props);
+        cluster
+    }
+
+    /// Takes the view's new props.
+    pub(crate) fn changed(&mut self, props: &ViewProps) {
+        if (self.preferences.detail == Detail::Expert) != (props.preferences.detail == Detail::Expert) {
+            self.panels = Panels::of(props.preferences.detail);
+        }
+        let is_new_dialog = props.route.dialog != self.route.dialog;
+        self.preferences = props.preferences;
+        self.route.clone_from(&props.route);
+        self.reported.clone_from(&props.route);
+        (self.canvas.width, self.canvas.height) = props.size;
+        if self.is_shown != props.is_shown {
+            self.is_shown = props.is_shown;
+            self.session.watch(self.is_shown);
+            self.choice.leave();
+            self.embedder = EmbeddingPage::new(self.route.embed && self.is_shown && !self.route.detour);
+        }
+        if self.is_shown {
+            self.shell.to.cluster.connect(self.sender.0.clone());
+        }
+        if let Some(dialog) = self.route.dialog.as_ref().filter(|_| is_new_dialog) {
+            self.dialog.step = None;
+            dialog::ask(dialog, self);
+        }
+        self.canvas.screen.with(Screen::restyle);
+        self.parts.all();
+        self.commit();
+    }
+
+    /// Brings the URL, the shortcuts, and the announcements up to date. Call this after every update.
+    pub(crate) fn commit(&mut self) {
+        self.shortcuts.update(self);
+        if self.is_shown {
+            self.speech.announce(stage::caption::current(self), self.preferences.muted);
+        }
+        if self.route != self.reported {
+            self.reported.clone_from(&self.route);
+            self.shell.send(ShellAction::Update(self.route.clone()));
+        }
+    }
+
+    /// Renders a view's `layout`, with the menus, dialogs, and cards that cover it.
+    pub(crate) fn view(&self, layout: impl FnOnce() -> Html) -> Html {
+        if !self.is_shown {
+            return Html::default();
+        }
+        html! {
+            <>
+                // A separate fragment, because a layout has a key and its siblings don't.
+                <>{ compare::page(self).unwrap_or_else(layout) }</>
+                { tooltip::tooltip(self) }
+                { menu::menu(self) }
+                { dialog::dialogs(self) }
+                <TermCards subject={Some(CardSubject::of(self))} letters={self.preferences.letters} />
+                { self.speech.regions() }
+            </>
+        }
+    }
+
+    /// Updates what Yew doesn't render: the canvas, the focus, and the embedding page.
+    pub(crate) fn rendered(&mut self) {
+        self.canvas.settle();
+        if !self.is_shown {
+            return;
+        }
+        let look = self.look();
+        self.choice.settle(look.selected.as_ref(), &self.canvas);
+        self.canvas.look.replace(look);
+        self.prompt.settle();
+        let top = dialog::top(self);
+        self.dialog.focus.settle(top, &self.canvas.node);
+        let measures = self.is_due(Part::Stage);
+        if let Some(embedder) = &mut self.embedder {
+            embedder.report(&self.session, &self.lesson, measures);
+        }
+    }
+
+    pub(crate) fn selected(&self) -> Option<Selection> {
+        self.choice.selected(&self.session)
+    }
+
+    /// Returns the selected partition, or the one related to the selection, or else the first one.
+    pub(crate) fn partition(&self) -> Option<TopicPartition> {
+        self.choice.partition(&self.session)
+    }
+
+    /// Returns a part of the view, re-rendering it only if it's due.
+    pub(crate) fn part(&self, part: Part, make: impl FnOnce() -> Html) -> Html {
+        self.parts.part(part, make)
+    }
+
+    /// Whether work that belongs to a part should be done now. During playback, the parts take turns.
+    pub(crate) fn is_due(&self, part: Part) -> bool {
+        !self.session.playing() || self.parts.is_turn_of(part)
+    }
+
+    /// Renders the session's notices, the breakpoint bar, and the loading progress.
+    pub(crate) fn notices(&self) -> Html {
+        html! { <>{ notices::notices(self) }{ breakpoints::bar(self) }{ notices::progress(self) }</> }
+    }
+}
+
+fn forward_events(session: &Session, sender: Sender, shell: Shell) {
+    session.listen(move |event| match event {
+        Event::Branched(pair) => sender.send_message(Action::Branched(*pair)),
+        Event::Recorded(Ok(text)) => sender.send_message(Action::Recorded(text.clone())),
+        Event::Recorded(Err(reason)) => shell.error(reason.clone()),
+        Event::Download(key, bytes) => download::offer(&format!("kafka-terrarium-{key}.save"), bytes),
+        Event::Opened => sender.send_message(Action::Opened),
+        Event::Crashed => sender.send_message(Action::Crashed),
+        Event::Changed | Event::Advanced | Event::Notice(_) => {}
+    });
+}

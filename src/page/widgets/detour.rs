@@ -1,0 +1,177 @@
+//! A detour covers a view with a cluster that the user can change freely.
+//!
+//! The view stays mounted underneath and the detour has its own session, so there's nothing to restore on the way back.
+
+use super::cluster::{Action, Cluster};
+use super::rail::Tool;
+use super::shell::ShellAction;
+use crate::base::SimTime;
+use crate::browser::icons::icon;
+use crate::browser::tab_storage;
+use crate::session::{Phase, Session};
+use serde::{Deserialize, Serialize};
+use std::cell::Cell;
+use std::rc::Rc;
+use terrarium_model::lesson::Step;
+use terrarium_model::route::{Route, View};
+use yew::prelude::*;
+
+const DETOUR: &str = "terrarium-detour";
+const SESSION: &str = "terrarium-detour-session";
+
+/// The cluster that a detour starts with.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Start {
+    /// A copy of the view's cluster, as a link.
+    Fork(String),
+    /// Another run. It opens at `at`, or else where a scenario starts.
+    Run { script: String, seed: Option<u64>, at: Option<SimTime> },
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Detour {
+    /// The query of the route to return to.
+    origin: String,
+    /// The title that the session has if the user keeps it.
+    pub(crate) title: String,
+    /// The banner's sentence.
+    pub(crate) description: String,
+    /// The label of the button that returns.
+    pub(crate) back: String,
+    pub(crate) start: Start,
+    /// What the user asked for, to be done once the cluster is open.
+    #[serde(skip)]
+    pub(crate) pending: Cell<Vec<Action>>,
+}
+
+/// Lets a detour be a component's property. Each detour is equal only to itself.
+impl PartialEq for Detour {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+impl Detour {
+    pub(crate) fn new(origin: &Route, title: String, description: String, back: String, start: Start) -> Self {
+        let origin = Route { dialog: None, ..origin.clone() }.query();
+        Self { origin, title, description, back, start, pending: Cell::default() }
+    }
+
+    /// Returns this browser tab's latest detour.
+    pub(crate) fn load() -> Option<Self> {
+        tab_storage::get(DETOUR)
+    }
+
+    /// Makes this the detour that a reload returns to.
+    pub(crate) fn store(&self) {
+        tab_storage::remove(SESSION);
+        if !tab_storage::set(DETOUR, self) {
+            tab_storage::remove(DETOUR);
+        }
+    }
+
+    pub(crate) fn origin(&self) -> Route {
+        Route::parse(&self.origin)
+    }
+
+    /// Creates the detour's session, as the user left it.
+    pub(crate) fn session(&self) -> Rc<Session> {
+        match &self.start {
+            Start::Fork(link) => Session::in_tab(SESSION.into(), Some(link.clone()), "cluster".into(), None),
+            Start::Run { script, seed, at } => {
+                let session = Session::in_tab(SESSION.into(), None, script.clone(), *seed);
+                if let Some(at) = at.filter(|_| tab_storage::get::<String>(SESSION).is_none()) {
+                    session.open_before(at, self.title.clone());
+                }
+                session
+            }
+        }
+    }
+}
+
+impl Cluster {
+    /// Whether **Try it here** is available. It would give away a diagnosis or an assessment's answer.
+    pub(crate) fn offers_detour(&self) -> bool {
+        match self.session.is_for_lessons() {
+            true => self.session.lesson().is_some() && !self.lesson.hides_causes && !self.lesson.is_graded,
+            false => self.session.has_tour() && !self.route.detour,
+        }
+    }
+
+    /// The rail's button for a detour.
+    pub(crate) fn detour_tool(&self) -> Option<Tool> {
+        let description = "Change a copy of this cluster, and then come back";
+        self.offers_detour()
+            .then(|| Tool::new("flask", "Try it here", description, self.sender.callback(|()| Action::Detour)))
+    }
+
+    /// Names the place that a detour returns to, such as "lesson 3.2".
+    pub(crate) fn place_name(&self) -> String {
+        match &self.route.view {
+            _ if self.route.detour => "the detour".into(),
+            View::Make(_) if self.session.is_for_lessons() => "your draft".into(),
+            View::Lesson(id) if terrarium_course::lesson(id).is_some_and(|it| it.module().is_some()) => {
+                format!("lesson {id}")
+            }
+            _ if self.session.is_for_lessons() => "the lesson".into(),
+            _ => format!("“{}”", self.session.title()),
+        }
+    }
+
+    /// The label of a button that returns to this view.
+    pub(crate) fn back_label(&self) -> String {
+        let place = match () {
+            () if self.route.detour => "the detour",
+            () if self.route.present => "the presentation",
+            () if !self.session.is_for_lessons() && self.session.has_tour() => "the scenario",
+            () if !self.session.is_for_lessons() => "the sandbox",
+            () if matches!(self.route.view, View::Make(_)) => "your draft",
+            () => "the lesson",
+        };
+        format!("Back to {place}")
+    }
+
+    /// Opens a copy of the cluster at this moment, and then performs `pending` there.
+    pub(crate) fn start_detour(&mut self, pending: Vec<Action>) {
+        if !self.offers_detour() || self.session.phase() != Phase::Open {
+            return;
+        }
+        self.choice.leave();
+        match (self.session.lesson(), self.lesson.step) {
+            // Half of a setup isn't the cluster that the text describes.
+            (Some(lesson), Step::SetUp | Step::Bet) => self.session.rest_at(lesson.moments.bet),
+            // A move that's playing continues after the detour.
+            (Some(_), Step::Task) => {}
+            _ => self.session.stand_still(),
+        }
+        let (shell, origin, place, back) =
+            (self.shell.clone(), self.route.clone(), self.place_name(), self.back_label());
+        let title = format!("Detour from {}", place.replace(['“', '”'], ""));
+        self.session.fork(title.clone(), move |copy| {
+            let description =
+                format!("A copy of {place} at {:.1} s. Change anything you like.", copy.at.0 as f64 / 1e6);
+            let detour = Detour::new(&origin, title, description, back, Start::Fork(copy.link));
+            detour.pending.set(pending);
+            shell.send(ShellAction::Detour(detour));
+        });
+    }
+}
+
+/// Renders the banner that says where the user is, with the way back.
+pub(crate) fn banner(
+    kind: &'static str,
+    description: &str,
+    buttons: Html,
+    back: &str,
+    onclick: Callback<MouseEvent>,
+) -> Html {
+    html! {
+        <section class="detour" aria-label={kind}>
+            <p role="status"><b>{ kind }</b>{ " " }<span>{ description }</span></p>
+            { buttons }
+            <button class="btn primary" {onclick} aria-keyshortcuts="Escape">
+                { icon("left", 16) }{ back }<kbd aria-hidden="true">{ "Esc" }</kbd>
+            </button>
+        </section>
+    }
+}

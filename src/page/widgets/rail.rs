@@ -1,0 +1,189 @@
+//! The rail: a view's own tools, always labeled. On a phone, it's a sheet that the Tools button opens.
+
+use super::shell::Shell;
+use crate::browser::dom::{self, KeyOrder};
+use crate::browser::icons::icon;
+use crate::store::preferences::Preference;
+use terrarium_model::picture::Detail;
+use terrarium_model::route::View;
+use yew::prelude::*;
+
+const DETAIL: &str = "Detail";
+const LEVELS: [(Detail, &str, &str); 3] = [
+    (Detail::Simple, "Simple", "Records, partitions, and clients"),
+    (Detail::Standard, "Standard", "More labels and messages"),
+    (Detail::Expert, "Expert", "Everything, with all panels open"),
+];
+
+/// A button in the rail or in a menu.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Tool {
+    icon: &'static str,
+    label: &'static str,
+    description: &'static str,
+    effect: Callback<()>,
+    /// Whether a toggle is on.
+    pressed: Option<bool>,
+    is_enabled: bool,
+    /// The choices that the button opens, if it has no effect of its own.
+    menu: Vec<Self>,
+}
+
+impl Tool {
+    pub(crate) fn new(
+        icon: &'static str,
+        label: &'static str,
+        description: &'static str,
+        effect: Callback<()>,
+    ) -> Self {
+        Self { icon, label, description, effect, pressed: None, is_enabled: true, menu: Vec::new() }
+    }
+
+    pub(crate) fn pressed(self, pressed: bool) -> Self {
+        Self { pressed: Some(pressed), ..self }
+    }
+
+    pub(crate) fn enabled(self, is_enabled: bool) -> Self {
+        Self { is_enabled, ..self }
+    }
+
+    /// The menu with the code lab and the live view.
+    pub(crate) fn your_app(shell: &Shell) -> Self {
+        let menu = vec![
+            Self::new(
+                "code",
+                "Code lab",
+                "Run KafkaJS code here, in your browser.",
+                shell.go(View::Lab(String::new())),
+            ),
+            Self::new("plug", "Live", "Connect your own app, in any language.", shell.go(View::Live(String::new()))),
+        ];
+        Self { menu, ..Self::new("code", "Your app", "Code lab and Live", Callback::noop()) }
+    }
+
+    fn detail(shell: &Shell, current: Detail) -> Self {
+        let level = |(detail, label, description)| {
+            Self::new("check", label, description, shell.prefer(Preference::Detail(detail))).pressed(detail == current)
+        };
+        Self { menu: LEVELS.map(level).into(), ..Self::new("layers", DETAIL, "Level of detail", Callback::noop()) }
+    }
+
+    /// Renders the button. `close` closes the menu that it's in.
+    pub(crate) fn button(&self, close: &Callback<()>) -> Html {
+        let (effect, close) = (self.effect.clone(), close.clone());
+        let onclick = move |_| {
+            close.emit(());
+            effect.emit(());
+        };
+        self.button_with(onclick.into(), None)
+    }
+
+    fn button_with(&self, onclick: Callback<MouseEvent>, expanded: Option<bool>) -> Html {
+        let state = |state: Option<bool>| state.map(|state| state.to_string());
+        html! {
+            <button class="item" {onclick} aria-label={self.label} title={self.description} disabled={!self.is_enabled}
+                aria-pressed={state(self.pressed)} aria-expanded={state(expanded)}>
+                { icon(self.icon, 20) }<b>{ self.label }</b><small>{ self.description }</small>
+            </button>
+        }
+    }
+}
+
+#[derive(PartialEq, Properties)]
+pub(crate) struct Props {
+    pub(crate) shell: Shell,
+    pub(crate) detail: Detail,
+    /// The sheet's heading.
+    #[prop_or_else(|| "Tools".into())]
+    pub(crate) heading: Html,
+    #[prop_or_default]
+    pub(crate) tools: Vec<Tool>,
+    /// The tools that show the view to other people.
+    #[prop_or_default]
+    pub(crate) footer: Vec<Tool>,
+}
+
+#[function_component(Rail)]
+pub(crate) fn rail(props: &Props) -> Html {
+    let is_sheet_open = use_state_eq(|| false);
+    let open_menu = use_state_eq(|| None::<&'static str>);
+    let (set_sheet, set_menu) = (is_sheet_open.setter(), open_menu.setter());
+    let close = Callback::from(move |()| {
+        set_sheet.set(false);
+        set_menu.set(None);
+    });
+    let set_sheet = is_sheet_open.setter();
+    props.shell.to.rail.connect(Callback::from(move |()| set_sheet.set(true)));
+    let shade = use_popup(*is_sheet_open || open_menu.is_some(), ".rail.open .item", close.clone());
+
+    let entry = |tool: &Tool| {
+        if tool.menu.is_empty() {
+            return tool.button(&close);
+        }
+        let (label, set_menu) = (tool.label, open_menu.setter());
+        let is_open = *open_menu == Some(label);
+        // The sheet has room to show the levels side by side.
+        let is_levels = label == DETAIL;
+        html! {
+            <div class={classes!("with-menu", is_levels.then_some("levels"))}>
+                { tool.button_with(Callback::from(move |_| set_menu.set((!is_open).then_some(label))), Some(is_open)) }
+                if is_open || *is_sheet_open && is_levels {
+                    <div class="popup" role="group" aria-label={tool.description}>
+                        { for tool.menu.iter().map(|choice| choice.button(&close)) }
+                    </div>
+                }
+            </div>
+        }
+    };
+    html! {
+        <>
+            { shade }
+            <aside class={classes!("rail", is_sheet_open.then_some("open"))} aria-label="Tools">
+                if *is_sheet_open {
+                    <header>
+                        <h2>{ props.heading.clone() }</h2>
+                        <button class="btn" onclick={close.reform(drop)}>{ "Close" }</button>
+                    </header>
+                }
+                { for props.tools.iter().map(entry) }
+                { entry(&Tool::detail(&props.shell, props.detail)) }
+                if !props.footer.is_empty() { <footer>{ for props.footer.iter().map(entry) }</footer> }
+            </aside>
+        </>
+    }
+}
+
+/// Makes Escape close a popup, focuses `first` when it opens, and gives the focus back afterward. Returns the layer that
+/// closes it on a click elsewhere.
+#[hook]
+pub(crate) fn use_popup(is_open: bool, first: &'static str, close: Callback<()>) -> Html {
+    let onclick = close.reform(drop);
+    use_effect_with(is_open, move |is_open| {
+        let opener = dom::find("button:focus").filter(|_| *is_open);
+        let escape = is_open.then(|| {
+            dom::focus(first);
+            dom::on_key(KeyOrder::First, move |event| {
+                // A glossary card is on top, and closes first.
+                let closes = event.key() == "Escape" && dom::find(".card").is_none();
+                if closes {
+                    close.emit(());
+                }
+                closes
+            })
+        });
+        move || {
+            drop(escape);
+            if let Some(opener) = opener.filter(|_| dom::find(":focus:not(.item)").is_none()) {
+                // A removed element doesn't need focus.
+                let _ = opener.focus();
+            }
+        }
+    });
+    html! { if is_open { <div class="popup-shade" {onclick}></div> } }
+}
+
+/// The button that opens the rail in a window that has no room for it.
+pub(crate) fn tools_button(shell: &Shell) -> Html {
+    let onclick = shell.callback(|shell| shell.to.rail.send(()));
+    html! { <button class="to-tools" {onclick} aria-haspopup="true">{ icon("tools", 18) }{ "Tools" }</button> }
+}

@@ -1,0 +1,33 @@
+//! Renders a lesson's text.
+
+use crate::widgets::terms::marked_for;
+use terrarium_model::caption::{CaptionSpan, names};
+use terrarium_model::lesson::ResolvedLesson;
+use yew::prelude::*;
+
+/// A lesson's text, with names as code, and terms linked to their cards.
+pub(crate) fn prose(text: &str, lesson: &ResolvedLesson) -> Html {
+    styled(text, &|text| marked_for(text, &lesson.terms))
+}
+
+/// The same without links, for a button or a heading.
+pub(crate) fn plain_prose(text: &str) -> Html {
+    styled(text, &|text| html! { { text } })
+}
+
+/// Shows `` `names` `` as code and `*new terms*` in italics. `words` renders everything but the names.
+fn styled(text: &str, words: &dyn Fn(&str) -> Html) -> Html {
+    let part = |(n, part): (usize, &str)| {
+        if n % 2 == 1 {
+            html! { <em>{ words(part) }</em> }
+        } else {
+            words(part)
+        }
+    };
+    let piece = |piece: CaptionSpan<'_>| match piece {
+        CaptionSpan::Name(name) => html! { <code>{ name.to_owned() }</code> },
+        CaptionSpan::Plain(text) | CaptionSpan::New(text) if text.matches('*').count() % 2 == 1 => words(text),
+        CaptionSpan::Plain(text) | CaptionSpan::New(text) => text.split('*').enumerate().map(part).collect(),
+    };
+    names(text).map(piece).collect()
+}
