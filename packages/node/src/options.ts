@@ -64,6 +64,9 @@ const REPLICATION_FACTORS = [
 /** The lines that have to come first in a script, and any comments between them. */
 const SETUP_LINE = /^\s*($|#|>|(cluster|broker|controller)(\s|$))/;
 
+/** A line that adds a broker to a cluster of two. */
+const THIRD_BROKER = /^\s*broker\s+(?![12]\b)\d/;
+
 /** @internal Validates the options, and builds the script. */
 export function setUp(options: KafkaOptions): Setup {
   entries("options", options, OPTIONS);
@@ -78,8 +81,8 @@ export function setUp(options: KafkaOptions): Setup {
   const count = cluster
     ? Number(/--brokers[\s=]+(\d+)/.exec(cluster[0])?.[1] ?? 3)
     : wholeNumber("brokers", brokers, 1);
+  const replicas = count < 3 ? Object.fromEntries(REPLICATION_FACTORS.map((name) => [name, count])) : {};
   if (!cluster) {
-    const replicas = count < 3 ? Object.fromEntries(REPLICATION_FACTORS.map((name) => [name, count])) : {};
     const all = { ...DEFAULT_CONFIG, ...replicas, ...Object.fromEntries(entries("config", config)) };
     const nodes = `--brokers ${count} --controllers ${wholeNumber("controllers", controllers, 1)}`;
     lines.unshift(["cluster options", `cluster ${nodes}${settings("config", all, "--set")}`]);
@@ -87,6 +90,10 @@ export function setUp(options: KafkaOptions): Setup {
     throw new TerrariumError(
       "cannot use `brokers`, `controllers`, or `config` if the script has its own `cluster` line",
     );
+  } else if (count === 2 && !lines.some(([, line]) => THIRD_BROKER.test(line))) {
+    // These go first, so that the line's own settings override them.
+    const first = lines.find(([, line]) => /^\s*cluster/.test(line));
+    if (first) first[1] = first[1].replace("cluster", `cluster${settings("config", replicas, "--set")}`);
   }
   for (const [name, topic] of entries("topics", topics)) lines.push(createTopic(name, topic as TopicOptions, count));
   if (flag("schemaRegistry", schemaRegistry)) lines.push(["`schemaRegistry`", "registry"]);

@@ -27,6 +27,9 @@ _REPLICATION_FACTORS = [
 # The lines that have to come first in a script, and any comments between them.
 _SETUP_LINE = re.compile(r"\s*($|#|>|(cluster|broker|controller)(\s|$))")
 
+# A line that adds a broker to a cluster of two.
+_THIRD_BROKER = re.compile(r"\s*broker\s+(?![12]\b)\d")
+
 
 class TopicOptions(TypedDict, total=False):
     partitions: int
@@ -63,6 +66,11 @@ def script_lines(
     elif brokers is None and controllers is None and config is None:
         stated = re.search(r"--brokers[\s=]+([0-9]+)", cluster[0])
         count = int(stated[1]) if stated else 3
+        if count == 2 and not any(_THIRD_BROKER.match(line) for line in own[:end]):
+            # These go first, so that the line's own settings override them.
+            settings = _settings("config", dict.fromkeys(_REPLICATION_FACTORS, count), "--set")
+            at = next(at for at, line in enumerate(own) if line.lstrip().startswith("cluster"))
+            lines[at] = (lines[at][0], own[at].replace("cluster", f"cluster{settings}", 1))
     else:
         raise TerrariumError(
             "cannot use `brokers`, `controllers`, or `config` if the script has its own `cluster` line"

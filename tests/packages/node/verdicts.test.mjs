@@ -41,6 +41,11 @@ test("a group fails over with two brokers, and has refetches instead of duplicat
   await assert.rejects(kafka.command("expect duplicates(billing) = 0"), /duplicates\(billing\) is unknown/);
 });
 
+test("a `cluster` line with two brokers replicates the offsets", async (t) => {
+  const kafka = await cluster(t, { script: "cluster --brokers 2\nconsumer c --topic t --group g\nrun 5s" });
+  await kafka.command("expect replicas(__consumer_offsets-0) = {1,2}");
+});
+
 test("a `run until` that times out is a failed expectation", async (t) => {
   const kafka = await cluster(t);
   await assert.rejects(kafka.command("run until hw(orders-0) = 1 within 1s"), /waited for/);

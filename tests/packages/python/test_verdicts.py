@@ -64,6 +64,11 @@ def test_a_group_fails_over_with_two_brokers(kafka: KafkaCluster) -> None:
     read(kafka, "billing", 1)
 
 
+@pytest.mark.kafka(script="cluster --brokers 2")
+def test_a_cluster_line_with_two_brokers_replicates_the_offsets(kafka: KafkaCluster) -> None:
+    kafka.command("consumer c --topic t --group g\nrun 5s\nexpect replicas(__consumer_offsets-0) = {1,2}")
+
+
 def test_a_run_until_that_times_out_is_a_failed_expectation(kafka: KafkaCluster) -> None:
     with pytest.raises(TerrariumError, match="waited for"):
         kafka.command("run until hw(orders-0) = 1 within 1s")
