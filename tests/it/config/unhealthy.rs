@@ -303,3 +303,38 @@ producer p --topic t --rate 20/s\nrun 2s");
     }
     assert!(accepted > 50, "{accepted}");
 }
+
+#[test]
+fn why_explains_a_stalled_replica_and_its_recovery() {
+    let why = |lines: &str, subject: &str| {
+        let script = format!(
+            "cluster --brokers 3 --controllers 1
+             kafka-topics.sh --create --topic t --replica-assignment 1:2:3 --config min.insync.replicas=2
+             producer p --topic t --rate 1/s
+             run 2s
+             {lines}
+             run 15s"
+        );
+        let mut session = Session::start(&script, 1).expect("a script");
+        session.run_lines(u64::MAX);
+        assert_eq!(session.stopped(), None);
+        let mut causes = terrarium_watch::why::Causes::default();
+        for event in session.take_trace() {
+            causes.hear(&event);
+        }
+        let why = causes.explain(&subject.parse().expect("a subject"), session.world()).expect(subject);
+        why.causes.into_iter().map(|cause| cause.text).collect::<Vec<_>>()
+    };
+    let stall = "partition t-0 --leader 2 --isr 2";
+    let expected = [
+        "You ran partition t-0 --leader 2 --isr 2.",
+        "That stalled t-0 on brokers 1 and 3. A stalled replica doesn’t fetch until you run heal.",
+        "Broker 2 leads t-0, and the ISR has broker 2.",
+    ];
+    assert_eq!(why(stall, "isr(t-0)"), expected);
+    assert_eq!(why(stall, "leader(t-0)"), expected);
+    assert_eq!(why(stall, "refusal(t-0)")[..2], expected[..2]);
+    assert_eq!(why(&format!("{stall}\nrun 2s\nheal partition t-0"), "isr(t-0)")[0], "You ran heal partition t-0.");
+    let unrelated = "partition t-0 --leader 1 --isr 1,2,3\nrun 2s\ncrash broker 3";
+    assert_eq!(why(unrelated, "isr(t-0)")[0], "You crashed broker 3.");
+}

@@ -73,3 +73,17 @@ fn a_session_with_two_clusters_cannot_be_compared() {
     let refusal = compared("cluster --brokers 1 --controllers 1\ncluster --name B --brokers 1 --controllers 1\n", &[]);
     assert!(refusal.is_err_and(|why| why.starts_with("A session with two clusters")));
 }
+
+#[test]
+fn an_unhealthy_cluster_is_not_compared_with_a_healthy_one() {
+    let kraft = CLUSTER.replace("--zookeeper 3", "--controllers 3");
+    let stall = "partition orders-0 --leader 2 --isr 2";
+    for (script, typed) in
+        [(format!("{kraft}{stall}"), &[][..]), (format!("{kraft}at 20s {stall}"), &[]), (kraft, &[stall])]
+    {
+        assert!(
+            compared(&script, typed).unwrap_err().contains("`partition` commands only work with KRaft"),
+            "{script}"
+        );
+    }
+}

@@ -184,11 +184,6 @@ impl Statement {
         self.parts().find_map(|part| if let Part::Command(command) = part { Some(command) } else { None })
     }
 
-    /// Returns `true` for a `partition` command.
-    pub(crate) fn sets_partition(&self) -> bool {
-        matches!(self.script_command(), Some(ScriptCommand::SetPartition(..)))
-    }
-
     pub(crate) fn is_settle(&self) -> bool {
         matches!(self.script_command(), Some(ScriptCommand::Settle { .. }))
     }
@@ -228,6 +223,16 @@ pub fn with_heredoc(line: &super::Line) -> Option<String> {
     let taken: SortedSet<&str> = input.lines().map(str::trim_end).filter(|text| text.starts_with("END")).collect();
     let tag = (0..=taken.len()).map(|n| format!("END{}", "_".repeat(n))).find(|tag| !taken.contains(&tag.as_str()))?;
     Some(format!("{} <<{tag}\n{input}{tag}", line.text))
+}
+
+/// Returns the partition of a `partition` command.
+pub fn partition_set_by(statement: &Statement) -> Option<&TopicPartition> {
+    if let ScriptCommand::SetPartition(tp, _) = statement.script_command()? { Some(tp) } else { None }
+}
+
+/// Returns the partition of a `heal partition` command.
+pub fn partition_healed_by(statement: &Statement) -> Option<&TopicPartition> {
+    if let ScriptCommand::HealPartition(tp) = statement.script_command()? { Some(tp) } else { None }
 }
 
 /// Returns `true` for a part of a pasted tutorial that doesn't run, such as its sample output.

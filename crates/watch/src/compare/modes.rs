@@ -8,7 +8,7 @@ use crate::base::{SimDuration, SimTime};
 use crate::branches::Track;
 use crate::history::{HistoryCollector, Watch};
 use crate::queries::check_line;
-use crate::script::{Line, Statement};
+use crate::script::{Line, Statement, partition_set_by};
 use crate::session::Session;
 use crate::sim::{ClusterSpec, Controllers, FIRST_CONTROLLER_ID};
 use std::collections::VecDeque;
@@ -47,6 +47,11 @@ impl Modes {
         let spec = session.world().spec();
         if spec.second.is_some() || own.watch.scene().hosts.values().any(|host| host.program.is_some()) {
             return Err("A session with two clusters or a code lab application can’t switch modes.".into());
+        }
+        if uses_partition_command(session) {
+            return Err("This session can’t switch modes, because its `partition` commands only work with KRaft. An \
+                        import uses them for the current leaders and ISRs. Remove them to compare a healthy cluster."
+                .into());
         }
         let other = Session::start(&other_script(&own), session.seed())
             .map_err(|error| format!("This session can’t run in the other mode: {}.", error.message))?;
@@ -90,6 +95,17 @@ impl Modes {
         }
         true
     }
+}
+
+/// Returns whether a session sets a partition's state, so that only one side would have that state.
+fn uses_partition_command(session: &Session) -> bool {
+    let sets_partition = |line: &Line| match &line.kind {
+        Statement::At { then, .. } => partition_set_by(&then.kind).is_some(),
+        kind => partition_set_by(kind).is_some(),
+    };
+    let mut typed = session.log().iter().filter(|typed| typed.refused.is_none());
+    session.script().lines.iter().take(session.next_line()).any(sets_partition)
+        || typed.any(|typed| Line::parse(&typed.line).is_ok_and(|line| sets_partition(&line)))
 }
 
 fn faults(track: &Track) -> impl Iterator<Item = &Mark> {

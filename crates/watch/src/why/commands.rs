@@ -24,11 +24,21 @@ impl Explainer<'_> {
 
     /// Returns the last command before an event that matches `wanted`.
     pub(super) fn command_before(&self, id: EventId, wanted: impl Fn(&Statement) -> bool) -> Option<Cause> {
+        self.command_since(EventId(0), id, wanted)
+    }
+
+    /// Like [`Self::command_before`], but doesn't look further back than `first`.
+    pub(super) fn command_since(
+        &self,
+        first: EventId,
+        id: EventId,
+        wanted: impl Fn(&Statement) -> bool,
+    ) -> Option<Cause> {
         let is_it = |note: &&Note| match &note.what {
             NoteKind::Command(line) => Line::parse(line).is_ok_and(|line| wanted(&line.kind)),
             _ => false,
         };
-        self.before(id).find(is_it).map(|note| self.commanded(note))
+        self.before(id).take_while(|note| note.id >= first).find(is_it).map(|note| self.commanded(note))
     }
 
     /// Returns the command that caused an event, if there is one.

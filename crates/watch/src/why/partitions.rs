@@ -6,7 +6,7 @@ use super::past::{Explainer, Note, NoteKind, Partition};
 use crate::base::{EventId, HostId, SimDuration, TopicPartition};
 use crate::check::Allowance;
 use crate::machine::Fact;
-use crate::script::Statement;
+use crate::script::{Statement, partition_healed_by, partition_set_by};
 use crate::wire::ApiKey;
 use terrarium_model::inspector::{Cause, CauseKind};
 use terrarium_model::text::{capital, list, long};
@@ -20,11 +20,34 @@ impl Explainer<'_> {
         if let Some(causes) = self.reassigned(note, tp, (&before, &now)) {
             return causes;
         }
+        if let Some(mut causes) = self.set_by_command(note, &before, &now) {
+            let state = match now.leader {
+                Some(leader) => format!("Broker {leader} leads {tp}, and the ISR has {}.", brokers(now.isr)),
+                None => format!("{tp} has no leader."),
+            };
+            causes.push(Cause::new(note.id, note.at, CauseKind::Event, state));
+            return causes;
+        }
         match now.leader {
             None if before.leader.is_some() => self.leaderless(note, tp, (&before, &now)),
             Some(leader) if before.leader != now.leader => self.elected(note, tp, leader, (&before, &now)),
             _ => self.isr_changed(note, tp, (&before, &now)),
         }
+    }
+
+    /// Explains a change that a `partition` command made, as it does for an imported cluster.
+    fn set_by_command(&self, note: &Note, before: &Partition<'_>, now: &Partition<'_>) -> Option<Vec<Cause>> {
+        let tp = changed_partition(note)?;
+        let command = self.command_since(before.id, note.id, |statement| partition_set_by(statement) == Some(tp))?;
+        let stalled = missing(now.isr, now.replicas);
+        let stall = (!stalled.is_empty()).then(|| {
+            let text = format!(
+                "That stalled {tp} on {}. A stalled replica doesn’t fetch until you run heal.",
+                brokers(&stalled)
+            );
+            Cause::new(note.id, note.at, CauseKind::Event, text)
+        });
+        Some([command].into_iter().chain(stall).collect())
     }
 
     fn created(&self, note: &Note, tp: &TopicPartition, now: &Partition<'_>) -> Vec<Cause> {
@@ -256,6 +279,9 @@ impl Explainer<'_> {
 
     /// Explains one ISR change, without the earlier ones.
     fn reasons(&self, note: &Note, before: &Partition<'_>, now: &Partition<'_>) -> Vec<Cause> {
+        if let Some(causes) = self.set_by_command(note, before, now) {
+            return causes;
+        }
         let mut out = self.moved(note, before, now);
         let leader = now.leader.and_then(|id| self.broker(id));
         if out.is_empty() {
@@ -332,6 +358,17 @@ impl Explainer<'_> {
 
     fn caught_up(&self, note: &Note, broker: i32, leader: Option<HostId>) -> Vec<Cause> {
         let mut out = self.broker(broker).map_or_else(Vec::new, |host| self.brought_back(host, note.id));
+        // A stalled replica only starts fetching when it's healed, however long its broker has been running.
+        let healed = changed_partition(note).and_then(|tp| {
+            let mut left = self.partition(tp, note.id)?;
+            while let Some(earlier) = self.partition(tp, left.id).filter(|earlier| !earlier.isr.contains(&broker)) {
+                left = earlier;
+            }
+            self.command_since(left.id, note.id, |statement| partition_healed_by(statement) == Some(tp))
+        });
+        if let Some(healed) = healed.filter(|healed| out.iter().all(|cause| cause.at <= healed.at)) {
+            out = vec![healed];
+        }
         let text = format!("Broker {broker} caught up with leader {}.", id_in(&self.name(leader)));
         out.push(Cause::new(note.id, note.at, CauseKind::Event, text));
         out
@@ -340,6 +377,11 @@ impl Explainer<'_> {
     fn id_of_host(&self, host: HostId) -> i32 {
         id_in(&self.name(Some(host))).parse().unwrap_or(0)
     }
+}
+
+fn changed_partition(note: &Note) -> Option<&TopicPartition> {
+    let NoteKind::Fact(fact) = &note.what else { return None };
+    if let Fact::PartitionChanged { partition, .. } = &**fact { Some(partition) } else { None }
 }
 
 /// Extracts the ID from a node's name.

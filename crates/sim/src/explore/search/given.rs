@@ -169,7 +169,7 @@ pub(super) fn configures(line: &str) -> bool {
     match Line::parse(line).map(|line| line.kind) {
         Ok(Statement::Tool(tool)) => tool_configures(&tool),
         Ok(Statement::Change(Command::Restart(_))) => line.contains(" --"),
-        Ok(kind) if kind.sets_partition() => true,
+        Ok(kind) if crate::script::partition_set_by(&kind).is_some() => true,
         Ok(Statement::Shell(_)) => line.contains('>') || CHANGING.iter().any(|flag| line.contains(flag)),
         // `cluster` doesn't parse as a typed command.
         Err(_) | Ok(Statement::Change(Command::Broker(_) | Command::Controller(_))) => true,
