@@ -1,12 +1,20 @@
 //! Checks the topics in which Connect and MirrorMaker store their state.
 
-use super::admin::{Admin, ConfigResource, Step};
+use super::admin::{Admin, ConfigResource, Step, Throwable};
+
+/// Returns a topic's `cleanup.policy`. The inner error is the broker's reason for not describing the topic.
+pub(crate) fn describe_cleanup_policy(
+    topic: &str,
+    admin: &mut Admin<'_, '_>,
+) -> Step<Result<Option<String>, Throwable>> {
+    let mut described = admin.describe_configs(&[ConfigResource::new(ConfigResource::TOPIC, topic)], false, None)?;
+    let entries = described.pop().unwrap_or(Ok(Vec::new()));
+    Ok(entries.map(|entries| entries.into_iter().find(|entry| entry.name == "cleanup.policy")?.value))
+}
 
 /// Returns `None` if the topic can't be described, in which case Kafka skips its check.
 pub(crate) fn cleanup_policy(topic: &str, admin: &mut Admin<'_, '_>) -> Step<Option<String>> {
-    let described = admin.describe_configs(&[ConfigResource::new(ConfigResource::TOPIC, topic)], false, None)?;
-    let mut entries = described.into_iter().flatten().flatten();
-    Ok(entries.find(|entry| entry.name == "cleanup.policy").and_then(|entry| entry.value))
+    Ok(describe_cleanup_policy(topic, admin)?.ok().flatten())
 }
 
 /// Checks the `cleanup.policy` of a worker's `config`, `offset`, or `status` topic, and fails with Kafka's message.

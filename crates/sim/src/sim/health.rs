@@ -160,7 +160,7 @@ impl World {
         !self.is_working(broker) || (self.server_ids().any(is_cut_off) && clients.all(is_cut_off))
     }
 
-    fn is_working(&self, host: HostId) -> bool {
+    pub(super) fn is_working(&self, host: HostId) -> bool {
         self.is_running(host) && !self.is_paused(host)
     }
 

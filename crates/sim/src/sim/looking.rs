@@ -160,7 +160,7 @@ impl World {
 
     /// Returns `true` if the broker is running and not frozen.
     pub fn broker_acts(&self, broker_id: i32) -> bool {
-        self.brokers().any(|(host, server)| server.id() == broker_id && self.is_running(host) && !self.is_paused(host))
+        self.brokers().any(|(host, server)| server.id() == broker_id && self.is_working(host))
     }
 
     /// Returns all brokers, running or not.

@@ -50,7 +50,7 @@ impl<'a> Run<'a> {
     /// Returns a latency's median over the intervals after the fork in which records finished, or 0 if none did. Waits
     /// during an outage are measured separately.
     fn typical(self, series: Series, finished: Series) -> u64 {
-        let metrics = self.world().metrics();
+        let metrics = &self.survey.metrics;
         let after_fork = metrics.samples.iter().skip(self.survey.fork.0.div_ceil(metrics.step.0.max(1)) as usize);
         let mut values: Vec<u64> =
             after_fork.filter(|sample| sample[finished as usize] > 0).map(|sample| sample[series as usize]).collect();
@@ -136,7 +136,7 @@ impl<'a> Measure<'a> {
             Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).into_iter().map(Stall::total).sum(),
             Self::Offline => partitions(scene).filter_map(|tp| causes::of_missing_leader(scene, tp)).count() as u64,
             Self::Readable => readable(scene).saturating_sub(run.survey.readable_at_fork),
-            Self::Lag => world.metrics().samples.last().map_or(0, |sample| sample[Series::Lag as usize]),
+            Self::Lag => run.survey.metrics.samples.last().map_or(0, |sample| sample[Series::Lag as usize]),
             Self::UnderReplicated => run.out_of_sync().count() as u64,
             Self::WriteLatency => run.typical(Series::Produce, Series::Acknowledged),
             Self::EndToEndLatency => run.typical(Series::EndToEnd, Series::Processed),

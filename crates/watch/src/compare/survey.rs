@@ -1,7 +1,7 @@
 //! Replays one side of a comparison from the fork, to find what its end doesn't show: who had to wait, and why.
 
 use super::causes;
-use crate::base::reports::{Judgement, Measure};
+use crate::base::reports::{Judgement, Measure, RunMetrics};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::branches::Track;
 use crate::history::Judging;
@@ -72,6 +72,8 @@ pub(super) struct Survey {
     counts: SortedMap<Arc<str>, ProducerCounts>,
     pub(super) fork: SimTime,
     pub(super) step: SimDuration,
+    /// The metrics at the side's end.
+    pub(super) metrics: RunMetrics,
     pub(super) lost_at_fork: u64,
     pub(super) readable_at_fork: u64,
     /// The number of records that producers failed to send.
@@ -102,6 +104,7 @@ impl Survey {
             counts: SortedMap::new(),
             fork,
             step: SimDuration(track.end().since(fork).0 / MAX_SAMPLES).max(MIN_STEP),
+            metrics: track.watch.whole().world().metrics(),
             lost_at_fork: track.watch.session().world().lost(),
             readable_at_fork: readable(track.watch.scene()),
             failed: 0,
@@ -122,7 +125,7 @@ impl Survey {
             self.sample_consumers(now);
             let (watch, end) = (&self.track.watch, self.track.end());
             self.next = (now < end).then(|| (now + self.step).min(end));
-            if now >= end && self.may_duplicate && watch.whole().world().metrics().total(Measure::Retries) > 0 {
+            if now >= end && self.may_duplicate && watch.whole().world().measure(Measure::Retries) > 0 {
                 self.judging = Some(watch.judging());
             }
         } else if let Some(history) = self.judging.as_mut().and_then(|judging| judging.go_on(CHECK_TURNS)) {

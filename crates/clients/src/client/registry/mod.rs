@@ -17,7 +17,8 @@ pub use level::Level;
 pub use store::{Store, Version};
 
 use crate::base::{ConnId, Endpoint, SimDuration, SimTime, TopicPartition, earlier};
-use crate::client::admin::{Admin, AdminClient, AdminConfig, ConfigResource, NewTopic, Step, Stop, caught};
+use crate::client::admin::{Admin, AdminClient, AdminConfig, NewTopic, Step, Stop, caught};
+use crate::client::storage_topics::describe_cleanup_policy;
 use crate::client::{Consumer, ConsumerConfig, Producer, ProducerConfig, ProducerRecord, Reads, SeekTo, process};
 use crate::machine::{Ctx, Fact, Input, RegistryFact};
 use crate::wire::http::{HttpRequest, HttpResponse};
@@ -312,10 +313,7 @@ fn check_topic(admin: &mut Admin<'_, '_>) -> Step<Option<String>> {
     if partitions != 1 {
         return Ok(Some(format!("The schema topic {SCHEMAS_TOPIC} should have only 1 partition but has {partitions}")));
     }
-    let mut policy = None;
-    for entries in admin.describe_configs(&[ConfigResource::new(ConfigResource::TOPIC, SCHEMAS_TOPIC)], false, None)? {
-        policy = entries?.into_iter().find(|entry| entry.name == "cleanup.policy").and_then(|entry| entry.value);
-    }
+    let policy = describe_cleanup_policy(SCHEMAS_TOPIC, admin)??;
     let policy = policy.as_deref().unwrap_or("null");
     Ok((policy != "compact").then(|| {
         format!(
