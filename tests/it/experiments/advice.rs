@@ -200,6 +200,18 @@ known! {
     incremental_rebalances_cause_less_lag_than_eager_ones:
         "rolling-deploy" "rate=40 strategy=eager,cooperative,kip-848"
         => ["cooperative", "kip-848"], ["tie for the lowest peak lag"];
+    incremental_rebalances_still_win_after_small_changes_to_the_timing:
+        "rolling-deploy" "rate=40 strategy=eager,cooperative,static,kip-848 restart=11 gap=8.5 warm-up=450"
+        => ["cooperative", "kip-848"], ["tie for the lowest peak lag"];
+    incremental_rebalances_still_win_after_small_changes_to_the_sizes:
+        "rolling-deploy" "rate=40 strategy=eager,cooperative,static,kip-848 consumers=5 partitions=20 work=6"
+        => ["cooperative", "kip-848"], ["tie for the lowest peak lag"];
+    a_group_without_spare_capacity_is_overloaded_by_a_crash:
+        "consumer-timeouts" "consumers=3 rate=5 work=500 session.timeout.ms=20000 max.poll.interval.ms=300000"
+        => [], ["The group is overloaded once it loses a consumer. It can process 4 records per second and gets 5."];
+    a_crash_is_not_blamed_for_an_earlier_overload:
+        "consumer-timeouts" "consumers=3 rate=2 work=2000 session.timeout.ms=20000 max.poll.interval.ms=3000000"
+        => [], ["The group is overloaded. It can process 1 "];
     no_strategy_saves_an_overloaded_group:
         "rolling-deploy" "consumers=2 partitions=4 rate=20 work=125 strategy=eager,static"
         => [], ["The group is overloaded. It can process 16 records per second and gets 20.", "no winner"];

@@ -3,7 +3,7 @@
 use kafka_terrarium::base::reports::{Measure, NEVER, RunMetrics, RunResult};
 use kafka_terrarium::base::{Rng, SimDuration};
 use kafka_terrarium::explore::experiment::{plan, question};
-use terrarium_base::reports::{Blocker, Diagnosis, Problem};
+use terrarium_base::reports::{Blocker, Bottleneck, Diagnosis, Overload, Problem};
 use terrarium_model::experiment::Results;
 use terrarium_model::link::{Parse, Parsed};
 
@@ -91,6 +91,50 @@ fn the_cost_is_the_metric_where_a_winner_does_worst() {
     assert_eq!(tied.finding()[1], "The cost of KIP-848 is *more rebalances*: 48, compared with 0 for static.");
     let tied = with(tied, Measure::Duplicates, &[[67; 3], [0; 3], [0; 3]]);
     assert_eq!(tied.finding()[1], "The cost of eager is *more duplicates*: 67, compared with 0 for KIP-848.");
+}
+
+#[test]
+fn every_cost_has_its_numbers() {
+    let results = results("--vary c=x,y --vary a=1,2", &[[10; 3], [90; 3], [20; 3], [80; 3]]);
+    assert_eq!(
+        with(results, Measure::Duplicates, &[[67; 3], [0; 3], [50; 3], [3; 3]]).plain_finding(),
+        [
+            "Size = 1: Eager has the lowest peak lag: 10 records, compared with 90 for KIP-848.",
+            "Size = 1: The cost is more duplicates: 67, compared with 0 for KIP-848.",
+            "Size = 2: Eager has the lowest peak lag, but it has more duplicates: 50, compared with 3 for KIP-848.",
+        ]
+    );
+}
+
+#[test]
+fn a_case_without_a_bullet_is_named() {
+    for (medians, note) in [
+        ([1, 90, 1, 90, 1, 90], "The winner is the same with size = 2."),
+        ([1, 90, 5, 5, 5, 5], "They also tie with size = 2."),
+        ([1, 90, 90, 1, 1, 90], "For size = 3, see the table."),
+    ] {
+        let finding = results("--vary c=x,y --vary a=1,2,3", &medians.map(|median| [median; 3])).plain_finding();
+        assert!(finding[1].ends_with(note), "{finding:?}");
+    }
+}
+
+#[test]
+fn the_verb_does_not_depend_on_the_words_in_a_label() {
+    let mut results = results("--vary a=1,2 --vary b=1,2", &[[1; 3], [90; 3], [1; 3], [90; 3]]);
+    results.experiment.parameters[0].label = "Readers and writers".into();
+    assert_eq!(results.plain_finding()[0], "Readers and writers = 1 has the lowest peak lag, at 1 record.");
+}
+
+#[test]
+fn only_the_most_serious_problem_is_described() {
+    let mut results = results("--vary c=x,y,z", &[[1; 3]; 3]);
+    let overload = Overload { limit: Bottleneck::Consumers, capacity: 5_000, traffic: 9_000, has_lost_consumer: false };
+    for (nth, (_, diagnosis)) in results.runs.iter_mut().flatten().enumerate() {
+        diagnosis.problem = [Some(Problem::Behind), Some(Problem::Overloaded(overload)), None][nth % 3];
+    }
+    let problem = "With KIP-848, the group is overloaded. It can process 5 records per second and gets 9. The table \
+                   marks another unhealthy variant.";
+    assert_eq!(results.plain_finding(), [problem, "Only static ended healthy (peak lag: 1 record)."]);
 }
 
 #[test]

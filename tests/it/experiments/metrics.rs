@@ -134,6 +134,18 @@ send q partition=3 value=a\nrun 30s\nexpect generation(g) = 1"
 }
 
 #[test]
+fn catch_up_time_includes_the_wait_for_added_consumers() {
+    let script = |warm_up: &str| {
+        format!("{FLOWING}close c\nrun 10s\nconsumer d --topic t --group g --assign-cost {warm_up}\nrun 30s\n")
+    };
+    // Joining takes about 3.5 s, including the initial rebalance delay. The consumer then warms up two partitions.
+    assert_eq!(seconds(&script("0s"), &[Measure::CatchUp]), [4]);
+    assert_eq!(seconds(&script("5s"), &[Measure::CatchUp]), [14]);
+    let later_backlog = script("0s") + "pause consumer d\nrun 20s\nresume consumer d\nrun 5s";
+    assert_eq!(seconds(&later_backlog, &[Measure::CatchUp]), [0]);
+}
+
+#[test]
 fn a_busy_group_that_keeps_up_has_caught_up() {
     let catch_up = |work: &str| {
         let script = format!(

@@ -33,6 +33,8 @@ pub struct Overload {
     pub capacity: u64,
     /// In thousandths of a record per second.
     pub traffic: u64,
+    /// Whether the group had enough capacity until one of its consumers crashed or stopped.
+    pub has_lost_consumer: bool,
 }
 
 /// What limits an overloaded group.

@@ -1,13 +1,13 @@
 //! Sums up an experiment in two or three bullets.
 //!
 //! A run that was overloaded or never recovered comes first. Then come the verdict, the winner's cost, and what blocked
-//! records.
+//! records. Each bullet makes one claim, with at most two measured numbers.
 
 use super::Results;
 use super::verdict::{Cost, HARMS, MIN_SEEDS, Verdict, is_data_loss, matters};
-use super::wording::{self, amount, because, listed, more, noun, sentence};
+use super::wording::{self, Form, amount, because, listed, more, noun, sentence};
 use crate::base::SimDuration;
-use crate::base::reports::{Blocker, Diagnosis, Measure, NEVER, Problem};
+use crate::base::reports::{Blocker, Diagnosis, Measure, NEVER, Overload, Problem};
 
 const MAX_BULLETS: usize = 3;
 
@@ -37,28 +37,33 @@ impl Results {
             let advice = "Run the experiment to the end to compare them.";
             return vec!["There’s *no winner yet*, because some variants haven’t run.".into(), advice.into()];
         }
-        let cases = self.notable_cases();
-        let mut bullets: Vec<String> = self.problem_bullet(&all).into_iter().collect();
+        let (cases, omitted) = self.notable_cases();
+        let problem = self.problem_bullet(&all);
+        let mut cause = self.cause_bullet(&all, problem.as_ref().map(|(problem, _)| *problem));
+        let mut bullets: Vec<String> = problem.into_iter().map(|(_, bullet)| bullet).collect();
         let mut explanations: Vec<String> =
             self.loss_bullet(&all, &cases).into_iter().chain(self.acks_zero_bullet(&all)).collect();
-        let mut cause = self.cause_bullet(&all);
-        // The pause in a rebalance is expected, so it's only mentioned if there's room.
-        explanations.extend(cause.take_if(|(blocker, _)| *blocker != Blocker::Rebalance).map(|(_, bullet)| bullet));
-        let mut room = MAX_BULLETS.saturating_sub(bullets.len() + cases.len().max(1) + explanations.len());
+        let required = bullets.len() + cases.len().max(1);
+        // A wait that ends on its own gets a bullet if one is free. The pause in a rebalance is expected, so it's last.
+        let is_free = required + explanations.len() < MAX_BULLETS;
+        let notable = cause.take_if(|(blocker, _)| blocker.is_lasting() || is_free && *blocker != Blocker::Rebalance);
+        explanations.extend(notable.map(|(_, bullet)| bullet));
+        let mut room = MAX_BULLETS.saturating_sub(required + explanations.len());
         let mut extras: Vec<String> = cases.iter().filter_map(|case| self.extra_bullet(case)).take(room).collect();
         room -= extras.len();
         if cases.is_empty() {
             bullets.push(self.summary_bullet(&all));
         }
-        for case in &cases {
-            let verdict = case.bullet(&self.verdict_text(&case.verdict, &case.variants, self.experiment.report[0]));
+        for (index, case) in cases.iter().enumerate() {
+            let (claim, numbers) = self.verdict_parts(&case.verdict, &case.variants, self.experiment.report[0]);
+            let note = if index + 1 == cases.len() { self.omission_note(case, &omitted) } else { String::new() };
             match case.cost {
-                Some(cost) if room > 0 => {
-                    room -= 1;
-                    bullets.extend([verdict, case.bullet(&self.cost_text(case, cost, true))]);
+                Some(cost) if room == 0 => bullets.push(case.bullet(&self.trade_off(&claim, case, cost)) + &note),
+                cost => {
+                    bullets.push(case.bullet(&(claim + &numbers)) + &note);
+                    bullets.extend(cost.map(|cost| case.bullet(&self.cost_text(case, cost))));
+                    room -= usize::from(cost.is_some());
                 }
-                Some(cost) => bullets.push(format!("{verdict} {}", sentence(&self.cost_text(case, cost, false)))),
-                None => bullets.push(verdict),
             }
         }
         bullets.append(&mut extras);
@@ -78,8 +83,9 @@ impl Results {
         self.finding().iter().map(|bullet| bullet.replace('*', "")).collect()
     }
 
-    /// Returns the first case with a healthy variant, and the last one, preferably with different winners.
-    fn notable_cases(&self) -> Vec<Case> {
+    /// Returns the first case with a healthy variant, and the last one, preferably with a different outcome. Also
+    /// returns the other cases that have a healthy variant.
+    fn notable_cases(&self) -> (Vec<Case>, Vec<Case>) {
         let cases = self.cases();
         let judged = cases.iter().map(|variants| {
             let verdict = self.verdict(variants, self.experiment.report[0]);
@@ -93,11 +99,36 @@ impl Results {
             };
             Case { variants: variants.clone(), verdict, cost, label }
         });
-        let mut judged = judged.filter(|case| case.verdict != Verdict::AllUnhealthy);
-        let Some(first) = judged.next() else { return Vec::new() };
+        let mut notable: Vec<Case> = judged.filter(|case| case.verdict != Verdict::AllUnhealthy).collect();
+        let mut rest = notable.split_off(notable.len().min(1));
+        let last = (0..rest.len()).max_by_key(|index| !self.have_same_outcome(&notable[0], &rest[*index]));
+        notable.extend(last.map(|index| rest.remove(index)));
+        (notable, rest)
+    }
+
+    /// Returns whether two cases are both ties, or have the same winners.
+    fn have_same_outcome(&self, one: &Case, other: &Case) -> bool {
         let rows = |case: &Case| case.verdict.winners().iter().map(|winner| winner % self.rows()).collect::<Vec<_>>();
-        let last = judged.max_by_key(|case| rows(case) != rows(&first));
-        [first].into_iter().chain(last).collect()
+        let is_tie = |case: &Case| matches!(case.verdict, Verdict::Tie | Verdict::Overlap);
+        is_tie(one) && is_tie(other) || !rows(one).is_empty() && rows(one) == rows(other)
+    }
+
+    /// Names the cases that don't get a bullet, in a sentence that follows the verdict on `last`.
+    fn omission_note(&self, last: &Case, omitted: &[Case]) -> String {
+        if omitted.is_empty() {
+            return String::new();
+        }
+        let all: Vec<usize> = (0..self.experiment.variants()).collect();
+        let variants: Vec<usize> = omitted.iter().flat_map(|case| &case.variants).copied().collect();
+        let name = self.describe(&variants, &all);
+        match last.verdict.winners() {
+            _ if !omitted.iter().all(|case| self.have_same_outcome(last, case)) => {
+                format!(" For {name}, see the table.")
+            }
+            [] => format!(" They also tie with {name}."),
+            [_] => format!(" The winner is the same with {name}."),
+            _ => format!(" The winners are the same with {name}."),
+        }
     }
 
     /// Returns a sentence that is about some of the variants.
@@ -112,34 +143,33 @@ impl Results {
         }
     }
 
-    /// Says which variants were overloaded or never recovered.
-    fn problem_bullet(&self, all: &[usize]) -> Option<String> {
-        let mut problems: Vec<(usize, Problem)> =
+    /// Describes the most serious problem that runs ended with, and returns it too.
+    fn problem_bullet(&self, all: &[usize]) -> Option<(Problem, String)> {
+        let problems: Vec<(usize, Problem)> =
             all.iter().filter_map(|variant| Some((*variant, self.problem(*variant)?))).collect();
-        let mut sentences = Vec::new();
-        let mut has_rates = false;
-        while let Some(&(_, first)) = problems.first() {
-            // Only the first overload gets its rates, and the rest share one sentence.
-            let is_alike = |problem: Problem| match (first, problem) {
-                (Problem::Overloaded(one), Problem::Overloaded(other)) => {
-                    let has_same_traffic = one.traffic.abs_diff(other.traffic) <= one.traffic / 20;
-                    has_rates || (has_same_traffic && (one.limit, one.capacity) == (other.limit, other.capacity))
-                }
-                _ => problem == first,
-            };
-            let variants: Vec<usize> =
-                problems.extract_if(.., |(_, problem)| is_alike(*problem)).map(|(variant, _)| variant).collect();
-            let is_overload = matches!(first, Problem::Overloaded(_));
-            let mut text =
-                if is_overload && has_rates { "consumers are overloaded too".into() } else { wording::problem(first) };
-            has_rates |= is_overload;
-            let mut runs = variants.iter().flat_map(|variant| self.diagnoses_of(*variant));
-            if runs.any(|diagnosis| diagnosis.problem.is_none()) {
-                text.insert_str(text.find(". ").unwrap_or(text.len()), ", on some seeds");
+        let worst = problems.iter().map(|(_, problem)| *problem).min_by_key(|problem| match problem {
+            Problem::WritesBlocked(_) => 0,
+            Problem::ReadsBlocked(_) => 1,
+            Problem::Overloaded(_) => 2,
+            Problem::Behind => 3,
+        })?;
+        let is_alike = |problem: Problem| match (worst, problem) {
+            (Problem::Overloaded(one), Problem::Overloaded(other)) => {
+                one.traffic.abs_diff(other.traffic) <= one.traffic / 20
+                    && one == Overload { traffic: one.traffic, ..other }
             }
-            sentences.push(self.scoped(&variants, all, &text));
-        }
-        (!sentences.is_empty()).then(|| sentences.join(" "))
+            _ => problem == worst,
+        };
+        let variants: Vec<usize> =
+            problems.iter().filter(|(_, problem)| is_alike(*problem)).map(|(variant, _)| *variant).collect();
+        let mut runs = variants.iter().flat_map(|variant| self.diagnoses_of(*variant));
+        let seeds = if runs.any(|diagnosis| diagnosis.problem.is_none()) { "on some seeds, " } else { "" };
+        let others = match problems.len() - variants.len() {
+            0 => "",
+            1 => " The table marks another unhealthy variant.",
+            _ => " The table marks other unhealthy variants.",
+        };
+        Some((worst, self.scoped(&variants, all, &format!("{seeds}{}", wording::problem(worst))) + others))
     }
 
     fn acks_zero_bullet(&self, all: &[usize]) -> Option<String> {
@@ -164,8 +194,8 @@ impl Results {
         })
     }
 
-    /// Names what blocked writes or, if nothing did, reads.
-    fn cause_bullet(&self, all: &[usize]) -> Option<(Blocker, String)> {
+    /// Names what blocked writes or, if nothing did, reads, unless the `reported` problem already does.
+    fn cause_bullet(&self, all: &[usize], reported: Option<Problem>) -> Option<(Blocker, String)> {
         let winners = self.winners();
         let explain = |what: &str, blocked: fn(&Diagnosis) -> Option<(Blocker, SimDuration)>| {
             let blockers = |variant: &usize| self.diagnoses_of(*variant).filter_map(blocked);
@@ -183,8 +213,7 @@ impl Results {
         };
         let (blocker, bullet) = explain("writes", |run| run.writes).or_else(|| explain("reads", |run| run.reads))?;
         let mentions = [Problem::WritesBlocked(blocker), Problem::ReadsBlocked(blocker)];
-        let is_mentioned =
-            all.iter().filter_map(|variant| self.problem(*variant)).any(|problem| mentions.contains(&problem));
+        let is_mentioned = reported.is_some_and(|problem| mentions.contains(&problem));
         (!is_mentioned).then_some((blocker, bullet))
     }
 
@@ -216,48 +245,53 @@ impl Results {
         format!("{}, compared with {theirs} for {}", self.medians(&[variant], measure), self.describe(&[other], among))
     }
 
-    fn verdict_text(&self, verdict: &Verdict, case: &[usize], measure: Measure) -> String {
+    /// Returns a verdict's claim, and the rest of its sentence, which has any numbers.
+    fn verdict_parts(&self, verdict: &Verdict, case: &[usize], measure: Measure) -> (String, String) {
         let name = |variants: &[usize]| format!("*{}*", self.describe(variants, case));
-        let only = |variants: &[usize]| match name(variants) {
-            name if name.starts_with("*every ") => name,
-            name => format!("only {name}"),
+        let form = |variants: &[usize]| self.name_and_form(variants, case).1;
+        let only = |variants: &[usize]| match form(variants) {
+            Form::AllButOne => name(variants),
+            _ => format!("only {}", name(variants)),
         };
         let (healthy, what) = (self.healthy(case), noun(measure));
         let compared = if healthy.len() < case.len() { "the other variants" } else { "the variants" };
         let up_to = if matches!(measure, Measure::ProduceMax | Measure::UnownedMax) { "up to " } else { "" };
-        match verdict {
+        let rest = match verdict {
+            Verdict::OnlyHealthy(winners) => format!(" ({what}: {})", self.medians(winners, measure)),
+            Verdict::Tie if is_data_loss(measure) => ". That doesn’t prove that they’re safe".into(),
+            Verdict::Tie => format!(", at {}", self.medians(&healthy, measure)),
+            Verdict::Overlap => ", because their ranges overlap".into(),
+            Verdict::Best { winners, next } => match winners[..] {
+                [winner] => format!(": {up_to}{}", self.contrast(winner, *next, case, measure)),
+                _ => format!(", at {}", self.medians(winners, measure)),
+            },
+            Verdict::Gradual { best, worst } => {
+                format!(
+                    ", but {} has {}: {}",
+                    name(&[*worst]),
+                    more(measure),
+                    self.contrast(*worst, *best, case, measure)
+                )
+            }
+            _ => String::new(),
+        };
+        let claim = match verdict {
             Verdict::AllUnhealthy => "there’s *no winner*".into(),
-            Verdict::OnlyHealthy(winners) => {
-                format!("{} avoided that ({what}: {})", only(winners), self.medians(winners, measure))
-            }
-            Verdict::Tie if is_data_loss(measure) => {
-                format!("{compared} *tie*, with no {what} in these runs. That doesn’t prove that they’re safe")
-            }
-            Verdict::Tie => format!("{compared} *tie* on {what}, at {}", self.medians(&healthy, measure)),
-            Verdict::Overlap => format!("{compared} *tie* on {what}, because their ranges overlap"),
+            Verdict::OnlyHealthy(winners) => format!("{} ended healthy", only(winners)),
+            Verdict::Tie if is_data_loss(measure) => format!("{compared} *tie*, with no {what} in these runs"),
+            Verdict::Tie | Verdict::Overlap => format!("{compared} *tie* on {what}"),
             Verdict::NeedsSeeds if case.iter().any(|variant| self.of(*variant).len() < MIN_SEEDS) => {
                 format!("*more seeds are needed* to compare {what}. It takes at least three to name a winner")
             }
             Verdict::NeedsSeeds => {
                 format!("*more seeds are needed* to compare {what}, because the outcome depends on timing")
             }
-            Verdict::Best { winners, next } => {
+            Verdict::Best { winners, .. } => {
                 let among = if healthy.len() < case.len() { "of the rest, " } else { "" };
-                let (name, best) = (format!("{among}{}", name(winners)), wording::best(measure));
-                match winners[..] {
-                    [winner] => format!("{name} has {best}: {up_to}{}", self.contrast(winner, *next, case, measure)),
-                    _ => {
-                        // One value can name several variants, if the other parameter makes no difference.
-                        let verb =
-                            if name.contains(" and ") || name.ends_with("variants*") { "tie for" } else { "has" };
-                        format!("{name} {verb} {best}, at {}", self.medians(winners, measure))
-                    }
-                }
+                let verb = if form(winners) == Form::Plural { "tie for" } else { "has" };
+                format!("{among}{} {verb} {}", name(winners), wording::best(measure))
             }
-            Verdict::Gradual { best, worst } => {
-                let (name, numbers) = (name(&[*worst]), self.contrast(*worst, *best, case, measure));
-                format!("there’s *no clear winner*, but {name} has {}: {numbers}", more(measure))
-            }
+            Verdict::Gradual { .. } => "there’s *no clear winner*".into(),
             Verdict::DidLess { variant, undone: Measure::Downtime } => {
                 format!(
                     "there’s *no winner* on {what}, because {} gets its lower number by blocking writes",
@@ -279,17 +313,25 @@ impl Results {
             }
             Verdict::Safe(safe) => format!("{} had no {what} in these runs", only(safe)),
             Verdict::Smallest(variant) => format!("the lowest setting with no {what} is {}", name(&[*variant])),
-        }
+        };
+        (claim, rest)
     }
 
-    fn cost_text(&self, case: &Case, Cost { winner, measure, rival }: Cost, has_numbers: bool) -> String {
-        let name = |variant: usize| self.describe(&[variant], &case.variants);
-        let whose = if case.verdict.winners() == [winner] { String::new() } else { format!(" of {}", name(winner)) };
-        let detail = match has_numbers {
-            true => format!(": {}", self.contrast(winner, rival, &case.variants, measure)),
-            false => String::new(),
+    fn cost_text(&self, case: &Case, Cost { winner, measure, rival }: Cost) -> String {
+        let name = self.describe(&[winner], &case.variants);
+        let whose = if case.verdict.winners() == [winner] { String::new() } else { format!(" of {name}") };
+        format!("the cost{whose} is *{}*: {}", more(measure), self.contrast(winner, rival, &case.variants, measure))
+    }
+
+    /// Joins a verdict's claim and its cost. The numbers are the cost's, because those may not be in the table.
+    fn trade_off(&self, claim: &str, case: &Case, Cost { winner, measure, rival }: Cost) -> String {
+        let name = self.describe(&[winner], &case.variants);
+        let opening = match case.verdict {
+            Verdict::Gradual { .. } => format!("{claim} on {}, and {name}", noun(self.experiment.report[0])),
+            _ if case.verdict.winners() == [winner] => format!("{claim}, but it"),
+            _ => format!("{claim}, but {name}"),
         };
-        format!("the cost{whose} is *{}*{detail}", more(measure))
+        format!("{opening} has *{}*: {}", more(measure), self.contrast(winner, rival, &case.variants, measure))
     }
 
     /// Returns another result that helps with the choice, if there is one.
@@ -317,7 +359,10 @@ impl Results {
                 let (what, range) = (noun(*measure), self.medians(variants, *measure));
                 Some(case.bullet(&format!("they may differ in {what} ({range}), but *more seeds are needed* to tell")))
             }
-            verdict @ Verdict::Best { .. } => Some(case.bullet(&self.verdict_text(&verdict, variants, *measure))),
+            verdict @ Verdict::Best { .. } => {
+                let (claim, numbers) = self.verdict_parts(&verdict, variants, *measure);
+                Some(case.bullet(&(claim + &numbers)))
+            }
             _ => None,
         })
     }

@@ -61,23 +61,24 @@ pub(super) fn amount(measure: Measure, value: u64) -> String {
 /// Describes how a run ended.
 pub(super) fn problem(problem: Problem) -> String {
     match problem {
-        Problem::Overloaded(Overload { limit, capacity, traffic }) => {
+        Problem::Overloaded(Overload { limit, capacity, traffic, has_lost_consumer }) => {
             let (capacity, traffic) = (Unit::Rate.format(capacity), Unit::Rate.format(traffic));
-            let rates = format!("can process {capacity} records per second and gets {traffic}");
-            match limit {
-                Bottleneck::Consumers => format!("*the group is overloaded*. It {rates}"),
-                Bottleneck::Partitions => {
-                    format!("*the group is overloaded*. It {rates}, and the extra consumers have no partition to read")
+            let claim = match (limit, has_lost_consumer) {
+                (Bottleneck::Consumers, false) => "*the group is overloaded*",
+                (Bottleneck::Consumers, true) => "*the group is overloaded once it loses a consumer*",
+                (Bottleneck::Partitions, _) => {
+                    "*the group is overloaded*, because its extra consumers have no partition to read"
                 }
-                Bottleneck::BusiestConsumer => format!("*the busiest consumer is overloaded*. It {rates}"),
-            }
+                (Bottleneck::BusiestConsumer, false) => "*the busiest consumer is overloaded*",
+                (Bottleneck::BusiestConsumer, true) => {
+                    "*the busiest consumer is overloaded once the group loses a member*"
+                }
+            };
+            let unit = if capacity == "1" { "record" } else { "records" };
+            format!("{claim}. It can process {capacity} {unit} per second and gets {traffic}")
         }
-        Problem::WritesBlocked(blocker) => {
-            format!("*writes never recovered*. At the end, they were still blocked{}", because(blocker))
-        }
-        Problem::ReadsBlocked(blocker) => {
-            format!("*reads never recovered*. At the end, they were still blocked{}", because(blocker))
-        }
+        Problem::WritesBlocked(blocker) => format!("*writes never recovered*{}", because(blocker)),
+        Problem::ReadsBlocked(blocker) => format!("*reads never recovered*{}", because(blocker)),
         Problem::Behind => "*the group hadn’t caught up* when the run ended".into(),
     }
 }
@@ -140,33 +141,57 @@ pub(super) fn listed(items: &[String], conjunction: &str) -> String {
     }
 }
 
+/// Lists each parameter's values with `conjunction`, and puts `separator` between the parameters.
+fn joined(parts: &[Vec<String>], conjunction: &str, separator: &str) -> String {
+    parts.iter().map(|values| listed(values, conjunction)).collect::<Vec<_>>().join(separator)
+}
+
+/// The grammatical form of a name for some variants.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    /// One setting. It can cover several variants, if the other parameter makes no difference.
+    Singular,
+    Plural,
+    /// "Every variant except" one.
+    AllButOne,
+}
+
 impl Results {
     /// Names some variants by what sets them apart from the rest of `among`.
     pub(super) fn describe(&self, variants: &[usize], among: &[usize]) -> String {
-        self.shared_values(variants, among, "and").map(|parts| parts.join(" with ")).unwrap_or_else(|| match variants {
+        self.name_and_form(variants, among).0
+    }
+
+    pub(super) fn name_and_form(&self, variants: &[usize], among: &[usize]) -> (String, Form) {
+        if let Some(parts) = self.shared_values(variants, among) {
+            let form = if parts.iter().any(|values| values.len() > 1) { Form::Plural } else { Form::Singular };
+            return (joined(&parts, "and", " with "), form);
+        }
+        match variants {
             _ if variants.len() + 1 == among.len() => {
                 let rest: Vec<usize> = among.iter().copied().filter(|variant| !variants.contains(variant)).collect();
-                format!("every variant except {}", self.describe(&rest, among))
+                (format!("every variant except {}", self.describe(&rest, among)), Form::AllButOne)
             }
             [_, _] | [_, _, _] => {
-                listed(&variants.iter().map(|variant| self.describe(&[*variant], among)).collect::<Vec<_>>(), "and")
+                let names: Vec<String> = variants.iter().map(|variant| self.describe(&[*variant], among)).collect();
+                (listed(&names, "and"), Form::Plural)
             }
-            _ => format!("{} of the {} variants", variants.len(), among.len()),
-        })
+            _ => (format!("{} of the {} variants", variants.len(), among.len()), Form::Plural),
+        }
     }
 
     /// Starts a sentence that is only about some of the variants in `among`.
     pub(super) fn condition(&self, variants: &[usize], among: &[usize]) -> String {
-        match self.shared_values(variants, among, "or") {
+        match self.shared_values(variants, among) {
             Some(parts) if parts.is_empty() => String::new(),
-            Some(parts) => format!("With {}, ", parts.join(" and ")),
-            None => format!("In {} of the {} variants, ", variants.len(), among.len()),
+            Some(parts) => format!("With {}, ", joined(&parts, "or", " and ")),
+            None => format!("In {} variants, ", if 2 * variants.len() > among.len() { "most" } else { "some" }),
         }
     }
 
     /// Lists the values that some variants have, for each parameter that narrows `among` down. Returns `None` unless
     /// the variants are every combination of those values.
-    fn shared_values(&self, variants: &[usize], among: &[usize], conjunction: &str) -> Option<Vec<String>> {
+    fn shared_values(&self, variants: &[usize], among: &[usize]) -> Option<Vec<Vec<String>>> {
         let values = |variants: &[usize], nth: usize| {
             let mut values: Vec<&str> = Vec::new();
             for setting in variants.iter().filter_map(|variant| self.experiment.settings(*variant).get(nth).copied()) {
@@ -186,7 +211,7 @@ impl Results {
                 0 => in_sentence(&super::setting_name((parameter, value))),
                 _ => in_sentence(&parameter.shown(value)),
             };
-            listed(&values(variants, nth).into_iter().enumerate().map(name).collect::<Vec<_>>(), conjunction)
+            values(variants, nth).into_iter().enumerate().map(name).collect()
         });
         Some(parts.collect())
     }

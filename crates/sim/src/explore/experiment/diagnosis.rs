@@ -25,6 +25,14 @@ pub(super) struct Observer {
     has_acks_zero: bool,
     /// When the steady traffic was first seen, and each partition's committed end offset at that time.
     baseline: Option<(SimTime, SortedMap<TopicPartition, i64>)>,
+    /// The groups' consumers at that time.
+    first_members: Vec<Member>,
+}
+
+struct Member {
+    group: String,
+    capacity: u64,
+    assigned: Vec<TopicPartition>,
 }
 
 /// The times during which writes, or reads, were blocked.
@@ -92,6 +100,14 @@ impl Observer {
         } else if self.baseline.is_none() {
             let ends = partitions(world).into_iter().map(|tp| (tp.clone(), committed_end(world, &tp)));
             self.baseline = Some((world.now(), ends.collect()));
+            let members = world.consumers().filter_map(|(_, consumer)| {
+                Some(Member {
+                    group: consumer.group()?.into(),
+                    capacity: capacity(consumer),
+                    assigned: consumer.assigned(),
+                })
+            });
+            self.first_members = members.collect();
         }
     }
 
@@ -120,13 +136,19 @@ impl Observer {
         let mut subscribed = partitions(world);
         subscribed.retain(|tp| consumers.iter().any(|consumer| consumer.topics().any(|topic| *topic == tp.topic)));
         let active = if is_share { consumers.len() } else { consumers.len().min(subscribed.len()) };
+        let first: Vec<&Member> = self.first_members.iter().filter(|member| member.group == group).collect();
+        let had_capacity = !is_saturated(
+            traffic(&subscribed),
+            first.iter().map(|member| member.capacity).fold(0, u64::saturating_add),
+        ) && (is_share || first.iter().all(|member| traffic(&member.assigned) <= member.capacity));
+        let has_lost_consumer = had_capacity && consumers.len() < first.len();
         let whole = Overload {
             limit: if active < consumers.len() { Bottleneck::Partitions } else { Bottleneck::Consumers },
             capacity: consumers[..active].iter().map(|consumer| capacity(consumer)).fold(0, u64::saturating_add),
             traffic: traffic(&subscribed),
+            has_lost_consumer,
         };
-        // The measured traffic is slightly low, because the last records are still in the producer.
-        if active > 0 && whole.traffic >= whole.capacity - whole.capacity / 100 {
+        if active > 0 && is_saturated(whole.traffic, whole.capacity) {
             return Some(whole);
         }
         let has_owners = !is_share && consumers.iter().all(|consumer| consumer.is_settled(world.now()));
@@ -134,9 +156,15 @@ impl Observer {
             limit: Bottleneck::BusiestConsumer,
             capacity: capacity(consumer),
             traffic: traffic(&consumer.assigned()),
+            has_lost_consumer,
         });
         each.filter(|load| load.traffic > load.capacity && world.is_behind(1)).max_by_key(|load| load.traffic)
     }
+}
+
+fn is_saturated(traffic: u64, capacity: u64) -> bool {
+    // The measured traffic is slightly low, because the last records are still in the producer.
+    traffic >= capacity - capacity / 100
 }
 
 /// Returns how many thousandths of a record a consumer can process per second.

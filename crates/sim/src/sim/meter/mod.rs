@@ -67,6 +67,8 @@ struct Totals {
     latencies: [Histogram; 2],
     lag: Histogram,
     peak_at: SimTime,
+    /// When consumers were first added to help with the backlog that has the peak.
+    scaled_at: Option<SimTime>,
     caught_up_at: Option<SimTime>,
     downtime: Downtime,
     errors: OrdMap<String, u64>,
@@ -159,6 +161,9 @@ impl Meter {
         // After the warm-up, a new consumer disturbs its group too.
         if self.totals.since.is_some() {
             self.markers.add_consumer(now);
+            if self.totals.caught_up_at.is_none() {
+                self.totals.scaled_at.get_or_insert(now);
+            }
         }
     }
 
@@ -170,7 +175,10 @@ impl Meter {
         }
         let (peak, totals) = (self.totals.lag.percentile(100), &mut self.totals);
         if lag > peak {
-            (totals.peak_at, totals.caught_up_at) = (at, None);
+            totals.peak_at = at;
+            if totals.caught_up_at.take().is_some() {
+                totals.scaled_at = None;
+            }
         }
         if lag * 100 <= peak * CAUGHT_UP || lag <= normal_lag {
             totals.caught_up_at.get_or_insert(at);
@@ -338,7 +346,7 @@ impl World {
         self.meter.health.0[1]
     }
 
-    /// Returns one of the run's totals, in the measure's unit.
+    /// Returns one of the run's totals, in the measure's unit. See [`World::metrics`] for what it leaves out.
     pub fn measure(&self, measure: Measure) -> u64 {
         let (now, laws, totals) = (self.now(), self.law_state(), &self.meter.totals);
         let counter = totals.counters[measure as usize];
@@ -348,7 +356,11 @@ impl World {
             Measure::LagP50 => totals.lag.percentile(50),
             Measure::LagP99 => totals.lag.percentile(99),
             Measure::CatchUp if totals.lag.percentile(100) == 0 => 0,
-            Measure::CatchUp => totals.caught_up_at.map_or(NEVER, |at| at.since(totals.peak_at).0),
+            Measure::CatchUp => {
+                // Lag keeps growing until new consumers get their partitions, and that wait counts too.
+                let start = totals.scaled_at.map_or(totals.peak_at, |at| at.min(totals.peak_at));
+                totals.caught_up_at.map_or(NEVER, |at| at.since(start).0)
+            }
             Measure::EndToEndP50 => self.latencies_so_far(END_TO_END).percentile(50),
             Measure::EndToEndP99 => self.latencies_so_far(END_TO_END).percentile(99),
             Measure::EndToEndMax => longest(END_TO_END),
@@ -375,6 +387,10 @@ impl World {
     }
 
     /// Returns everything that the run has measured so far.
+    ///
+    /// Real clients and code lab programs only count toward [`Measure::Lost`] and [`Measure::Rebalances`], because
+    /// brokers can't see their latency, retries, failures, or processing. So if a run has such clients, a 0 in those
+    /// metrics doesn't mean that nothing happened. To get an error instead, run `show metric(NAME)` in the session.
     pub fn metrics(&self) -> RunMetrics {
         RunMetrics {
             totals: Measure::ALL.into_iter().map(|measure| self.measure(measure)).collect(),
