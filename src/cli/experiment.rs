@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 use std::io::IsTerminal as _;
 use terrarium_model::experiment::{Results, assumptions, column_heading};
 use terrarium_sim::explore::experiment::run_while;
-use terrarium_sim::sim::DEFAULT_MEMORY_LIMIT;
+use terrarium_sim::sim::default_memory_limit;
 
 /// The time estimate is printed only if it's longer than this many seconds.
 const LONG: u64 = 10;
@@ -91,7 +91,7 @@ fn configured(arguments: &ExperimentArguments) -> Result<Experiment, String> {
 #[expect(clippy::disallowed_methods, reason = "runs are independent, so they can use every core")]
 fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results, String> {
     let runs = experiment.runs();
-    let queue = RunQueue::new(runs, DEFAULT_MEMORY_LIMIT);
+    let queue = RunQueue::new(runs, default_memory_limit());
     let threads = std::thread::available_parallelism().map_or(1, usize::from).min(runs);
     let seconds = experiment.cost_ms / 1_000 / threads as u64;
     if seconds > LONG {

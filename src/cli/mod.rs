@@ -9,6 +9,7 @@ mod experiment;
 mod explore;
 mod export;
 mod gateway;
+mod host_memory;
 mod http;
 mod import;
 mod keyboard;
@@ -56,7 +57,7 @@ pub fn main(
     err: &mut dyn Write,
 ) -> Status {
     let mut console = Console::new(out, err);
-    let status = match parse(arguments) {
+    let status = match host_memory::apply().and_then(|()| parse(arguments)) {
         Ok(Call::Print(text)) => {
             console.out(text);
             Status::Good

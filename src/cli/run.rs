@@ -58,7 +58,7 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
     let bytes = read_bytes(&arguments.file)?;
     let mut reports = Reports::default();
     let (session, saved) = match is_save(&bytes) {
-        true => open(&bytes, arguments).map_err(|error| format!("terrarium: {name}: {error}"))?,
+        true => open(&bytes, arguments, console).map_err(|error| format!("terrarium: {name}: {error}"))?,
         false => {
             let script = reports.script_of(&arguments.file, nonempty_text_of(&arguments.file, bytes)?, false)?;
             let seed = arguments.seed.unwrap_or(DEFAULT_SEED);
@@ -97,11 +97,15 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
 
 /// Returns the session to run and the loaded save. The session replays from the start if its events are needed or
 /// `--until` is before the save's end.
-fn open(bytes: &[u8], arguments: &RunArguments) -> Result<(Session, Option<Session>), String> {
+fn open(
+    bytes: &[u8],
+    arguments: &RunArguments,
+    console: &mut Console<'_>,
+) -> Result<(Session, Option<Session>), String> {
     if arguments.seed.is_some() {
         return Err("cannot use `--seed` with a saved session, which has its own seed".into());
     }
-    let saved = load(bytes)?;
+    let saved = load(bytes, console)?;
     let is_watched = arguments.trace.is_some() || arguments.wire.is_some() || arguments.judged;
     let ends_before = arguments.until.is_some_and(|until| until < saved.world().now());
     if !is_watched && !ends_before {
@@ -113,7 +117,10 @@ fn open(bytes: &[u8], arguments: &RunArguments) -> Result<(Session, Option<Sessi
 }
 
 /// Replays a save to its saved position.
-fn load(bytes: &[u8]) -> Result<Session, String> {
+fn load(bytes: &[u8], console: &mut Console<'_>) -> Result<Session, String> {
+    if let Some(warning) = limits::replay_warning(bytes) {
+        console.err(&format!("{warning} Press Ctrl+C to stop.\n"));
+    }
     limits::load(bytes).map_err(|error| error.to_string())
 }
 
@@ -317,7 +324,7 @@ pub(super) fn session_of(file: &Path, seed: Option<u64>, console: &mut Console<'
         true if seed.is_some() => {
             Err("terrarium: cannot use `--seed` with a saved session, which has its own seed".into())
         }
-        true => Ok((load(&bytes).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
+        true => Ok((load(&bytes, console).map_err(|error| format!("terrarium: {name}: {error}"))?, false)),
         false => {
             let script = super::import::script_of(file, nonempty_text_of(file, bytes)?, console)?;
             Ok((Session::start(&script, seed.unwrap_or(DEFAULT_SEED)).map_err(|error| error.in_file(&name))?, true))

@@ -4,7 +4,7 @@ use crate::cli::terrarium;
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::explore::experiment::{measure, plan};
 use kafka_terrarium::script::{Reply, Script};
-use kafka_terrarium::session::Session;
+use kafka_terrarium::session::{Session, SnapshotLadder};
 use terrarium_sim::session::limits;
 use terrarium_watch::history::watch_within;
 use terrarium_watch::lesson::Lesson;
@@ -100,6 +100,68 @@ fn deleted_segments_and_shared_batches_are_not_counted() {
 }
 
 #[test]
+fn the_state_of_streams_and_connect_counts() {
+    // Each store keeps its own copy of the keys, which take little room in the compressed logs.
+    let streams = format!(
+        "streams s --from t --group-by value --count --property compression.type=lz4
+         {PRODUCER} --keys uniform:9 --command-property compression.type=lz4
+         run 20s"
+    );
+    let connect = format!(
+        "worker w --set config.storage.replication.factor=1 --set offset.storage.replication.factor=1 \
+           --set status.storage.replication.factor=1
+         run 10s
+         curl -X PUT -H 'Content-Type: application/json' localhost:8083/connectors/c/config \
+           -d '{{\"connector.class\":\"FileStreamSink\",\"topics\":\"t\",\"file\":\"f\",\"tasks.max\":\"20\"{}}}'
+         run 20s",
+        (0..15_000).map(|n| format!(",\"k{n}\":\"\"")).collect::<Vec<_>>().concat()
+    );
+    for lines in [streams, connect] {
+        let session = finished(&limited(&lines));
+        let error = session.stopped().unwrap_or_else(|| panic!("{lines:.100}"));
+        assert!(error.message.contains(&format!("{FULL}the state of Streams and Connect")), "{lines:.100}: {error}");
+    }
+}
+
+#[test]
+fn snapshots_are_thinned_only_when_they_could_exceed_the_limit() {
+    let kept = |limit: &str| {
+        let session = finished(&format!("{TOPIC}limit memory {limit}\nconsumer c --topic t\n{PRODUCER}\nrun 1500ms"));
+        let mut ladder = SnapshotLadder::new(1, 16);
+        for step in 0..16 {
+            ladder.note(step, || step);
+        }
+        limits::trim_snapshots(&mut ladder, session.world());
+        (0..16).filter(|step| ladder.last(|kept| kept == step).is_some()).collect::<Vec<_>>()
+    };
+    // The world holds about 15 MB, and has moved three times that.
+    assert_eq!(kept("100MB").len(), 16);
+    assert_eq!(kept("35MB"), [0, 8]);
+    assert_eq!(kept("20MB"), [0]);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[expect(clippy::disallowed_types, reason = "only a shell can set `ulimit`")]
+fn the_default_limit_follows_the_host() {
+    let run = |setup: &str| {
+        let line = format!("{setup}; echo '{TOPIC}{PRODUCER}\nrun 80s' | \"$0\" run -");
+        let output =
+            std::process::Command::new("sh").args(["-c", &line, env!("CARGO_BIN_EXE_terrarium")]).output().unwrap();
+        (output.status.code(), String::from_utf8(output.stderr).unwrap())
+    };
+    assert_eq!(run("ulimit -v 3000000"), (Some(0), String::new()));
+    for (setup, message) in [
+        ("ulimit -v 500000", "needs more than 128 MB of memory"),
+        ("export TERRARIUM_MEMORY_MB=20", FULL),
+        ("export TERRARIUM_MEMORY_MB=2GB", "invalid TERRARIUM_MEMORY_MB `2GB`"),
+    ] {
+        let (status, error) = run(setup);
+        assert!(status == Some(2) && error.contains(message), "{setup}: {error}");
+    }
+}
+
+#[test]
 fn every_command_reports_the_limit() {
     let script = limited(&format!("{PRODUCER}\nrun 1h"));
     for arguments in
@@ -145,6 +207,10 @@ fn an_experiment_counts_what_is_really_sent() {
         let error = measure(&format!("{TOPIC}{lines}"), 1).unwrap_err();
         assert!(error.line == 4 && error.message.contains("MB of records in one run: the limit is 500"), "{error}");
     }
+    // These records only fill the buffer, which is much cheaper than delivering them.
+    let burst = "producer p --topic t --burst 100000/1us --value-size 1 --command-property buffer.memory=1000000000";
+    let error = measure(&format!("{TOPIC}{burst}\nrun 1h"), 1).unwrap_err();
+    assert!(error.line == 4 && error.message.contains("records in one run: the limit is 2,000,000"), "{error}");
     let brief = format!("{TOPIC}{fast}\nrun 20ms\ncrash producer p\nrun 10m");
     assert!(plan(&brief).is_ok() && measure(&brief, 1).is_ok());
     let error = plan(&format!("{TOPIC}run 49h")).unwrap_err();

@@ -138,8 +138,10 @@ fn invalid_and_oversized_experiments_name_the_limit() {
             &format!("scale-out --vary rate={twelve} --vary work={twelve} --seeds 7"),
             "1,008 simulations: the limit is 1,000",
         ),
-        ("rolling-deploy --set rate=10000 --set consumers=100", "records in one run: the limit is 2,000,000"),
-        ("broker-roll --set size=1000000", "MB of records in one run: the limit is 500"),
+        (
+            "broker-roll --set size=1000000 --set bandwidth=100000 --set wait=isr --seeds 1",
+            "MB of records in one run: the limit is 500",
+        ),
         ("rolling-deplyo", "The built-in experiments are rolling-deploy, "),
     ] {
         let output = terrarium(&[&["experiment"], &arguments.split(' ').collect::<Vec<_>>()[..]].concat(), "");

@@ -165,6 +165,15 @@ impl Job {
         };
         TaskReport { label: self.id.to_string(), state: state.into(), health, detail }
     }
+
+    /// Returns the estimated bytes of memory for a task.
+    pub(super) fn memory(&self) -> u64 {
+        match &self.work {
+            Work::Nothing => 0,
+            Work::Source(task) => task.memory(),
+            Work::Sink(task) => task.memory(),
+        }
+    }
 }
 
 /// Returns the message of the last exception in a stack trace.

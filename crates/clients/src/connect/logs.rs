@@ -7,7 +7,8 @@ use super::stores::{Change, Stores};
 use crate::base::{Endpoint, Json, SimDuration, SimTime, TopicPartition, earlier};
 use crate::client::storage_topics::check_compacted;
 use crate::client::{
-    Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerConfig, ProducerRecord, Reads, process,
+    Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerConfig, ProducerRecord, Reads,
+    consumer_memory, process, producer_memory,
 };
 use crate::machine::{ConnectFact, Ctx, Input};
 use crate::wire::records::Record;
@@ -263,5 +264,10 @@ impl Logs {
             Stage::Following | Stage::BacksOff(_) => return Ok(false),
         };
         Ok(true)
+    }
+
+    /// Returns the estimated bytes of memory for its clients, and for the state that they have read.
+    pub(super) fn memory(&self) -> u64 {
+        consumer_memory(&self.consumer) + producer_memory(&self.producer) + self.stores.memory()
     }
 }

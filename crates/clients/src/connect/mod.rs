@@ -43,7 +43,7 @@ mod worker;
 pub use config::WorkerConfig;
 pub use sql::Sql;
 pub use systems::{Feed, FeedTarget, Systems};
-pub use worker::Worker;
+pub use worker::{Worker, worker_memory};
 
 /// The Kafka version that workers report.
 const VERSION: &str = "4.1.1";

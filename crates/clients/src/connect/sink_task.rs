@@ -15,7 +15,7 @@ use super::systems::Systems;
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::client::{
     Call, Consumer, ConsumerConfig, ConsumerRecord, OffsetReset, Producer, ProducerRecord, Reads, SeekTo, TaskHealth,
-    process,
+    consumer_memory, process, producer_memory,
 };
 use crate::machine::{ConnectFact, Ctx, Input, Mutant};
 use std::sync::Arc;
@@ -293,6 +293,11 @@ impl SinkTask {
             true => (TaskHealth::Idle, "no partitions assigned".into()),
         };
         (health, format!("{} written · {words}{bad}", self.put))
+    }
+
+    /// Returns the estimated bytes of memory for its clients.
+    pub(super) fn memory(&self) -> u64 {
+        consumer_memory(&self.consumer) + producer_memory(&self.producer)
     }
 }
 

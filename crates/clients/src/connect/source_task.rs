@@ -11,7 +11,7 @@ use super::setup::Setup;
 use super::sources::{self, BATCH, Item};
 use super::systems::Systems;
 use crate::base::{Json, SimDuration, SimTime, earlier};
-use crate::client::{Producer, ProducerRecord, TaskHealth, process};
+use crate::client::{Producer, ProducerRecord, TaskHealth, process, producer_memory};
 use crate::machine::{ConnectFact, Ctx, Input, Mutant};
 use crate::wire::records::Record;
 use std::sync::Arc;
@@ -210,5 +210,10 @@ impl SourceTask {
         }
         let inputs: Vec<String> = self.inputs.iter().map(|it| it.input.describe(it.polled)).collect();
         (TaskHealth::Working, format!("{} sent · {}", self.producer.acked(), inputs.join(", ")))
+    }
+
+    /// Returns the estimated bytes of memory for its producer.
+    pub(super) fn memory(&self) -> u64 {
+        producer_memory(&self.producer)
     }
 }

@@ -158,4 +158,14 @@ impl Stores {
     pub(super) fn status(&self, job: &JobId, field: &str) -> Option<&str> {
         self.statuses.get(job)?.field(field)?.text()
     }
+
+    /// Returns the estimated bytes of memory for the configs, statuses, and offsets.
+    pub(super) fn memory(&self) -> u64 {
+        const SETTING: usize = 80;
+        const ENTRY: usize = 500;
+        let configs = self.connectors.values().flat_map(|connector| connector.tasks.iter().chain([&*connector.config]));
+        let settings = configs.chain(self.uncommitted.values()).flat_map(|config| &config.0);
+        let bytes: u64 = settings.map(|(name, value)| (SETTING + name.len() + value.len()) as u64).sum();
+        bytes + ((self.statuses.len() + self.offsets.len()) * ENTRY) as u64
+    }
 }

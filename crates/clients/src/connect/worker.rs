@@ -289,6 +289,12 @@ impl Worker {
     }
 }
 
+/// Returns the estimated bytes of memory for a worker's state and its tasks' clients. Files and tables have their own
+/// limits.
+pub fn worker_memory(worker: &Worker) -> u64 {
+    worker.logs.memory() + worker.jobs.iter().chain(&worker.abandoned).map(Job::memory).sum::<u64>()
+}
+
 impl fmt::Debug for Worker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Worker").finish_non_exhaustive()

@@ -30,7 +30,7 @@ mod topology;
 
 pub use config::StreamsConfig;
 pub use field::{Condition, Field};
-pub use instance::{Instance, InstanceState};
+pub use instance::{Instance, InstanceState, instance_memory};
 pub use store::Store;
 pub use task::{Task, TaskId, TaskState, replay};
 pub use topology::{Operator, Topology, Window};

@@ -10,6 +10,9 @@ use std::sync::Arc;
 /// Approximates the per-entry overhead that Kafka's cache counts for pointers and the record context.
 const ENTRY_OVERHEAD: usize = 64;
 
+/// The estimated bytes of the simulator's memory for an entry, on top of its key and value.
+const ENTRY_MEMORY: u64 = 120;
+
 /// One task's state store.
 #[derive(Clone, Debug)]
 pub struct Store {
@@ -19,6 +22,8 @@ pub struct Store {
     pub offset: i64,
     pub(super) window: Option<Window>,
     table: OrdMap<Bytes, Bytes>,
+    /// The estimated bytes of memory for the table.
+    pub(super) memory: u64,
     /// The sum of all numeric values.
     total: i64,
     /// Keys changed since the last flush, with the timestamp of each change.
@@ -36,6 +41,7 @@ impl Store {
             offset: 0,
             window: spec.window,
             table: OrdMap::new(),
+            memory: 0,
             total: 0,
             cache: OrdMap::new(),
             cached_bytes: 0,
@@ -74,10 +80,14 @@ impl Store {
     fn write(&mut self, key: Bytes, value: Option<Bytes>) {
         let worth = |value: Option<&Bytes>| value.and_then(|value| number(value)).unwrap_or(0);
         let new = worth(value.as_ref());
+        let key_size = key.len();
+        let memory = |value: &Bytes| ENTRY_MEMORY + (key_size + value.len()) as u64;
+        self.memory += value.as_ref().map_or(0, memory);
         let old = match value {
             Some(value) => self.table.insert(key, value),
             None => self.table.remove(&key),
         };
+        self.memory -= old.as_ref().map_or(0, memory);
         self.total = self.total.wrapping_add(new).wrapping_sub(worth(old.as_ref()));
     }
 

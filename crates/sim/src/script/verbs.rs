@@ -411,7 +411,12 @@ pub const VERBS: &[Verb] = &[
             ("--chart", "the time series to chart"),
         ],
     ),
-    verb("limit", "sets how much memory the simulation may use (default: 750MB)", &["limit memory 4000MB"], &[]),
+    verb(
+        "limit",
+        "sets how much memory the simulation may use (default: most of what's available)",
+        &["limit memory 4000MB"],
+        &[],
+    ),
     verb("allow", "permits record loss without breaking a guarantee", &["allow lost() > 0"], &[]),
     verb(
         "input",

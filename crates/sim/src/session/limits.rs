@@ -3,6 +3,7 @@
 //! The runner limits the world's memory. The trace and the snapshots keep more alive, and are up to their owner: a caller
 //! that runs for an unknown time has to take the trace as it goes.
 
+use super::save::Save;
 use super::{LoadError, Loading, Session, SessionLoader, SnapshotLadder};
 use crate::base::SimTime;
 use crate::base::reports::Unit;
@@ -15,6 +16,9 @@ pub const MAX_OPENING_EVENTS: u64 = 50_000_000;
 
 /// The most work, in events, for one command whose trace is kept.
 pub const MAX_COMMAND_EVENTS: u64 = 2_000_000;
+
+/// A replay of this many steps takes several seconds.
+const LONG_REPLAY: u64 = 10_000_000;
 
 /// Returns the error that ended the simulation, if it reached its memory limit.
 pub fn exhausted(session: &Session) -> Option<&Error> {
@@ -93,6 +97,13 @@ pub fn command_within(session: &mut Session, text: &str, max_events: u64) -> Res
     })
 }
 
+/// Returns a warning if a save's replay will take long enough to look like a hang.
+pub fn replay_warning(save: &[u8]) -> Option<String> {
+    let end = Save::from_bytes(save).ok()?.position;
+    let steps = Unit::Count.format(end.steps);
+    (end.steps > LONG_REPLAY).then(|| format!("Replaying {steps} steps, up to {}, which can take a long time.", end.at))
+}
+
 /// Like [`Session::from_save`], but may discard the trace.
 ///
 /// # Errors
@@ -112,8 +123,9 @@ pub fn load(save: &[u8]) -> Result<Session, LoadError> {
 /// deleted since. Seeking gets slower, but still reaches every moment.
 pub fn trim_snapshots<T: Clone>(ladder: &mut SnapshotLadder<T>, world: &World) {
     let usage = &world.usage;
+    // The first snapshot is from the start and almost empty, so its share is left for the world itself.
     while usage.moved > usage.memory_limit
-        && ladder.len() > 2
+        && ladder.len() > 1
         && ladder.len() as u64 * usage.memory > usage.memory_limit
     {
         ladder.halve();

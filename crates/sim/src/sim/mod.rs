@@ -64,5 +64,5 @@ pub use shares::ShareProgress;
 pub use spec::{BrokerSpec, ClusterSpec, Controllers, FIRST_CONTROLLER_ID, NetworkProfile};
 pub use streams::{Counts, StreamsCommand};
 pub use trace::{Packet, TraceEvent, TraceKind};
-pub use usage::DEFAULT_MEMORY_LIMIT;
+pub use usage::{MEGABYTE, default_memory_limit, set_default_memory_limit};
 pub use world::World;

@@ -7,17 +7,31 @@ use super::World;
 use super::host::{Host, Node};
 use crate::base::{ConnId, EventId, HostId};
 use crate::client::{Produced, consumer_memory, producer_memory};
+use crate::connect::worker_memory;
 use crate::machine::Input;
 use crate::mirror::mirror_memory;
 use crate::storage::disk_memory;
+use crate::streams::instance_memory;
 use crate::wire::{ApiKey, Message, RequestKind, ResponseKind, request_head};
 use std::any::Any;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-pub(crate) const MEGABYTE: u64 = 1_000_000;
+pub const MEGABYTE: u64 = 1_000_000;
 
-/// The memory limit without a `limit memory` line. It lets a process fit in 2 GB of address space, where the
-/// allocator can reserve twice the size of a large record.
-pub const DEFAULT_MEMORY_LIMIT: u64 = 750 * MEGABYTE;
+/// The limit for a world without a `limit memory` line. It only decides where a run is cut off, never what happens in it.
+///
+/// WebAssembly has 4 GiB of address space, and a run can take a third more than its estimate.
+static DEFAULT_MEMORY_LIMIT: AtomicU64 = AtomicU64::new(if usize::BITS == 32 { 3_000 * MEGABYTE } else { u64::MAX });
+
+/// Returns the limit that new worlds start with, in bytes.
+pub fn default_memory_limit() -> u64 {
+    DEFAULT_MEMORY_LIMIT.load(Ordering::Relaxed)
+}
+
+/// Sets the limit that new worlds start with. A program that knows its host's memory calls this when it starts.
+pub fn set_default_memory_limit(bytes: u64) {
+    DEFAULT_MEMORY_LIMIT.store(bytes, Ordering::Relaxed);
+}
 
 /// The work for one step or trace event. Work is in bytes, and is a generous guess at what was allocated.
 pub(crate) const EVENT: u64 = 1_000;
@@ -37,6 +51,8 @@ const OUTPUT_COPIES: u64 = 4;
 #[derive(Clone, Debug)]
 pub(crate) struct Usage {
     pub(crate) memory_limit: u64,
+    /// Whether a `limit memory` line set the limit.
+    pub(crate) has_own_limit: bool,
     /// The latest estimate, in bytes.
     pub(crate) memory: u64,
     /// What the script's producers and tools have sent.
@@ -58,7 +74,8 @@ pub(crate) struct Usage {
 impl Default for Usage {
     fn default() -> Self {
         Self {
-            memory_limit: DEFAULT_MEMORY_LIMIT,
+            memory_limit: default_memory_limit(),
+            has_own_limit: false,
             memory: 0,
             produced: Produced::default(),
             moved: 0,
@@ -154,13 +171,15 @@ impl World {
         let parts = self.memory_by_cause();
         self.usage.estimated_at = work;
         self.usage.memory = parts.iter().map(|(bytes, _)| bytes).sum();
-        self.usage.is_exhausted = self.usage.memory > self.usage.memory_limit + self.usage.external;
+        self.usage.is_exhausted = self.usage.memory > self.usage.memory_limit.saturating_add(self.usage.external);
         parts.into_iter().max().filter(|_| self.usage.is_exhausted).map(|(_, cause)| cause)
     }
 
-    fn memory_by_cause(&self) -> [(u64, &'static str); 5] {
+    fn memory_by_cause(&self) -> [(u64, &'static str); 6] {
         let (mut logs, mut buffers, mut output, mut hosts, mut messages) = (0, 0, self.usage.output, 0, 0);
+        let mut applications = 0;
         for (_, host) in self.hosts() {
+            applications += application_memory(&host.node);
             logs += disk_memory(&host.disk);
             buffers += buffer_memory(&host.node);
             output += tool_memory(&host.node);
@@ -176,6 +195,7 @@ impl World {
                 buffers,
                 "the clients' buffers. Use fewer clients and partitions, lower `buffer.memory` or `fetch.max.bytes`",
             ),
+            (applications, "the state of Streams and Connect. Use fewer keys, tasks, and standby replicas"),
             (output, "the commands' output. Print less, give each console tool a limit"),
             (hosts, "hosts and their connections. Use fewer brokers, clients, and partitions"),
             (messages, "messages in flight. Use fewer clients, send less"),
@@ -195,6 +215,12 @@ fn buffer_memory(node: &Node) -> u64 {
         Node::Application(process) => (&**process as &dyn Any).downcast_ref().map_or(0, mirror_memory),
         _ => node.producer().map_or(0, producer_memory) + node.consumer().map_or(0, consumer_memory),
     }
+}
+
+fn application_memory(node: &Node) -> u64 {
+    let Node::Application(process) = node else { return 0 };
+    let process = &**process as &dyn Any;
+    process.downcast_ref().map_or(0, instance_memory) + process.downcast_ref().map_or(0, worker_memory)
 }
 
 fn tool_memory(node: &Node) -> u64 {

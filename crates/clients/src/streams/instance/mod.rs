@@ -18,9 +18,10 @@ use crate::base::{Endpoint, SimDuration, SimTime, SortedMap, SortedSet, TopicPar
 use crate::client::admin::{AdminClient, AdminConfig};
 use crate::client::{
     ApplicationProcess, Call, Consumer, ConsumerConfig, GroupMetadata, OffsetReset, ProcessReport, Producer,
-    ProducerRecord, Reads, process,
+    ProducerRecord, Reads, consumer_memory, process, producer_memory,
 };
 use crate::machine::{Ctx, Fact, Input, StreamsFact};
+use crate::wire::records::size_upper_bound;
 use std::fmt;
 use std::sync::Arc;
 use uuid::Uuid;
@@ -374,6 +375,20 @@ impl fmt::Debug for Instance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Instance").finish_non_exhaustive()
     }
+}
+
+/// Returns the estimated bytes of memory for an instance's stores, queued records, and clients.
+pub fn instance_memory(instance: &Instance) -> u64 {
+    // A running task shares most of its state with its checkpoint.
+    let unused = instance.directory.checkpoints.iter().filter(|(id, _)| !instance.tasks.contains_key(*id));
+    let stores = instance.tasks.values().flat_map(|task| &task.stores);
+    let stores = stores.chain(unused.flat_map(|(_, checkpoint)| &checkpoint.stores));
+    let queued = instance.tasks.values().flat_map(|task| &task.inputs).flat_map(|input| &input.queue);
+    stores.map(|store| store.memory).sum::<u64>()
+        + queued.map(|(_, record)| size_upper_bound(record) as u64).sum::<u64>()
+        + consumer_memory(&instance.consumer)
+        + consumer_memory(&instance.restore_consumer)
+        + producer_memory(&instance.producer)
 }
 
 impl ApplicationProcess for Instance {

@@ -201,6 +201,7 @@ impl Runner {
             ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &by),
             ScriptCommand::LimitMemory(bytes) => {
                 self.world.usage.memory_limit = *bytes;
+                self.world.usage.has_own_limit = true;
                 Ok(())
             }
         }

@@ -22,12 +22,14 @@ impl Runner {
     pub(super) fn enforce_memory_limit(&mut self) {
         let Some(cause) = self.world.check_memory() else { return };
         let limit = self.world.usage.memory_limit / MEGABYTE;
+        let remedy = match self.world.usage.has_own_limit {
+            true => format!("run it again with `limit memory {}MB`", 2 * limit),
+            false => "run it with the native `terrarium` command and more memory".into(),
+        };
         let message = format!(
-            "cannot simulate past {}: the run needs more than {} MB of memory, mostly for {cause}, or run it again \
-             with `limit memory {}MB`",
+            "cannot simulate past {}: the run needs more than {} MB of memory, mostly for {cause}, or {remedy}",
             self.world.now(),
             Unit::Count.format(limit),
-            2 * limit,
         );
         for tool in &std::mem::take(&mut self.tools) {
             if matches!(tool.by.origin, Origin::Typed(_)) {

@@ -416,3 +416,16 @@ fn corruption_with_a_valid_checksum_does_not_panic() {
     }
     assert!((20..200).contains(&opened), "{opened} opened");
 }
+
+#[test]
+fn an_endless_replay_gets_a_warning_and_stays_interruptible() {
+    use crate::session::limits::replay_warning;
+    let mut save = save();
+    assert_eq!(replay_warning(&save.to_bytes()), None);
+    save.position.steps = 1_000_000_000_000;
+    save.position.at = at(1e9);
+    assert!(replay_warning(&save.to_bytes()).unwrap().starts_with("Replaying 1,000,000,000,000 steps"));
+    let mut loader = SessionLoader::new(&save.to_bytes()).unwrap();
+    assert!(matches!(loader.poll(50_000), Ok(Loading::Fraction(_))));
+    assert!((40_000..=50_000).contains(&loader.session().world().steps()));
+}
