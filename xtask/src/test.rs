@@ -107,8 +107,7 @@ const NOT_IN_THE_CORE: [&str; 10] =
     ["chrono", "getrandom", "gloo", "js-sys", "mio", "time", "tokio", "wasm-bindgen", "web-sys", "yew"];
 
 /// The only crates of ours that the page may depend on.
-const PAGE_CRATES: [&str; 5] =
-    ["terrarium-base", "terrarium-course", "terrarium-html", "terrarium-html-macro", "terrarium-model"];
+const PAGE_CRATES: [&str; 3] = ["terrarium-base", "terrarium-course", "terrarium-model"];
 
 pub struct Options {
     require_all: bool,
@@ -297,10 +296,6 @@ fn core_dependencies(direct: &[String], all: &[String]) -> Result<()> {
 fn rust(project: &Project, tier: Tier) -> Result<Outcome> {
     let filter: &[&str] = tier.pick(&["--", "--skip=full_tier::"], &[]);
     run(project.cargo(&["test", "--no-fail-fast"]).args(filter))?;
-    // This compiles Yew natively, which takes minutes. In the default tier, the browser tests cover the macro.
-    if tier == Tier::Full {
-        run(&mut project.cargo(&["test", "--package=terrarium-html"]))?;
-    }
     Ok(passed())
 }
 
