@@ -2,6 +2,7 @@
 //!
 //! This describes playback rather than the simulation, so it lives in the player and is never saved.
 
+use super::time::SimInstant;
 use crate::base::SortedMap;
 
 /// The size of one bucket, in simulated microseconds.
@@ -26,12 +27,12 @@ pub struct Piece {
 }
 
 impl Ribbon {
-    /// Records that playback covered `from` to `to`, in microseconds, at `speed`.
-    pub(crate) fn ran(&mut self, from: f64, to: f64, speed: f64) {
+    /// Records that playback covered `from` to `to` at `speed`.
+    pub(super) fn record(&mut self, from: SimInstant, to: SimInstant, speed: f64) {
         if to <= from {
             return;
         }
-        for grain in (from / GRAIN_US) as u64..=(to / GRAIN_US) as u64 {
+        for grain in (from.as_micros() / GRAIN_US) as u64..=(to.as_micros() / GRAIN_US) as u64 {
             self.speeds.insert(grain, speed as f32);
         }
         while self.speeds.len() > GRAINS {
@@ -40,8 +41,8 @@ impl Ribbon {
     }
 
     /// Discards everything after a point where history branches.
-    pub(crate) fn cut(&mut self, after: f64) {
-        drop(self.speeds.split_off(&((after / GRAIN_US) as u64 + 1)));
+    pub(super) fn cut(&mut self, after: SimInstant) {
+        drop(self.speeds.split_off(&((after.as_micros() / GRAIN_US) as u64 + 1)));
     }
 
     /// Returns at most `most` pieces for a timeline that ends at `end` microseconds. Parts that were never played are
@@ -94,16 +95,16 @@ mod tests {
     #[test]
     fn ribbon_is_thin_where_slow_and_absent_where_unplayed() {
         let mut ribbon = Ribbon::default();
-        ribbon.ran(0.0, 4e6, 1.0);
-        ribbon.ran(4e6, 4.9e6, 0.25);
-        ribbon.ran(6e6, 8e6, 64.0);
+        ribbon.record(SimInstant::from_micros(0.0), SimInstant::from_micros(4e6), 1.0);
+        ribbon.record(SimInstant::from_micros(4e6), SimInstant::from_micros(4.9e6), 0.25);
+        ribbon.record(SimInstant::from_micros(6e6), SimInstant::from_micros(8e6), 64.0);
         let pieces = ribbon.pieces(10e6, 40);
         let places: Vec<(f64, f64)> = pieces.iter().map(|p| (p.from, p.to)).collect();
         assert_eq!(places, [(0.0, 0.4), (0.4, 0.5), (0.6, 0.825)]);
         assert!(pieces[1].thickness < pieces[0].thickness && pieces[0].thickness < pieces[2].thickness, "{pieces:?}");
-        ribbon.cut(5e6);
+        ribbon.cut(SimInstant::from_micros(5e6));
         assert_eq!(ribbon.pieces(10e6, 40).len(), 2);
-        ribbon.ran(0.0, 5e6, 1.0);
+        ribbon.record(SimInstant::from_micros(0.0), SimInstant::from_micros(5e6), 1.0);
         assert_eq!(ribbon.pieces(10e6, 40).len(), 1, "a replayed part shows its latest speed");
     }
 
@@ -112,7 +113,11 @@ mod tests {
         let mut ribbon = Ribbon::default();
         for n in 0..3_600 {
             let at = f64::from(n) * 1e6;
-            ribbon.ran(at, at + 1e6, if n % 2 == 0 { 0.25 } else { 16.0 });
+            ribbon.record(
+                SimInstant::from_micros(at),
+                SimInstant::from_micros(at + 1e6),
+                if n % 2 == 0 { 0.25 } else { 16.0 },
+            );
         }
         assert!(ribbon.pieces(3_600e6, 200).len() <= 200);
     }

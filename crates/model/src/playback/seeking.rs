@@ -1,6 +1,6 @@
 //! Seek targets, and the worker's response to a seek.
 
-use super::player::{Frame, Position};
+use super::frame::{Frame, Position};
 use crate::base::SimTime;
 use crate::timeline::Chapter;
 use crate::tour::Tour;

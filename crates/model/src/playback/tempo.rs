@@ -12,6 +12,7 @@
 //! A script's history is known in advance, so playback follows each kind of message once and then fast-forwards to the
 //! next command. On a data center network, `run 4s` would otherwise take twenty minutes on screen.
 
+use super::time::{Rate, RealSpan, SimInstant, SimSpan};
 use crate::scene::{Wait, WaitKind};
 use crate::timeline::{Chapter, MarkKind};
 use serde::{Deserialize, Serialize};
@@ -43,157 +44,156 @@ pub enum Pace {
     Slow,
 }
 
-/// How long a wait takes on screen, in milliseconds.
-const WAIT_MS: f64 = 3_000.0;
+/// How long a wait takes on screen.
+const WAIT_TIME: RealSpan = RealSpan::from_millis(3_000.0);
 
-/// The minimum rate during a wait, so that a short one passes quickly, in simulated microseconds per real millisecond.
-const SHORT: f64 = 3_000.0;
+/// The minimum rate during a wait, so that a short one passes quickly.
+const MIN_WAIT_RATE: Rate = Rate::times_real_time(3.0);
 
 /// The minimum screen time for the rest of a wait whose end has just become known.
-const REST_MS: f64 = 800.0;
+const REST_TIME: RealSpan = RealSpan::from_millis(800.0);
 
-/// While a wait's end is unknown, playback accelerates. Every `GROWTH_MS`, it covers as much as it has since the wait
+/// While a wait's end is unknown, playback accelerates. Every `GROWTH_TIME`, it covers as much as it has since the wait
 /// started.
-const GROWTH_MS: f64 = 500.0;
+const GROWTH_TIME: RealSpan = RealSpan::from_millis(500.0);
 
-/// That acceleration is capped at `GROWN` simulated microseconds per real millisecond. After `PATIENCE_MS`, playback
+/// That acceleration is capped at `MAX_GROWTH_RATE`. After `PATIENCE`, playback
 /// assumes that the wait won't end and stops fast-forwarding.
-const GROWN: f64 = 3_000.0;
+const MAX_GROWTH_RATE: Rate = Rate::times_real_time(3.0);
 
-const PATIENCE_MS: f64 = 6_000.0;
+const PATIENCE: RealSpan = RealSpan::from_millis(6_000.0);
 
 /// How long to fast-forward after a fault even if nothing is waiting yet, since the affected hosts haven't noticed it.
-const NOTICE_MS: f64 = 4_000.0;
+const DETECTION_TIME: RealSpan = RealSpan::from_millis(4_000.0);
 
-/// The maximum rate, in simulated microseconds per real millisecond.
-const FASTEST: f64 = 100_000.0;
+/// The maximum rate.
+const MAX_RATE: Rate = Rate::times_real_time(100.0);
 
 /// The slow-motion factor for notable events.
 const SLOW: f64 = 0.25;
 
 /// How long before a notable event the slowdown starts, on screen.
-const LEAD_MS: f64 = 400.0;
+const LEAD_TIME: RealSpan = RealSpan::from_millis(400.0);
 
 /// The speedup while only heartbeats and empty fetches are in flight.
-pub(super) const CALM: f64 = 8.0;
+pub(super) const IDLE_SPEEDUP: f64 = 8.0;
 
-/// The minimum screen time for the final approach to the next message, in milliseconds.
-const ARRIVE_MS: f64 = 120.0;
+/// The minimum screen time for the final approach to the next message.
+const APPROACH_TIME: RealSpan = RealSpan::from_millis(120.0);
 
-/// After `FOLLOWED_MS` of the same traffic at the chosen speed, playback ramps up to `FAMILIAR` times that speed over
-/// `FAMILIAR_MS`.
-const FOLLOWED_MS: f64 = 8_000.0;
+/// After `FOLLOWED_TIME` of the same traffic at the chosen speed, playback ramps up to `FAMILIAR` times that speed over
+/// `FAMILIAR_TIME`.
+const FOLLOWED_TIME: RealSpan = RealSpan::from_millis(8_000.0);
 
 const FAMILIAR: f64 = 4.0;
 
-const FAMILIAR_MS: f64 = 4_000.0;
+const FAMILIAR_TIME: RealSpan = RealSpan::from_millis(4_000.0);
 
-/// In scripted history, after `REPEATED_MS` without a new kind of message, playback reaches the next command in
-/// `SKIP_MS`. It only skips if getting there would otherwise take more than `TEDIOUS_MS`.
-const REPEATED_MS: f64 = 1_800.0;
+/// In scripted history, after `REPEATED_TIME` without a new kind of message, playback reaches the next command in
+/// `SKIP_TIME`. It only skips if getting there would otherwise take more than `TEDIOUS_TIME`.
+const REPEATED_TIME: RealSpan = RealSpan::from_millis(1_800.0);
 
-const SKIP_MS: f64 = 1_500.0;
+const SKIP_TIME: RealSpan = RealSpan::from_millis(1_500.0);
 
-const TEDIOUS_MS: f64 = 10_000.0;
+const TEDIOUS_TIME: RealSpan = RealSpan::from_millis(10_000.0);
 
-/// While a tool is running, playback is at least real time (`AS_LONG` simulated microseconds per real millisecond).
-/// Once the time of its output is known, playback gets there within `ANSWER_MS`, and the final approach takes at least
-/// `LAST_MS`.
-const AS_LONG: f64 = 1_000.0;
+/// While a tool is running, playback is at least real time.
+/// Once the time of its output is known, playback gets there within `TOOL_TIME`, and the final approach takes at least
+/// `TOOL_APPROACH_TIME`.
+const MIN_TOOL_RATE: Rate = Rate::times_real_time(1.0);
 
-const ANSWER_MS: f64 = 700.0;
+const TOOL_TIME: RealSpan = RealSpan::from_millis(700.0);
 
-const LAST_MS: f64 = 150.0;
+const TOOL_APPROACH_TIME: RealSpan = RealSpan::from_millis(150.0);
 
-/// A tool that hasn't finished after this many simulated microseconds never will. Kafka's tools time out after a
+/// A tool that hasn't finished after this long never will. Kafka's tools time out after a
 /// minute.
-const GIVES_UP: f64 = 150e6;
+const TOOL_TIMEOUT: SimSpan = SimSpan::from_micros(150e6);
 
-/// The time to reach the target rate when speeding up and when slowing down, in milliseconds.
-const QUICKENING_MS: f64 = 240.0;
+/// The time to reach the target rate when speeding up and when slowing down.
+const ACCELERATION_TIME: RealSpan = RealSpan::from_millis(240.0);
 
-const SLOWING_MS: f64 = 80.0;
+const BRAKING_TIME: RealSpan = RealSpan::from_millis(80.0);
 
-/// How long a speed that the user just picked overrides everything else, in milliseconds.
-const CHOSEN_MS: f64 = 5_000.0;
+/// How long a speed that the user just picked overrides everything else.
+const OVERRIDE_TIME: RealSpan = RealSpan::from_millis(5_000.0);
 
 #[derive(Clone, Debug)]
 pub(super) struct Tempo {
     /// Whether auto-tempo is on.
     auto: bool,
-    /// Simulated microseconds per real millisecond.
-    rate: f64,
+    rate: Rate,
     pace: Pace,
     /// Whether the speed differs from the default, and for how long the user's last pick overrides everything.
     is_chosen: bool,
-    chosen_ms: f64,
-    /// A forced slowdown: the milliseconds remaining, and the fraction of the chosen speed.
-    held: (f64, f64),
+    override_left: RealSpan,
+    /// A forced slowdown: the time remaining, and the fraction of the chosen speed.
+    slowdown: (RealSpan, f64),
     /// The remaining time to fast-forward after a fault.
-    notice_ms: f64,
+    detection_left: RealSpan,
     /// The wait being fast-forwarded.
-    leg: Option<FastForward>,
+    fast_forward: Option<FastForward>,
     /// The wait for a tool's output being fast-forwarded.
-    errand: Option<FastForward>,
+    tool_wait: Option<FastForward>,
     /// The time since the last notable event or wait.
-    peace_ms: f64,
-    /// The part of `peace_ms` since a new kind of message was last sent.
-    repeated_ms: f64,
+    uneventful_for: RealSpan,
+    /// The part of `uneventful_for` since a new kind of message was last sent.
+    repeating_for: RealSpan,
     /// While skipping to the script's next command, that command's time and the playback rate.
-    skip: Option<(f64, f64)>,
+    skip: Option<(SimInstant, Rate)>,
     /// The notable events shown since the last command.
-    told: Vec<NotableEvent>,
+    shown: Vec<NotableEvent>,
     /// The time of the last notable event shown.
-    last: f64,
+    last: Option<SimInstant>,
     /// Waits that playback stopped fast-forwarding because they didn't end.
-    tired: Vec<WaitKind>,
+    abandoned: Vec<WaitKind>,
 }
 
 /// A wait that playback is fast-forwarding through.
 #[derive(Clone, Copy, Debug)]
 struct FastForward {
-    /// The playback time when the fast-forward started, in microseconds.
-    from: f64,
-    /// The real milliseconds spent fast-forwarding.
-    ran_ms: f64,
+    /// The playback time when the fast-forward started.
+    from: SimInstant,
+    /// The time spent fast-forwarding.
+    spent: RealSpan,
     /// The time of the event that ends the wait, once it's computed, and the rate needed to reach it on schedule.
-    end: Option<(f64, f64)>,
+    end: Option<(SimInstant, Rate)>,
 }
 
 /// What's ahead of playback.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lookahead<'a, N> {
-    /// The playback time, in microseconds.
-    pub(crate) now: f64,
-    /// The chosen speed, in simulated microseconds per real millisecond.
-    pub(crate) chosen: f64,
-    /// The microseconds until the next non-idle message is sent, or `None` if one is already in flight.
-    pub(crate) calm: Option<f64>,
+    /// The playback time.
+    pub(super) now: SimInstant,
+    /// The chosen speed.
+    pub(super) chosen: Rate,
+    /// The time until the next non-idle message is sent, or `None` if one is already in flight.
+    pub(super) idle_for: Option<SimSpan>,
     /// In scripted history, the time of the script's next command or its end.
-    pub(crate) script_goes_on: Option<f64>,
+    pub(super) next_command: Option<SimInstant>,
     /// The notable events computed so far, with their times, in order.
-    pub(crate) news: N,
-    pub(crate) waits: &'a [Wait],
+    pub(super) events: N,
+    pub(super) waits: &'a [Wait],
 }
 
 impl Default for Tempo {
     fn default() -> Self {
         Self {
             auto: true,
-            rate: 0.0,
+            rate: Rate::ZERO,
             pace: Pace::Chosen,
             is_chosen: false,
-            chosen_ms: 0.0,
-            held: (0.0, 1.0),
-            notice_ms: 0.0,
-            leg: None,
-            errand: None,
-            peace_ms: 0.0,
-            repeated_ms: 0.0,
+            override_left: RealSpan::ZERO,
+            slowdown: (RealSpan::ZERO, 1.0),
+            detection_left: RealSpan::ZERO,
+            fast_forward: None,
+            tool_wait: None,
+            uneventful_for: RealSpan::ZERO,
+            repeating_for: RealSpan::ZERO,
             skip: None,
-            told: Vec::new(),
-            last: -1.0,
-            tired: Vec::new(),
+            shown: Vec::new(),
+            last: None,
+            abandoned: Vec::new(),
         }
     }
 }
@@ -207,46 +207,46 @@ impl NotableEvent {
 
     /// Of several simultaneous events, returns the one that slows playback the most.
     pub fn greatest(all: impl IntoIterator<Item = Self>) -> Option<Self> {
-        all.into_iter().max_by_key(|news| news.weight())
+        all.into_iter().max_by_key(|event| event.weight())
     }
 
     fn weight(self) -> u8 {
-        let (held_ms, part) = self.held();
+        let (duration, part) = self.slowdown();
         match part < 1.0 {
-            _ if self.is_act() => 4,
-            true if held_ms > 1_000.0 => 3,
+            _ if self.is_command() => 4,
+            true if duration > RealSpan::from_millis(1_000.0) => 3,
             true => 2,
-            false => u8::from(held_ms > 0.0),
+            false => u8::from(duration > RealSpan::ZERO),
         }
     }
 
     /// Returns whether this is a command.
-    pub(crate) fn is_act(self) -> bool {
+    pub(super) fn is_command(self) -> bool {
         matches!(self, Self::Mark(kind) if kind.is_command())
     }
 
     /// Returns how long playback slows down for this event, and the fraction of the chosen speed.
-    fn held(self) -> (f64, f64) {
+    fn slowdown(self) -> (RealSpan, f64) {
         use crate::timeline::MarkKind::{Assigned, Broken, Controller, Cut, Election, Halted, NoLeader, Unfenced};
         match self {
             // Show a command's effects at the chosen speed.
-            _ if self.is_act() => (1_000.0, 1.0),
+            _ if self.is_command() => (RealSpan::from_millis(1_000.0), 1.0),
             Self::Mark(Assigned | Broken | Controller | Cut | Election | Halted | NoLeader) | Self::GivenUp => {
-                (2_000.0, SLOW)
+                (RealSpan::from_millis(2_000.0), SLOW)
             }
             // The votes follow right away, and the user should see them.
-            Self::Candidate => (1_000.0, 1.0),
-            Self::Ended | Self::Mark(Unfenced) => (0.0, 1.0),
-            Self::Mark(_) | Self::Acknowledged => (1_000.0, SLOW),
+            Self::Candidate => (RealSpan::from_millis(1_000.0), 1.0),
+            Self::Ended | Self::Mark(Unfenced) => (RealSpan::ZERO, 1.0),
+            Self::Mark(_) | Self::Acknowledged => (RealSpan::from_millis(1_000.0), SLOW),
         }
     }
 }
 
 /// Returns `None` if playback shouldn't fast-forward through this wait. Otherwise, returns its end time if that's
 /// known.
-fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
-    let until = wait.until.map(|until| until.0 as f64).filter(|until| *until > now);
-    let old = now > wait.since.0 as f64 + 1e6;
+fn skippable_until(wait: &Wait, now: SimInstant) -> Option<Option<SimInstant>> {
+    let until = wait.until.map(SimInstant::from).filter(|until| *until > now);
+    let old = now > SimInstant::from(wait.since) + SimSpan::from_micros(1e6);
     match &wait.kind {
         // These last until the user intervenes.
         WaitKind::NoLeader { .. } | WaitKind::ZooKeeperLeader { has_majority: false } => None,
@@ -267,7 +267,7 @@ fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
         | WaitKind::BrokerStarting { .. }
         | WaitKind::BrokerStopping { .. }
         | WaitKind::CatchingUp { .. } => Some(None),
-        // `run_errand` sets the pace for tools.
+        // `wait_for_tool` sets the pace for tools.
         WaitKind::Tool { .. } => None,
     }
 }
@@ -275,227 +275,245 @@ fn pulls(wait: &Wait, now: f64) -> Option<Option<f64>> {
 impl Tempo {
     /// Records that the user picked a speed. Any speed applies unchanged for a few seconds, but only one that `differs`
     /// from the default keeps overriding the pace after that.
-    pub(crate) fn chosen(&mut self, differs: bool) {
-        (self.is_chosen, self.chosen_ms, self.leg, self.held) = (differs, CHOSEN_MS, None, (0.0, 1.0));
+    pub(super) fn on_speed_chosen(&mut self, differs: bool) {
+        self.is_chosen = differs;
+        self.override_left = OVERRIDE_TIME;
+        self.fast_forward = None;
+        self.slowdown = (RealSpan::ZERO, 1.0);
         self.skip = None;
     }
 
-    pub(crate) fn is_auto(&self) -> bool {
+    pub(super) fn is_auto(&self) -> bool {
         self.auto
     }
 
     /// Returns whether auto-tempo is on and the user hasn't picked a speed.
-    pub(crate) fn leads(&self) -> bool {
+    pub(super) fn leads(&self) -> bool {
         self.auto && !self.is_chosen
     }
 
     /// Turns auto-tempo on or off.
-    pub(crate) fn set_auto(&mut self, auto: bool) {
-        (self.auto, self.chosen_ms) = (auto, 0.0);
+    pub(super) fn set_auto(&mut self, auto: bool) {
+        self.auto = auto;
+        self.override_left = RealSpan::ZERO;
         self.skip = None;
     }
 
     /// Resets the state after a seek.
-    pub(crate) fn jumped(&mut self) {
-        let Self { auto, is_chosen, chosen_ms, .. } = *self;
-        *self = Self { auto, is_chosen, chosen_ms, ..Self::default() };
+    pub(super) fn reset(&mut self) {
+        let Self { auto, is_chosen, override_left, .. } = *self;
+        *self = Self { auto, is_chosen, override_left, ..Self::default() };
     }
 
-    /// Advances by `ms` real milliseconds and returns the new playback time.
-    pub(crate) fn go_on<N>(&mut self, ms: f64, sight: &Lookahead<'_, N>) -> f64
+    /// Advances by `elapsed` and returns the new playback time.
+    pub(super) fn advance<N>(&mut self, elapsed: RealSpan, lookahead: &Lookahead<'_, N>) -> SimInstant
     where
-        N: Iterator<Item = (f64, NotableEvent)> + Clone,
+        N: Iterator<Item = (SimInstant, NotableEvent)> + Clone,
     {
-        let Lookahead { now, chosen, .. } = *sight;
-        self.chosen_ms = (self.chosen_ms - ms).max(0.0);
-        if !self.auto || self.chosen_ms > 0.0 {
-            (self.rate, self.pace) = (chosen, Pace::Chosen);
-            return now + ms * chosen;
+        let Lookahead { now, chosen, .. } = *lookahead;
+        self.override_left = (self.override_left - elapsed).max(RealSpan::ZERO);
+        if !self.auto || self.override_left > RealSpan::ZERO {
+            self.rate = chosen;
+            self.pace = Pace::Chosen;
+            return now + chosen * elapsed;
         }
-        if let Some(to) = self.run_errand(ms, sight) {
+        if let Some(to) = self.wait_for_tool(elapsed, lookahead) {
             return to;
         }
-        self.notice_ms = (self.notice_ms - ms).max(0.0);
-        let (held_ms, part) = self.held;
-        if held_ms > 0.0 {
-            self.held.0 = held_ms - ms;
-            (self.rate, self.pace) = (chosen * part, if part < 1.0 { Pace::Slow } else { Pace::Chosen });
-            return now + ms * self.rate;
+        self.detection_left = (self.detection_left - elapsed).max(RealSpan::ZERO);
+        let (duration, part) = self.slowdown;
+        if duration > RealSpan::ZERO {
+            self.slowdown.0 = duration - elapsed;
+            self.rate = chosen * part;
+            self.pace = if part < 1.0 { Pace::Slow } else { Pace::Chosen };
+            return now + self.rate * elapsed;
         }
-        let next = self.next(sight);
-        let goal = self.goal(ms, sight, next.map(|(at, _)| at));
-        self.rate = if self.rate > 0.0 { self.rate } else { chosen };
-        let span = if goal < self.rate { SLOWING_MS } else { QUICKENING_MS };
-        self.rate += (goal - self.rate) * (ms / span).min(1.0);
-        let hurries = self.leg.is_some() || self.skip.is_some();
+        let next = self.next(lookahead);
+        let goal = self.goal(elapsed, lookahead, next.map(|(at, _)| at));
+        self.rate = if self.rate > Rate::ZERO { self.rate } else { chosen };
+        let span = if goal < self.rate { BRAKING_TIME } else { ACCELERATION_TIME };
+        self.rate += (goal - self.rate) * (elapsed / span).min(1.0);
+        let hurries = self.fast_forward.is_some() || self.skip.is_some();
         self.pace = if hurries && self.rate > chosen * 1.5 { Pace::Hurries } else { Pace::Chosen };
-        let to = now + ms * self.rate;
-        let Some((at, news)) = next else { return to };
-        let (held_ms, part) = news.held();
-        let lead = if held_ms > 0.0 { chosen * part * LEAD_MS } else { 0.0 };
+        let to = now + self.rate * elapsed;
+        let Some((at, event)) = next else { return to };
+        let (duration, part) = event.slowdown();
+        let lead = if duration > RealSpan::ZERO { chosen * part * LEAD_TIME } else { SimSpan::ZERO };
         if at - lead > to {
             return to;
         }
-        self.tell(at, news);
+        self.on_event(at, event);
         (at - lead).clamp(now, to)
     }
 
     /// Runs at the rate set by a tour.
-    pub(crate) fn follow(&mut self, rate: f64, pace: Pace) {
-        self.jumped();
-        (self.rate, self.pace, self.chosen_ms) = (rate, pace, 0.0);
+    pub(super) fn follow(&mut self, rate: Rate, pace: Pace) {
+        self.reset();
+        self.rate = rate;
+        self.pace = pace;
+        self.override_left = RealSpan::ZERO;
     }
 
     /// Fast-forwards to a tool's output, if a tool is running.
-    fn run_errand<N>(&mut self, ms: f64, sight: &Lookahead<'_, N>) -> Option<f64>
+    fn wait_for_tool<N>(&mut self, elapsed: RealSpan, lookahead: &Lookahead<'_, N>) -> Option<SimInstant>
     where
-        N: Iterator<Item = (f64, NotableEvent)> + Clone,
+        N: Iterator<Item = (SimInstant, NotableEvent)> + Clone,
     {
-        let Lookahead { now, chosen, .. } = *sight;
-        let tools = || sight.waits.iter().filter(|wait| matches!(wait.kind, WaitKind::Tool { .. }));
-        let since =
-            tools().map(|wait| wait.since.0 as f64).filter(|since| now < since + GIVES_UP).max_by(f64::total_cmp);
-        if since.is_none() {
-            self.errand = None;
+        let Lookahead { now, chosen, .. } = *lookahead;
+        let tools = || lookahead.waits.iter().filter(|wait| matches!(wait.kind, WaitKind::Tool { .. }));
+        if !tools().any(|wait| now < SimInstant::from(wait.since) + TOOL_TIMEOUT) {
+            self.tool_wait = None;
             return None;
         }
-        let mut leg = self.errand.unwrap_or(FastForward { from: now, ran_ms: 0.0, end: None });
-        let end = sight.news.clone().find(|(at, news)| *at > now && *news == NotableEvent::Ended).map(|(at, _)| at);
-        if end != leg.end.map(|(end, _)| end) {
-            leg.end = end.map(|end| (end, (end - now) / (ANSWER_MS - leg.ran_ms).max(LAST_MS)));
+        let mut fast_forward = self.tool_wait.unwrap_or(FastForward { from: now, spent: RealSpan::ZERO, end: None });
+        let end =
+            lookahead.events.clone().find(|(at, event)| *at > now && *event == NotableEvent::Ended).map(|(at, _)| at);
+        if end != fast_forward.end.map(|(end, _)| end) {
+            fast_forward.end =
+                end.map(|end| (end, (end - now) / (TOOL_TIME - fast_forward.spent).max(TOOL_APPROACH_TIME)));
         }
-        leg.ran_ms += ms;
-        self.errand = Some(leg);
+        fast_forward.spent += elapsed;
+        self.tool_wait = Some(fast_forward);
         // Until the output is in sight, accelerate: every half second covers as much as the wait has so far.
-        let rate = leg.end.map_or((now - leg.from) / GROWTH_MS, |(_, rate)| rate);
-        let least = chosen.max(AS_LONG);
-        self.rate = rate.clamp(least, least.max(FASTEST));
+        let rate = fast_forward.end.map_or((now - fast_forward.from) / GROWTH_TIME, |(_, rate)| rate);
+        let least = chosen.max(MIN_TOOL_RATE);
+        self.rate = rate.clamp(least, least.max(MAX_RATE));
         self.pace = if self.rate > chosen * 1.5 { Pace::Hurries } else { Pace::Chosen };
-        Some(now + ms * self.rate)
+        Some(now + self.rate * elapsed)
     }
 
     /// Returns the next notable event and its time. If several coincide, returns the most notable.
-    fn next<N: Iterator<Item = (f64, NotableEvent)> + Clone>(
+    fn next<N: Iterator<Item = (SimInstant, NotableEvent)> + Clone>(
         &self,
-        sight: &Lookahead<'_, N>,
-    ) -> Option<(f64, NotableEvent)> {
-        let from = self.last.max(sight.now);
-        let mut ahead = sight.news.clone().filter(|(at, news)| *at > from && !self.told.contains(news));
+        lookahead: &Lookahead<'_, N>,
+    ) -> Option<(SimInstant, NotableEvent)> {
+        let from = self.last.map_or(lookahead.now, |last| last.max(lookahead.now));
+        let mut ahead = lookahead.events.clone().filter(|(at, event)| *at > from && !self.shown.contains(event));
         let (at, first) = ahead.next()?;
-        let then = ahead.take_while(|(other, _)| *other == at).map(|(_, news)| news);
+        let then = ahead.take_while(|(other, _)| *other == at).map(|(_, event)| event);
         Some((at, NotableEvent::greatest([first].into_iter().chain(then))?))
     }
 
     /// Records that playback reached a notable event.
-    fn tell(&mut self, at: f64, news: NotableEvent) {
-        self.last = at;
-        self.tired.clear();
-        self.notice_ms = 0.0;
-        if news.is_act() {
-            self.told.clear();
-            if matches!(news, NotableEvent::Mark(MarkKind::Fault | MarkKind::Crash)) {
-                self.notice_ms = NOTICE_MS;
+    fn on_event(&mut self, at: SimInstant, event: NotableEvent) {
+        self.last = Some(at);
+        self.abandoned.clear();
+        self.detection_left = RealSpan::ZERO;
+        if event.is_command() {
+            self.shown.clear();
+            if matches!(event, NotableEvent::Mark(MarkKind::Fault | MarkKind::Crash)) {
+                self.detection_left = DETECTION_TIME;
             }
-        } else if news != NotableEvent::Ended {
-            self.told.push(news);
+        } else if event != NotableEvent::Ended {
+            self.shown.push(event);
         }
-        (self.held, self.leg, self.peace_ms) = (news.held(), None, 0.0);
-        (self.repeated_ms, self.skip) = (0.0, None);
+        self.slowdown = event.slowdown();
+        self.fast_forward = None;
+        self.uneventful_for = RealSpan::ZERO;
+        self.repeating_for = RealSpan::ZERO;
+        self.skip = None;
     }
 
     /// Records the first message of its kind since the last command.
-    pub(crate) fn saw_new_message(&mut self) {
-        self.repeated_ms = 0.0;
+    pub(super) fn saw_new_message(&mut self) {
+        self.repeating_for = RealSpan::ZERO;
     }
 
     /// Returns the time of the script command that playback is skipping to.
-    pub(crate) fn skips_to(&self) -> Option<f64> {
+    pub(super) fn skips_to(&self) -> Option<SimInstant> {
         self.skip.map(|(until, _)| until)
     }
 
     /// Records a command run at the current playback time.
-    pub(crate) fn acted(&mut self, at: f64, news: NotableEvent) {
-        if news.is_act() && at > self.last {
-            self.tell(at, news);
+    pub(super) fn on_command(&mut self, at: SimInstant, event: NotableEvent) {
+        if self.last.is_none_or(|last| at > last) {
+            self.on_event(at, event);
         }
     }
 
     /// Returns the target rate. `next` is the time of the next notable event.
-    fn goal<N>(&mut self, ms: f64, sight: &Lookahead<'_, N>, next: Option<f64>) -> f64 {
-        let Lookahead { now, chosen, waits, .. } = *sight;
-        let wanted = |wait: &&Wait| !self.tired.contains(&wait.kind);
-        let pulling: Vec<(f64, Option<f64>)> =
-            waits.iter().filter(wanted).filter_map(|wait| Some((wait.since.0 as f64, pulls(wait, now)?))).collect();
-        if pulling.is_empty() && self.notice_ms == 0.0 {
-            self.leg = None;
-            return self.peaceful(ms, sight);
+    fn goal<N>(&mut self, elapsed: RealSpan, lookahead: &Lookahead<'_, N>, next: Option<SimInstant>) -> Rate {
+        let Lookahead { now, chosen, waits, .. } = *lookahead;
+        let wanted = |wait: &&Wait| !self.abandoned.contains(&wait.kind);
+        let skippable: Vec<_> = waits
+            .iter()
+            .filter(wanted)
+            .filter_map(|wait| Some((SimInstant::from(wait.since), skippable_until(wait, now)?)))
+            .collect();
+        if skippable.is_empty() && self.detection_left == RealSpan::ZERO {
+            self.fast_forward = None;
+            return self.uneventful_rate(elapsed, lookahead);
         }
-        (self.peace_ms, self.repeated_ms, self.skip) = (0.0, 0.0, None);
-        let mut leg = self.leg.unwrap_or(FastForward { from: now, ran_ms: 0.0, end: None });
+        self.uneventful_for = RealSpan::ZERO;
+        self.repeating_for = RealSpan::ZERO;
+        self.skip = None;
+        let mut fast_forward = self.fast_forward.unwrap_or(FastForward { from: now, spent: RealSpan::ZERO, end: None });
         // The wait that ends first sets the speed. Use its full length, so that events along the way don't stretch it.
-        let known = pulling.into_iter().filter_map(|(since, until)| Some((since, until?)));
-        if let Some((since, until)) = known.min_by(|(_, one), (_, other)| one.total_cmp(other)) {
-            leg.ran_ms += ms;
-            self.leg = Some(leg);
-            return ((until - since) / WAIT_MS).clamp(chosen.max(SHORT), FASTEST.max(chosen));
+        let known = skippable.into_iter().filter_map(|(since, until)| Some((since, until?)));
+        if let Some((since, until)) = known.min_by(|(_, one), (_, other)| one.as_micros().total_cmp(&other.as_micros()))
+        {
+            fast_forward.spent += elapsed;
+            self.fast_forward = Some(fast_forward);
+            return ((until - since) / WAIT_TIME).clamp(chosen.max(MIN_WAIT_RATE), MAX_RATE.max(chosen));
         }
-        if next != leg.end.map(|(end, _)| end) {
-            let left_ms = (WAIT_MS - leg.ran_ms).max(REST_MS);
+        if next != fast_forward.end.map(|(end, _)| end) {
+            let remaining = (WAIT_TIME - fast_forward.spent).max(REST_TIME);
             // There's nothing to watch while a group waits for its members.
             let idle = waits.iter().all(|wait| matches!(wait.kind, WaitKind::Rebalance { .. }));
-            let slowest = if idle { SHORT } else { 0.0 };
-            leg.end = next.map(|end| (end, ((end - now) / left_ms).max(slowest)));
+            let slowest = if idle { MIN_WAIT_RATE } else { Rate::ZERO };
+            fast_forward.end = next.map(|end| (end, ((end - now) / remaining).max(slowest)));
         }
-        leg.ran_ms += ms;
-        self.leg = Some(leg);
-        if let Some((_, rate)) = leg.end {
-            return rate.clamp(chosen, FASTEST.max(chosen));
+        fast_forward.spent += elapsed;
+        self.fast_forward = Some(fast_forward);
+        if let Some((_, rate)) = fast_forward.end {
+            return rate.clamp(chosen, MAX_RATE.max(chosen));
         }
-        if leg.ran_ms > PATIENCE_MS {
-            self.tired = waits.iter().map(|wait| wait.kind.clone()).collect();
-            (self.leg, self.notice_ms) = (None, 0.0);
+        if fast_forward.spent > PATIENCE {
+            self.abandoned = waits.iter().map(|wait| wait.kind.clone()).collect();
+            self.fast_forward = None;
+            self.detection_left = RealSpan::ZERO;
             return chosen;
         }
-        ((now - leg.from) / GROWTH_MS).clamp(chosen, GROWN.max(chosen))
+        ((now - fast_forward.from) / GROWTH_TIME).clamp(chosen, MAX_GROWTH_RATE.max(chosen))
     }
 
     /// Returns the target rate when there are no waits.
-    fn peaceful<N>(&mut self, ms: f64, sight: &Lookahead<'_, N>) -> f64 {
-        let Lookahead { now, chosen, calm, script_goes_on, .. } = *sight;
-        self.peace_ms += ms;
-        self.repeated_ms += ms;
-        let familiar = ((self.peace_ms - FOLLOWED_MS) / FAMILIAR_MS).clamp(0.0, 1.0);
+    fn uneventful_rate<N>(&mut self, elapsed: RealSpan, lookahead: &Lookahead<'_, N>) -> Rate {
+        let Lookahead { now, chosen, idle_for, next_command, .. } = *lookahead;
+        self.uneventful_for += elapsed;
+        self.repeating_for += elapsed;
+        let familiar = ((self.uneventful_for - FOLLOWED_TIME) / FAMILIAR_TIME).clamp(0.0, 1.0);
         let least = if self.is_chosen { chosen } else { chosen * (1.0 + (FAMILIAR - 1.0) * familiar) };
-        let up_to = |most: f64| calm.map_or(least, |calm| (calm / ARRIVE_MS).clamp(least, most));
-        self.skip = self.skip.filter(|(until, _)| script_goes_on == Some(*until));
+        let up_to = |most: Rate| idle_for.map_or(least, |idle_for| (idle_for / APPROACH_TIME).clamp(least, most));
+        self.skip = self.skip.filter(|(until, _)| next_command == Some(*until));
         if let Some((_, rate)) = self.skip {
             return rate;
         }
         // Lower the threshold for a chosen speed. Otherwise, a higher speed could avoid the skip and end up slower.
-        let tedious_ms = if self.is_chosen { SKIP_MS } else { FAMILIAR * TEDIOUS_MS };
-        let is_tedious = |until: &f64| until - now > chosen * tedious_ms;
-        let Some(until) = script_goes_on.filter(is_tedious) else { return up_to(chosen * CALM) };
-        if self.repeated_ms > REPEATED_MS {
-            self.skip = Some((until, ((until - now) / SKIP_MS).min(FASTEST.max(chosen))));
+        let threshold = if self.is_chosen { SKIP_TIME } else { TEDIOUS_TIME * FAMILIAR };
+        let is_tedious = |until: &SimInstant| *until - now > chosen * threshold;
+        let Some(until) = next_command.filter(is_tedious) else { return up_to(chosen * IDLE_SPEEDUP) };
+        if self.repeating_for > REPEATED_TIME {
+            self.skip = Some((until, ((until - now) / SKIP_TIME).min(MAX_RATE.max(chosen))));
         }
-        let goal = up_to(SHORT.max(chosen * CALM));
+        let goal = up_to(MIN_WAIT_RATE.max(chosen * IDLE_SPEEDUP));
         // Brake immediately at this speed, or the next message would be over before the user sees it.
         self.rate = self.rate.min(goal);
         goal
     }
 
     /// Returns whether playback is fast-forwarding through a wait or is about to.
-    pub(crate) fn expects(&self, waits: &[Wait], now: f64) -> bool {
-        let wanted = |wait: &Wait| !self.tired.contains(&wait.kind) && pulls(wait, now).is_some();
-        self.chosen_ms == 0.0 && (self.errand.is_some() || self.notice_ms > 0.0 || waits.iter().any(wanted))
+    pub(super) fn expects(&self, waits: &[Wait], now: SimInstant) -> bool {
+        let wanted = |wait: &Wait| !self.abandoned.contains(&wait.kind) && skippable_until(wait, now).is_some();
+        self.override_left == RealSpan::ZERO
+            && (self.tool_wait.is_some() || self.detection_left > RealSpan::ZERO || waits.iter().any(wanted))
     }
 
-    pub(crate) fn pace(&self) -> Pace {
+    pub(super) fn pace(&self) -> Pace {
         self.pace
     }
 
-    /// Returns the rate in simulated microseconds per real millisecond.
-    pub(crate) fn rate(&self) -> f64 {
+    pub(super) fn rate(&self) -> Rate {
         self.rate
     }
 }
@@ -512,9 +530,19 @@ mod tests {
     const ELECTION: NotableEvent = NotableEvent::Mark(MarkKind::Election);
 
     /// Plays one 16 ms frame and returns how far playback advanced.
-    fn frame(tempo: &mut Tempo, now: f64, calm: Option<f64>, news: &[(f64, NotableEvent)], waits: &[Wait]) -> f64 {
-        let news = news.iter().copied();
-        tempo.go_on(16.0, &Lookahead { now, chosen: CHOSEN, calm, script_goes_on: None, news, waits }) - now
+    fn frame(
+        tempo: &mut Tempo,
+        now: f64,
+        idle_for: Option<f64>,
+        events: &[(f64, NotableEvent)],
+        waits: &[Wait],
+    ) -> f64 {
+        let events = events.iter().map(|(at, event)| (SimInstant::from_micros(*at), *event));
+        let now = SimInstant::from_micros(now);
+        let chosen = Rate::from_micros_per_milli(CHOSEN);
+        let lookahead =
+            Lookahead { now, chosen, idle_for: idle_for.map(SimSpan::from_micros), next_command: None, events, waits };
+        (tempo.advance(RealSpan::from_millis(16.0), &lookahead) - now).as_micros()
     }
 
     fn assert_near(is: f64, should_be: f64) {
@@ -531,7 +559,7 @@ mod tests {
         let mut tempo = Tempo::default();
         assert_eq!(frame(&mut tempo, 0.0, None, &[], &[]), 16.0 * CHOSEN, "a message is in flight");
         let far = (0..120).map(|_| frame(&mut tempo, 0.0, Some(9e6), &[], &[])).last().expect("frames");
-        assert!((far / (16.0 * CHOSEN) - CALM).abs() < 0.01, "{far}");
+        assert!((far / (16.0 * CHOSEN) - IDLE_SPEEDUP).abs() < 0.01, "{far}");
         let near = (0..120).map(|_| frame(&mut tempo, 0.0, Some(CHOSEN * 240.0), &[], &[])).last().expect("frames");
         assert!((near / (16.0 * CHOSEN) - 2.0).abs() < 0.01, "{near}");
         assert_eq!(tempo.pace(), Pace::Chosen);
@@ -547,9 +575,9 @@ mod tests {
         };
         let mut tempo = Tempo::default();
         assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR).abs() < 0.01);
-        tempo.jumped();
+        tempo.reset();
         assert!((after_fifteen_seconds(&mut tempo) - FAMILIAR).abs() < 0.01);
-        tempo.chosen(true);
+        tempo.on_speed_chosen(true);
         assert_eq!(after_fifteen_seconds(&mut tempo), 1.0);
     }
 
@@ -569,26 +597,26 @@ mod tests {
 
     #[test]
     fn slows_down_only_for_the_first_notable_event_of_a_kind() {
-        let (mut tempo, news) = (Tempo::default(), [(5e6, ELECTION), (6e6, ELECTION)]);
+        let (mut tempo, events) = (Tempo::default(), [(5e6, ELECTION), (6e6, ELECTION)]);
         let mut now = 0.0;
         while tempo.pace() != Pace::Slow {
             let wait = [silent(0, 9_000_000)];
-            now += frame(&mut tempo, now, None, &news, &wait);
+            now += frame(&mut tempo, now, None, &events, &wait);
             assert!(now < 5e6, "playback overshot the event");
         }
         assert!(now > 4.99e6, "{now}");
-        assert_near(frame(&mut tempo, now, None, &news, &[]), 16.0 * CHOSEN * SLOW);
+        assert_near(frame(&mut tempo, now, None, &events, &[]), 16.0 * CHOSEN * SLOW);
         let slow = (0..200).take_while(|_| {
-            now += frame(&mut tempo, now, None, &news, &[]);
+            now += frame(&mut tempo, now, None, &events, &[]);
             tempo.pace() == Pace::Slow
         });
         assert!((115..130).contains(&slow.count()), "two seconds");
         while now < 7e6 {
-            now += frame(&mut tempo, now, None, &news, &[silent(0, 9_000_000)]);
+            now += frame(&mut tempo, now, None, &events, &[silent(0, 9_000_000)]);
             assert_ne!(tempo.pace(), Pace::Slow, "the second event of a kind is not notable");
         }
-        tempo.acted(now, NotableEvent::Mark(MarkKind::Crash));
-        assert!(tempo.told.is_empty(), "a command makes it notable again");
+        tempo.on_command(SimInstant::from_micros(now), NotableEvent::Mark(MarkKind::Crash));
+        assert!(tempo.shown.is_empty(), "a command makes it notable again");
     }
 
     #[test]
@@ -603,7 +631,7 @@ mod tests {
             .collect();
         assert_eq!((paces[300], paces[999]), (Pace::Hurries, Pace::Chosen));
         assert!(now < 20e6, "{now}");
-        assert!(!tempo.expects(&[wait], now));
+        assert!(!tempo.expects(&[wait], SimInstant::from_micros(now)));
     }
 
     fn open(kind: WaitKind) -> Wait {
@@ -616,9 +644,9 @@ mod tests {
         let wait = open(WaitKind::Tool { name: "kafka-topics".into(), host: 9 });
         let (mut tempo, mut now, mut frames) = (Tempo::default(), 0.0, 0);
         while now < end {
-            let news = [(end / 2.0, ELECTION), (end, NotableEvent::Ended)];
-            let known = news.iter().take_while(|(at, _)| *at < now + ahead).count();
-            now += frame(&mut tempo, now, None, &news[..known], std::slice::from_ref(&wait));
+            let events = [(end / 2.0, ELECTION), (end, NotableEvent::Ended)];
+            let known = events.iter().take_while(|(at, _)| *at < now + ahead).count();
+            now += frame(&mut tempo, now, None, &events[..known], std::slice::from_ref(&wait));
             frames += 1;
         }
         f64::from(frames) * 16.0
@@ -645,7 +673,7 @@ mod tests {
     #[test]
     fn a_chosen_speed_overrides_auto_tempo_for_a_while() {
         let mut tempo = Tempo::default();
-        tempo.chosen(true);
+        tempo.on_speed_chosen(true);
         let wait = [silent(0, 9_000_000)];
         let speeds: Vec<f64> = (0..400).map(|_| frame(&mut tempo, 1e6, None, &[], &wait)).collect();
         assert_near(speeds[300], 16.0 * CHOSEN);
