@@ -4,7 +4,7 @@
 //! keyframe, which starts over from an empty scene. A recording can therefore drop everything before any keyframe.
 
 use crate::base::{SimDuration, SimTime};
-use crate::link::decode_plain;
+use crate::link::decode;
 use crate::scene::{self, Delta, Process, Scene};
 use crate::timeline::Line;
 use serde::{Deserialize, Serialize};
@@ -112,7 +112,7 @@ pub struct Reel {
 impl Reel {
     /// Adds an encoded update, and drops old ones to stay within the limits. Ignores anything else.
     pub fn push(&mut self, bytes: Arc<[u8]>) {
-        let Some((at, health, is_keyframe)) = decode_plain::<Head>(&bytes) else { return };
+        let Some((at, health, is_keyframe)) = decode::<Head>(&bytes) else { return };
         self.bytes += bytes.len();
         self.entries.push_back(Entry { at, health, is_keyframe, bytes });
         while self.bytes > MAX_BYTES || self.entries.len() > MAX_UPDATES {
@@ -176,7 +176,7 @@ pub struct LivePlayer {
 impl LivePlayer {
     /// Takes in an encoded update. Returns `false` if it can't be read.
     pub fn hear(&mut self, bytes: Arc<[u8]>) -> bool {
-        let Some(mut update) = decode_plain::<Update>(&bytes) else { return false };
+        let Some(mut update) = decode::<Update>(&bytes) else { return false };
         update.keyframe.iter().for_each(|addresses| self.addresses = addresses.clone());
         keep_recent(&mut self.printed, std::mem::take(&mut update.printed));
         // After the gateway has stalled, its clock is behind ours.
@@ -268,7 +268,7 @@ impl LivePlayer {
 impl Past {
     fn play(&mut self, reel: &Reel, now: f64) {
         while let Some(entry) = reel.get(self.next).filter(|entry| entry.at.0 as f64 <= now) {
-            decode_plain(&entry.bytes).into_iter().for_each(|update| self.shown.apply(update));
+            decode(&entry.bytes).into_iter().for_each(|update| self.shown.apply(update));
             self.next += 1;
         }
         self.shown.now = now;

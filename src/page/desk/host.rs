@@ -9,7 +9,7 @@ use crate::browser::keep;
 use journal::Journal;
 use std::cell::RefCell;
 use std::rc::Rc;
-use terrarium_model::link::{ToPage, ToWorker, decode_plain, encode};
+use terrarium_model::link::{ToPage, ToWorker, decode, encode};
 use terrarium_model::save::CURRENT;
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
@@ -57,7 +57,7 @@ impl Host {
         };
         let (fail, differ) = (hear.clone(), told.clone());
         let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
-            match decode_plain(&js_sys::Uint8Array::new(&event.data()).to_vec()) {
+            match decode(&js_sys::Uint8Array::new(&event.data()).to_vec()) {
                 Some(message) => hear(message),
                 None => differ(ToPage::Failed { message: DIFFERENT.into() }),
             }

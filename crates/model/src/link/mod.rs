@@ -8,14 +8,12 @@
 mod export;
 mod parsing;
 mod questions;
-mod reader;
 
 use crate::terminal::Vocabulary;
 pub use parsing::{ConfigFinding, ConfigReport, Parse, Parsed};
 
 pub use export::{File, Format};
 pub use questions::{Answer, Question};
-pub use reader::decode_plain;
 
 use crate::base::reports::{Judgement, Options, Progress, Rebalancing, RunResult, SearchGoal, Trial, TrialResult};
 use crate::base::{EventId, SimDuration, SimTime};
