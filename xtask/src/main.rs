@@ -43,6 +43,7 @@ mod steps;
 mod swarm;
 mod test;
 mod watch;
+mod webkit;
 
 use anyhow::{Context, Result, bail};
 use lexopt::prelude::*;

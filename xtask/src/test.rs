@@ -18,6 +18,7 @@ use crate::setup;
 use crate::sizes;
 use crate::steps::{is_there, output, run};
 use crate::swarm;
+use crate::webkit;
 use anyhow::{Context, Result, bail};
 use lexopt::prelude::*;
 use std::collections::BTreeSet;
@@ -47,7 +48,7 @@ type Check = fn(&Project, Tier) -> Result<Outcome>;
 type Part = (&'static str, Check);
 
 /// The parts, in the order that they start.
-const PARTS: [Part; 18] = [
+const PARTS: [Part; 19] = [
     ("format", |project, _| format(project)),
     ("clippy", |project, _| clippy(project)),
     ("clippy-wasm", |project, _| clippy_wasm(project)),
@@ -62,6 +63,7 @@ const PARTS: [Part; 18] = [
     ("clients", clients::part),
     ("browser", browser::part),
     ("firefox", |project, _| firefox::part(project)),
+    ("webkit", |project, _| webkit::part(project)),
     ("release", |project, _| release(project)),
     ("install", |project, _| install::part(project)),
     ("packages", packages::part),
@@ -69,7 +71,7 @@ const PARTS: [Part; 18] = [
 ];
 
 /// The parts that run only in the full tier or with `--only`, because each needs another build or another browser.
-const FULL_TIER_ONLY: [&str; 4] = ["docs", "firefox", "release", "install"];
+const FULL_TIER_ONLY: [&str; 5] = ["docs", "firefox", "webkit", "release", "install"];
 
 /// The parts that only read the sources. Unless `--only` is given, they run in the background while the other parts
 /// wait for clients and the browser.

@@ -3,9 +3,11 @@
 pub(crate) mod durable;
 mod engine;
 mod journal;
+mod page_cache;
 pub(crate) mod release;
 
 use crate::browser::keep;
+use gloo::events::EventListener;
 use journal::Journal;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,6 +28,7 @@ pub(crate) struct Host {
     early: RefCell<Option<Vec<ToWorker>>>,
     _engine: engine::Download,
     _releases: release::Releases,
+    _page_cache: Option<EventListener>,
     _on_message: Closure<dyn Fn(MessageEvent)>,
     _on_error: Closure<dyn Fn(Event)>,
 }
@@ -72,8 +75,18 @@ impl Host {
         worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
         let _engine = engine::Download::hand_to(&worker, told.clone());
         let _releases = release::Releases::listen(told);
+        let _page_cache = stores.then(|| page_cache::terminate_when_cached(worker.clone()));
         let early = RefCell::new(Some(Vec::new()));
-        Ok(Self { worker, journal, early, _engine, _releases, _on_message: on_message, _on_error: on_error })
+        Ok(Self {
+            worker,
+            journal,
+            early,
+            _engine,
+            _releases,
+            _page_cache,
+            _on_message: on_message,
+            _on_error: on_error,
+        })
     }
 
     /// Sends a request to the worker.
