@@ -1,5 +1,7 @@
-//! Minifies stylesheets by removing comments, indentation, and newlines. Stylesheets block the first paint, so every
-//! byte counts.
+//! Minifies stylesheets by removing comments, indentation, and newlines. Also picks out the rules that a static
+//! page needs for its first paint.
+
+use std::collections::BTreeSet;
 
 /// Minifies a stylesheet. Quoted strings are left unchanged.
 pub fn pack(sheet: &str) -> String {
@@ -25,6 +27,53 @@ pub fn pack(sheet: &str) -> String {
     out
 }
 
+/// Returns the rules of a minified stylesheet that may apply to a page with only these `classes`.
+pub fn rules_for(sheet: &str, classes: &BTreeSet<&str>) -> String {
+    let mut out = String::new();
+    let mut rest = sheet;
+    while let Some((prelude, body, after)) = first_rule(rest) {
+        rest = after;
+        let body = match prelude.starts_with('@') {
+            true => rules_for(body, classes),
+            false if may_match(prelude, classes) => body.to_owned(),
+            false => continue,
+        };
+        if !body.is_empty() {
+            out += &format!("{prelude}{{{body}}}");
+        }
+    }
+    out
+}
+
+/// Splits a stylesheet into what's before, inside, and after its first pair of braces.
+fn first_rule(sheet: &str) -> Option<(&str, &str, &str)> {
+    let (prelude, rest) = sheet.split_once('{')?;
+    let (mut at, mut depth) = (0, 0);
+    loop {
+        match *rest.as_bytes().get(at)? {
+            quote @ (b'"' | b'\'') => at += end_of_text(&rest[at..], quote.into()) - 1,
+            b'{' => depth += 1,
+            b'}' if depth == 0 => return Some((prelude, &rest[..at], &rest[at + 1..])),
+            b'}' => depth -= 1,
+            _ => {}
+        }
+        at += 1;
+    }
+}
+
+/// Whether any of the selectors needs only these classes. One in parentheses, as in `:not(.a)`, doesn't count as needed.
+fn may_match(selectors: &str, classes: &BTreeSet<&str>) -> bool {
+    let mut depth = 0;
+    let mut outer = selectors.to_owned();
+    outer.retain(|c| {
+        depth += i32::from(matches!(c, '(' | '[')) - i32::from(matches!(c, ')' | ']'));
+        depth == 0
+    });
+    let ends_name = |c: char| !c.is_alphanumeric() && c != '-' && c != '_';
+    let is_used = |rest: &str| rest.split(ends_name).next().is_some_and(|name| classes.contains(name));
+    outer.split(',').any(|selector| selector.split('.').skip(1).all(is_used))
+}
+
 /// Returns the end of the quoted string that `text` starts with.
 fn end_of_text(text: &str, quote: char) -> usize {
     let mut is_escaped = false;
@@ -42,6 +91,28 @@ fn end_of_text(text: &str, quote: char) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn keeps_only_the_rules_that_a_page_may_need() {
+        let classes = BTreeSet::from(["a"]);
+        let kept = "p{x:1}.b,.a>i{x:'}'}.a:not(.b,.c){x:.5}";
+        let sheet = format!(".a-b{{x:1}}{kept}.a .b{{x:1}}@media print{{.b{{x:1}}}}@media all{{.b{{x:1}}.a{{x:2}}}}");
+        assert_eq!(rules_for(&sheet, &classes), format!("{kept}@media all{{.a{{x:2}}}}"));
+    }
+
+    #[test]
+    fn picking_rules_survives_random_text() {
+        let alphabet: Vec<char> = "{{}}()[]'\"\\@.,abé".chars().collect();
+        let mut state = 1_u64;
+        let mut random = || {
+            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            alphabet[(state >> 33) as usize % alphabet.len()]
+        };
+        for _ in 0..5_000 {
+            let sheet: String = (0..24).map(|_| random()).collect();
+            assert!(rules_for(&sheet, &BTreeSet::from(["a"])).len() <= sheet.len(), "{sheet}");
+        }
+    }
 
     #[test]
     fn removes_only_comments_and_unneeded_whitespace() {

@@ -82,6 +82,7 @@ fn start_script(site: &Site) -> Result<String> {
         Ok(format!("url: \"./{bin}_bg.wasm\", bytes: {bytes}"))
     };
     let script = include_str!("start.js")
+        .replacen(r#"import { showPreview } from "./preview.js";"#, include_str!("preview.js"), 1)
         .replacen(r#"script: "", url: "", bytes: 0"#, &format!("script: \"./{PAGE_BIN}.js\", {}", wasm(PAGE_BIN)?), 1)
         .replacen(r#"url: "", bytes: 0"#, &wasm(ENGINE_BIN)?, 1);
     Ok(format!(

@@ -101,7 +101,7 @@ self.addEventListener("fetch", (event) => {
   const { origin, pathname } = new URL(event.request.url);
   const isPage = PAGE.includes(pathname);
   // The static pages of lessons aren't cached. With everything else in the cache, the main page opens the lesson right away.
-  const lesson = pathname.slice(FOLDER.length).match(/^lesson-([\d.]+)\.html$/)?.[1];
+  const lesson = pathname.slice(FOLDER.length).match(/^lesson-([\w.-]+)\.html$/)?.[1];
   if (lesson && origin === location.origin && pathname.startsWith(FOLDER)) {
     const rest = new URL(event.request.url).search.replace("?", "&");
     return event.respondWith(Response.redirect(`./?lesson=${lesson}${rest}`));

@@ -30,10 +30,15 @@ pub fn add(site: &mut Site) {
 /// Adds the version to every file URL in the HTML. That way, even a browser without a service worker (for example,
 /// without HTTPS) never mixes two versions.
 fn versioned(html: &str, site: &Site, version: &str) -> String {
-    site.keys().filter(|name| !prerender::is_page(name)).fold(html.to_owned(), |html, name| {
-        let html = html.replace(&format!("\"./{name}\""), &format!("\"./{name}?v={version}\""));
-        html.replace(&format!("\"{name}\""), &format!("\"{name}?v={version}\""))
-    })
+    let with_version = |quoted: &str| {
+        let name = quoted.trim_start_matches("./");
+        if site.contains_key(name) && !prerender::is_page(name) {
+            format!("{quoted}?v={version}")
+        } else {
+            quoted.to_owned()
+        }
+    };
+    html.split('"').map(with_version).collect::<Vec<_>>().join("\"")
 }
 
 /// Returns the service worker's source for these files.

@@ -110,13 +110,13 @@ fn assemble(project: &Project, html: &str, built: &Path, kind: Kind) -> Result<S
             }
         }
     }
-    let page = html::transform(html, &site)?;
-    site.extend(prerender::site(project, &page)?);
-    site.retain(|name, _| !COMPILED_IN.iter().any(|folder| name.starts_with(folder)));
     for (name, bytes) in site.iter_mut().filter(|(name, _)| name.ends_with(".css")) {
         let sheet = std::str::from_utf8(bytes).with_context(|| format!("invalid UTF-8 in {name}"))?;
         *bytes = css::pack(sheet).into_bytes();
     }
+    let template = html::transform(html, &site)?;
+    prerender::add(&mut site, &template, &prerender::lessons(project)?)?;
+    site.retain(|name, _| !COMPILED_IN.iter().any(|folder| name.starts_with(folder)));
     Ok(site)
 }
 

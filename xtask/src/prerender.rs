@@ -1,19 +1,38 @@
 //! Static HTML for the home page and for each lesson. It can be read before any wasm has arrived, and gives links a preview.
 //!
 //! Each page is index.html with the parts between `<!-- prerender: NAME -->` and `<!-- /prerender -->` replaced. The Yew app
-//! takes over the body when it starts.
+//! takes over the body when it starts. The views copy the app's markup, and `tests/browser/loading.test.mjs` compares their
+//! layouts. Whatever needs the engine comes from `www/previews`, which the picture tests keep current.
 
-use crate::outline::{MODULE_TITLES, Outline, retired_in};
+mod home;
+mod lesson;
+
+use crate::outline::{Outline, retired_in};
 use crate::pack::Site;
 use crate::project::Project;
+use crate::{css, html};
 use anyhow::{Context, Result};
+use serde_json::Value;
+use std::collections::BTreeSet;
 use std::fs;
 
 const NAME: &str = "Kafka Terrarium";
 const DESCRIPTION: &str =
     "A simulated Apache Kafka cluster that you can watch, break, and rewind, with a course of short lessons.";
 
-/// Whether a file of the site is one of the pages that [`site`] returns.
+/// The site's folder for the picture of each lesson's setup.
+pub const PICTURES: &str = "lessons/";
+
+/// The folder of the generated files that the pages are made from.
+pub const PREVIEWS: &str = "www/previews/";
+
+/// Where `start.js` shows the download's progress or failure.
+const STARTUP: &str = include_str!("prerender/startup.html");
+
+/// The classes that `start.js` and `preview.js` add.
+const SCRIPTED_CLASSES: [&str; 3] = ["on", "embedded", "line"];
+
+/// Whether a file of the site is one of the pages that [`add`] adds.
 pub fn is_page(name: &str) -> bool {
     name == "index.html" || name.starts_with("lesson-") && name.ends_with(".html")
 }
@@ -36,37 +55,96 @@ pub fn lessons(project: &Project) -> Result<Vec<Outline>> {
     Ok(all)
 }
 
-/// Returns the project's static pages. A merged lesson gets a copy of its replacement's page.
-pub fn site(project: &Project, template: &str) -> Result<Site> {
-    let read = |name: &str| fs::read_to_string(project.root.join(name)).with_context(|| format!("reading {name}"));
-    let mut site = pages(template, &lessons(project)?, &read("www/scenarios/hero/frame.svg")?)?;
-    for merged in retired_in(&read("www/lessons/retired.txt")?) {
-        let page = merged.see.and_then(|id| site.get(&format!("lesson-{id}.html")).cloned());
-        site.extend(page.map(|page| (format!("lesson-{}.html", merged.id), page)));
+/// Adds the static pages and the lessons' pictures to a site that has all of `www`, with its stylesheets minified.
+pub fn add(site: &mut Site, template: &str, lessons: &[Outline]) -> Result<()> {
+    let mut views = Vec::new();
+    for lesson in lessons {
+        let id = &lesson.id;
+        // A new lesson has no preview until the picture tests have generated it.
+        let Some(picture) = site.remove(&format!("{PREVIEWS}{id}.svg")) else { continue };
+        let picture = String::from_utf8(picture)?;
+        let view = lesson::view(lesson, &preview(site, id)?, &picture);
+        views.push((id, lesson, view.with_context(|| format!("invalid {PREVIEWS}{id}.json"))?));
+        let file = lesson::svg_file(&picture, text(site, "www/tokens.css")?);
+        site.insert(format!("{PICTURES}{id}.svg"), file.into_bytes());
     }
-    Ok(site)
+    // A merged lesson gets a copy of its replacement's page.
+    let retired = retired_in(text(site, "www/lessons/retired.txt")?);
+    for merged in &retired {
+        let replacement = views.iter().find(|(id, ..)| merged.see.as_ref() == Some(id)).cloned();
+        views.extend(replacement.map(|(_, lesson, view)| (&merged.id, lesson, view)));
+    }
+    let ids: Vec<&str> = views.iter().map(|(id, ..)| id.as_str()).collect();
+    let list = format!(r#"<meta name="lesson-previews" content="{}">"#, ids.join(" "));
+
+    let (template, sheets) = without_blocking_files(template, site)?;
+    let styles_for = |views: &[&str]| {
+        let mut used = BTreeSet::from(SCRIPTED_CLASSES);
+        used.extend(views.iter().copied().chain([template.as_str()]).flat_map(classes));
+        format!(r#"<style id="static-styles">{}</style>"#, css::rules_for(&sheets, &used))
+    };
+    let page = |head: String, view: &str| fill(&fill(&template, "view", view)?, "head", &(head + &list));
+
+    let home = home::view(lessons, &preview(site, "paths")?, text(site, "www/scenarios/hero/frame.svg")?)?;
+    site.insert("index.html".to_owned(), page(head(NAME, DESCRIPTION) + &styles_for(&[&home]), &home)?.into_bytes());
+    // Share links to a page for every lesson file. Without a preview, as for an assessment question, it only loads the app.
+    let splash = format!(r#"<main class="splash">{STARTUP}</main>"#);
+    let styles = styles_for(&[&splash]);
+    let files: Vec<String> =
+        site.keys().filter(|name| name.starts_with("www/lessons/") && name.ends_with(".lesson")).cloned().collect();
+    for file in files {
+        if let Some(lesson) = Outline::read(text(site, &file)?).filter(|lesson| !ids.contains(&lesson.id.as_str())) {
+            let head = lesson_head(&Outline { setup: Vec::new(), ..lesson.clone() });
+            site.insert(format!("lesson-{}.html", lesson.id), page(head + &styles, &splash)?.into_bytes());
+        }
+    }
+    let styles = styles_for(&views.iter().map(|(.., view)| view.as_str()).collect::<Vec<_>>());
+    for (id, lesson, view) in &views {
+        site.insert(format!("lesson-{id}.html"), page(lesson_head(lesson) + &styles, view)?.into_bytes());
+    }
+    Ok(())
 }
 
-/// Returns `index.html`, with a `frame` of the home page's stage, and a `lesson-ID.html` for each lesson.
-fn pages(template: &str, lessons: &[Outline], frame: &str) -> Result<Site> {
-    let home = fill(&fill(template, "head", &head(NAME, DESCRIPTION))?, "course", &course(lessons))?;
-    let home = fill(&home, "frame", &format!(r#"<div class="first-frame" aria-hidden="true">{frame}</div>"#))?;
-    let mut site = Site::from([("index.html".to_owned(), home.into_bytes())]);
-    for lesson in lessons {
-        let title = format!("{} · {NAME}", lesson.title.replace('`', ""));
-        // The app finds what to open in the query string.
-        let redirect = format!(
-            r#"<script>history.replaceState(null, "", "./?lesson={}" + location.search.replace("?", "&") + location.hash)</script>"#,
-            escaped(&lesson.id)
-        );
-        let head = head(&title, &lesson.setup.first().map_or(DESCRIPTION.into(), |text| text.replace(['`', '*'], "")))
-            + &redirect;
-        let paragraphs: String = lesson.setup.iter().map(|text| format!("<p>{}</p>", prose(text))).collect();
-        let text = format!(r#"<h2>{}</h2>{paragraphs}<p><a href="./">All lessons</a></p>"#, prose(&lesson.title));
-        let page = fill(&fill(template, "head", &head)?, "text", &text)?;
-        site.insert(format!("lesson-{}.html", lesson.id), page.into_bytes());
+/// Inlines the scripts and defers the stylesheets, so that the first paint needs no second request. Returns the HTML,
+/// and the contents of all its stylesheets.
+fn without_blocking_files(template: &str, site: &Site) -> Result<(String, String)> {
+    let mut page = template.to_owned();
+    let mut sheets = String::new();
+    for tag in html::tags(template)? {
+        let get = |name: &str| tag.attributes.get(name).copied();
+        let replacement = match (tag.name, get("rel"), get("href").or(get("src"))) {
+            ("link", Some("stylesheet"), Some(name)) => {
+                sheets += text(site, name)?;
+                format!(r#"<link rel="stylesheet" href="{name}" disabled>"#)
+            }
+            ("script", _, Some(name)) => format!("<script>{}", text(site, name)?),
+            _ => continue,
+        };
+        page = page.replacen(&template[tag.place], &replacement, 1);
     }
-    Ok(site)
+    Ok((page, sheets))
+}
+
+fn classes(html: &str) -> impl Iterator<Item = &str> {
+    html.split(" class=\"").skip(1).filter_map(|rest| rest.split('"').next()).flat_map(str::split_whitespace)
+}
+
+fn text<'a>(site: &'a Site, name: &str) -> Result<&'a str> {
+    let bytes = site.get(name).with_context(|| format!("missing {name}"))?;
+    std::str::from_utf8(bytes).with_context(|| format!("invalid UTF-8 in {name}"))
+}
+
+fn preview(site: &Site, name: &str) -> Result<Value> {
+    let name = format!("{PREVIEWS}{name}.json");
+    serde_json::from_str(text(site, &name)?).with_context(|| format!("invalid {name}"))
+}
+
+fn items(value: &Value) -> Result<&Vec<Value>> {
+    value.as_array().with_context(|| format!("expected an array, found {value}"))
+}
+
+fn string(value: &Value) -> Result<&str> {
+    value.as_str().with_context(|| format!("expected a string, found {value}"))
 }
 
 fn fill(html: &str, name: &str, content: &str) -> Result<String> {
@@ -89,24 +167,31 @@ fn head(title: &str, description: &str) -> String {
     )
 }
 
-fn course(lessons: &[Outline]) -> String {
-    let link = |lesson: &Outline| {
-        let (id, title) = (escaped(&lesson.id), prose(&lesson.title));
-        format!(r#"<li><a href="lesson-{id}.html">{title}</a> <small>{} min</small></li>"#, lesson.minutes)
-    };
-    let module = |(number, title): (u32, &str)| {
-        let links: String = lessons.iter().filter(|lesson| lesson.module() == Some(number)).map(link).collect();
-        if links.is_empty() { links } else { format!("<h3>{number}. {}</h3><ul>{links}</ul>", escaped(title)) }
-    };
-    format!(r#"<nav aria-label="Lessons">{}</nav>"#, (1..).zip(MODULE_TITLES).map(module).collect::<String>())
+fn lesson_head(lesson: &Outline) -> String {
+    let title = format!("{} · {NAME}", lesson.title.replace('`', ""));
+    let description = lesson.setup.first().map_or(DESCRIPTION.into(), |text| text.replace(['`', '*'], ""));
+    // The app finds what to open in the query string.
+    let url = format!(r#""./?lesson={}" + location.search.replace("?", "&") + location.hash"#, lesson.id);
+    format!(r#"{}<script>history.replaceState(null, "", {url})</script>"#, head(&title, &description))
 }
 
-/// Lesson text as HTML. Names go between backticks.
+fn icon(name: &str, size: u32) -> String {
+    let symbol = format!(r#"<use href="www/icons.svg#i-{name}"/>"#);
+    format!(r#"<svg class="i" width="{size}" height="{size}" aria-hidden="true">{symbol}</svg>"#)
+}
+
+/// Lesson text as HTML. Names go between backticks, and new terms between asterisks.
 fn prose(text: &str) -> String {
-    let piece = |(n, piece): (usize, &str)| {
-        if n % 2 == 1 { format!("<code>{}</code>", escaped(piece)) } else { escaped(piece).replace('*', "") }
-    };
-    text.split('`').enumerate().map(piece).collect()
+    marked_up(text, '`', "code", |words| marked_up(words, '*', "em", escaped))
+}
+
+/// Puts what's between each pair of delimiters into a `tag` element, and renders the rest with `outside`.
+fn marked_up(text: &str, delimiter: char, tag: &str, outside: fn(&str) -> String) -> String {
+    if text.matches(delimiter).count() % 2 == 1 {
+        return outside(text);
+    }
+    let piece = |(n, piece)| if n % 2 == 1 { format!("<{tag}>{}</{tag}>", escaped(piece)) } else { outside(piece) };
+    text.split(delimiter).enumerate().map(piece).collect()
 }
 
 /// Escapes text for HTML or XML, including attribute values.
@@ -118,15 +203,34 @@ pub fn escaped(text: &str) -> String {
 mod tests {
     use super::*;
 
+    use serde_json::json;
+
     #[test]
     fn each_lesson_gets_a_page_with_its_text_and_a_link_from_the_home_page() {
         let lesson = "lesson 2.1 \"Is a < b?\" --minutes 4\n> `billing` says \"hi\".\nbet \"Well?\"\n> The answer.";
-        let site = pages(include_str!("../../index.html"), &[Outline::read(lesson).unwrap()], "<svg/>").unwrap();
-        let [home, page] = ["index.html", "lesson-2.1.html"].map(|name| String::from_utf8_lossy(&site[name]));
-        assert!(home.contains(r#"<h3>2. Partitions and keys</h3><ul><li><a href="lesson-2.1.html">Is a &lt; b?</a>"#));
+        let preview = json!({
+            "title": "Is a < b?", "setup": ["`billing` says \"hi\"."], "marks": [], "question": "Well?", "action": "Go",
+            "options": [{ "index": 1, "answer": "*Yes*", "reason": "2 * 3" }],
+        });
+        let paths = json!({ "core": [["Basics", ["2.1"]]], "build": ["2.1"], "run": ["2.1"] });
+        let mut site = Site::new();
+        crate::pack::add_folder(&mut site, concat!(env!("CARGO_MANIFEST_DIR"), "/../www").as_ref(), "www/").unwrap();
+        site.insert("www/previews/2.1.json".into(), preview.to_string().into());
+        site.insert("www/previews/paths.json".into(), paths.to_string().into());
+        site.insert("www/lessons/retired.txt".into(), "lesson 2.9 \"\" --minutes 0 --see 2.1".into());
+        let lessons = [lesson, "lesson 2.99 \"No preview yet\" --minutes 1"].map(|text| Outline::read(text).unwrap());
+        add(&mut site, include_str!("../../index.html"), &lessons).unwrap();
+
+        let [home, page] = ["index.html", "lesson-2.1.html"].map(|name| text(&site, name).unwrap());
+        assert!(home.contains(r#"<a href="lesson-2.1.html"><b>2.1</b> <span>Is a &lt; b?</span>"#));
+        assert!(home.contains(r#"<meta name="lesson-previews" content="2.1 2.9">"#));
         assert!(page.contains("<title>Is a &lt; b? · Kafka Terrarium</title>"), "{page}");
         assert!(page.contains(r#"<meta property="og:description" content="billing says &quot;hi&quot;.">"#));
-        assert!(page.contains("<p><code>billing</code> says &quot;hi&quot;.</p>") && !page.contains("The answer"));
-        assert!(site.keys().all(|name| is_page(name)));
+        assert!(page.contains("<code>billing</code> says &quot;hi&quot;.</p>") && !page.contains("The answer"));
+        assert!(page.contains("value=\"1\">\n<kbd>A</kbd><span><b><em>Yes</em></b><small>2 * 3</small>"));
+        assert_eq!(text(&site, "lesson-2.9.html").unwrap(), page);
+        assert!(text(&site, "lesson-final-1.html").unwrap().contains("./?lesson=final-1"));
+        let added: Vec<&String> = site.keys().filter(|name| !name.starts_with("www/") && !is_page(name)).collect();
+        assert_eq!(added, ["lessons/2.1.svg"]);
     }
 }

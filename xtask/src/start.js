@@ -1,6 +1,8 @@
 // Downloads the page's wasm and starts it. The engine's wasm follows as soon as the page's has arrived, so the two don't compete
 // for bandwidth. src/page/desk/host/engine.rs hands the compiled engine to the workers, and register.js hands both files to the
-// service worker. xtask/src/html.rs fills in the constants.
+// service worker. xtask/src/html.rs fills in the constants, and inlines the import.
+import { showPreview } from "./preview.js";
+
 const PAGE = { script: "", url: "", bytes: 0 };
 const ENGINE = { url: "", bytes: 0 };
 
@@ -33,8 +35,39 @@ function download({ url, bytes }, report) {
   return { blob, module: Promise.all([compiled, blob]).then(([module]) => module) };
 }
 
-const status = /** @type {HTMLElement} */ (document.querySelector(".arriving [role=status]"));
-const bar = /** @type {HTMLProgressElement} */ (document.querySelector(".arriving progress"));
+/** @param {number} fraction */
+function showProgress(fraction) {
+  for (const bar of document.querySelectorAll(".startup progress")) {
+    Object.assign(bar, { value: fraction, hidden: false });
+    bar.nextElementSibling?.replaceChildren(`${Math.floor(fraction * 100)}%`);
+  }
+}
+
+/** @param {unknown} error */
+function showFailure(error) {
+  const isUnsupported = typeof WebAssembly === "undefined" || error instanceof WebAssembly.CompileError;
+  const advice = isUnsupported
+    ? "The download is damaged, or this browser can’t run it. Try again, or use a newer browser."
+    : "The download failed. Check your connection and try again.";
+  for (const part of document.querySelectorAll(".startup-progress, .setup-picture")) part.setAttribute("hidden", "");
+  for (const card of document.querySelectorAll(".startup-failure")) {
+    card.removeAttribute("hidden");
+    card.innerHTML = `<h2>Cannot start the simulator</h2><p>${advice}</p><small></small><button class="btn line">Reload</button>`;
+    card.querySelector("small")?.append(error instanceof Error ? error.message : String(error));
+    card.querySelector("button")?.addEventListener("click", () => location.reload());
+  }
+}
+
+/** Marks the view that the URL opens in the top bar. */
+function markView() {
+  const query = new URLSearchParams(location.search);
+  const link = [...document.querySelectorAll(".views a")].find((it) => query.has(it.getAttribute("href")?.slice(1) ?? ""));
+  if (!link) return;
+  document.querySelector(".views [aria-current]")?.removeAttribute("aria-current");
+  link.setAttribute("aria-current", "page");
+  document.querySelector(".views-toggle")?.firstChild?.replaceWith(link.textContent ?? "");
+}
+
 /** @returns {Promise<unknown>} Resolves when the style sheets that only the app needs have loaded or failed. */
 function enableStyles() {
   const loads = [...document.querySelectorAll("link[disabled]")].map(
@@ -48,18 +81,23 @@ function enableStyles() {
   return Promise.all(loads);
 }
 
+markView();
+const preview = showPreview();
+// The part of the progress bar that stands for the page's wasm.
+let pageShare = 1;
+
 /** @type {Promise<unknown> | undefined} */
 let styles;
 const page = download(PAGE, (fraction) => {
   styles ??= enableStyles();
-  Object.assign(bar, { value: fraction, hidden: false });
-  /** @type {Element} */ (bar.nextElementSibling).textContent = `${Math.floor(fraction * 100)}%`;
+  showProgress(fraction * pageShare);
 });
 
 let reportedAt = -Infinity;
 const engine = page.blob.then(() => {
   return download(ENGINE, (fraction) => {
     Object.assign(window, { "terrarium-engine-progress": fraction });
+    showProgress(pageShare + fraction * (1 - pageShare));
     // Each report redraws the page.
     if (fraction < 1 && performance.now() - reportedAt < 200) return;
     reportedAt = performance.now();
@@ -72,16 +110,17 @@ const downloads = Promise.all([page.blob, engine.then((it) => it.blob)]).then(([
   [ENGINE.url, second],
 ]);
 // The code that uses these promises reports their failure.
-for (const promise of [engineModule, downloads]) promise.catch(() => {});
+for (const promise of [page.module, engineModule, downloads]) promise.catch(() => {});
 Object.assign(window, { "terrarium-engine": engineModule, "terrarium-downloads": downloads });
 
 try {
-  const [{ default: init }, module] = await Promise.all([import(PAGE.script), page.module]);
+  // A page that takes predictions stays until the app can run the lesson, so that the learner isn't interrupted.
+  const waitsForEngine = await preview;
+  if (waitsForEngine) pageShare = PAGE.bytes / (PAGE.bytes + ENGINE.bytes);
+  const [{ default: init }, module] = await Promise.all([import(PAGE.script), page.module, waitsForEngine && engineModule]);
   await styles;
   await init({ module_or_path: module });
 } catch (error) {
-  /** @type {HTMLElement} */ (bar.parentElement).hidden = true;
-  const reason = error instanceof Error ? error.message : String(error);
-  status.textContent = `Cannot load the page (${reason}). Check your connection and reload it.`;
+  showFailure(error);
   throw error;
 }

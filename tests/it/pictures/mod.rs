@@ -3,6 +3,7 @@
 #![expect(clippy::disallowed_methods, reason = "the thumbnails are a file, and the switch is an environment variable")]
 
 mod contrast;
+mod previews;
 mod runs;
 mod shares;
 
@@ -306,5 +307,8 @@ fn is_current(name: &str, expected: &str) {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         fs::write(&file, expected).unwrap();
     }
-    assert!(fs::read_to_string(&file).unwrap() == expected, "run this test with UPDATE_GOLDEN=1 to redraw {name}");
+    assert!(
+        fs::read_to_string(&file).is_ok_and(|text| text == expected),
+        "run this test with UPDATE_GOLDEN=1 to redraw {name}"
+    );
 }

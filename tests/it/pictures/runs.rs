@@ -2,6 +2,7 @@
 
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::session::Session;
+use terrarium_model::lesson::ResolvedLesson;
 use terrarium_model::picture::{Detail, Moment, Picture, Setup, draw};
 use terrarium_model::playback::{Goal, Player};
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED};
@@ -20,6 +21,9 @@ pub(crate) struct Run {
     pub(crate) tour: Tour,
     /// A player at each step's key frame.
     pub(crate) frames: Vec<Player>,
+    /// A built-in lesson's text, and a player at the moment of its prediction.
+    #[allow(dead_code, reason = "the contact sheets don't show it")]
+    pub(crate) setup: Option<(ResolvedLesson, Player)>,
 }
 
 impl Run {
@@ -30,13 +34,17 @@ impl Run {
     }
 
     pub(crate) fn named(name: &str) -> Option<Self> {
-        Self::of(name, watch(name)?)
+        let Some(text) = terrarium_course::text_of(name) else { return Self::of(name, watch(name)?) };
+        let started = Lesson::parse(text).ok()?.begin(1).ok()?;
+        let mut watch = started.watched.0;
+        let player = seek(&mut watch, started.told.moments.bet);
+        Some(Self { setup: Some((started.told, player)), ..Self::of(name, watch)? })
     }
 
     pub(crate) fn of(name: &str, mut watch: Watch) -> Option<Self> {
         let tour = watch.tour()?.clone();
         let frames = tour.steps.iter().map(|step| seek(&mut watch, step.key)).collect();
-        Some(Self { name: name.to_owned(), tour, frames })
+        Some(Self { name: name.to_owned(), tour, frames, setup: None })
     }
 
     pub(crate) fn draw(&self, step: usize, (width, height): (f64, f64), detail: Detail) -> Picture {
