@@ -5,6 +5,7 @@
 
 mod imports;
 mod manifest;
+mod safari;
 mod tidy;
 
 use std::fs;
