@@ -106,53 +106,83 @@ const first = () =>
     console.log(`transferred: ${files.size} files, ${(raw / 1e6).toFixed(2)} MB, as brotli ${(packed / 1e6).toFixed(3)} MB`);
   }, wide);
 
-/** Measures a first visit at 1.6 Mbit/s with 150 ms of latency, through a proxy that compresses like a static host. */
-async function slow() {
+/** Starts a proxy that compresses like a static host. While `link.mbits` is set, it limits the bandwidth and adds 150 ms of latency. */
+async function throttlingProxy(link) {
   const packed = new Map();
   let free = 0;
-  let isThrottled = false;
+  const pack = async (path) => {
+    const file = await fetch(new URL(path, process.env.TERRARIUM_URL));
+    return [file.status, file.headers.get("Content-Type") ?? "", await promisify(brotliCompress)(await file.arrayBuffer())];
+  };
   const proxy = createServer(async (request, response) => {
     const path = request.url.split("?")[0];
-    if (!packed.has(path)) {
-      const file = await fetch(new URL(path, process.env.TERRARIUM_URL));
-      packed.set(path, [file.headers.get("Content-Type"), await promisify(brotliCompress)(await file.arrayBuffer())]);
-    }
-    const [type, bytes] = packed.get(path);
-    if (isThrottled) await sleep(150);
-    response.writeHead(200, { "Content-Type": type, "Content-Encoding": "br" });
-    for (let at = 0; at < bytes.length; at += 4_000) {
+    if (!packed.has(path)) packed.set(path, pack(path));
+    const [status, type, bytes] = await packed.get(path);
+    if (link.mbits) await sleep(150);
+    response.writeHead(status, { "Content-Type": type, "Content-Encoding": "br" });
+    for (let at = 0; at < bytes.length && !response.destroyed; at += 4_000) {
       const chunk = bytes.subarray(at, at + 4_000);
-      // All responses share 200 bytes per millisecond.
-      free = Math.max(free, performance.now() - 10) + chunk.length / 200;
-      if (isThrottled) await sleep(free - performance.now());
+      if (link.mbits) {
+        // All responses share the link. One Mbit/s is 125 bytes per millisecond.
+        free = Math.max(free, performance.now() - 10) + chunk.length / (link.mbits * 125);
+        await sleep(Math.max(0, free - performance.now()));
+      }
       response.write(chunk);
     }
     response.end();
   });
   await new Promise((listens) => proxy.listen(0, "127.0.0.1", listens));
+  return proxy;
+}
+
+/** Runs in the page. Records when the page has painted and every selector has a match. */
+function recordArrival(selectors) {
+  const look = () => {
+    const hasPainted = performance.getEntriesByName("first-contentful-paint").length > 0;
+    if (hasPainted && selectors.every((it) => document.querySelector(it))) setTimeout(() => (window.arrivedAt = performance.now()));
+    else requestAnimationFrame(look);
+  };
+  look();
+}
+
+/** Measures first visits over a slow link, each in a new profile. */
+async function slow() {
+  const link = { mbits: 0 };
+  const proxy = await throttlingProxy(link);
+  const lesson = [".lesson-body .text", ".setup-picture svg"];
+  // The stage lists its actors for screen readers once the engine has sent a scene.
+  const running = ["canvas", "[role=option][id]"];
   const visits = [
-    ["", { "course list": ".arriving nav a", "course page": ".modules" }],
-    ["lesson-1.1.html", { "lesson text, from its static page": ".arriving h2", "cluster running": ".lesson-stage [role=option][id]" }],
-    ["?lesson=1.1", { "lesson text, from the app": ".lesson-body .text", "cluster running": ".lesson-stage [role=option][id]" }],
+    ["course list", 1.6, "", [".modules a"]],
+    ["lesson text and picture", 1.6, "lesson-6.1.html", lesson],
+    ["lesson text and picture", 1.6, "?lesson=6.1", lesson],
+    ["cluster running", 10, "?lesson=6.1", running],
+    ["cluster running", 10, "?sandbox", running],
+    ["cluster running", 1.6, "?lesson=6.1", running],
   ];
-  // The first round fills the proxy's cache.
-  for (isThrottled of [false, true]) {
-    for (const [path, steps] of visits) {
-      await withPage(async (blank) => {
-        const page = await (await blank.context().browser().newContext({ serviceWorkers: "block" })).newPage();
-        await blank.close();
-        free = 0;
-        await page.goto(`http://127.0.0.1:${proxy.address().port}/${path}`, { waitUntil: "commit", timeout: 0 });
-        for (const [what, selector] of Object.entries(steps).slice(isThrottled ? 0 : 1)) {
-          await page.locator(selector).first().waitFor({ state: "attached", timeout: 180_000 });
-          if (isThrottled) console.log(`${what}: ${((await page.evaluate(() => performance.now())) / 1e3).toFixed(1)} s`);
-        }
-        await page.context().close();
-      }, { path: "www/icon.svg", allow: [/favicon/] });
+  const measure = async (blank) => {
+    const visit = async (path, selectors) => {
+      const page = await blank.context().browser().newPage({ viewport: wide.viewport, serviceWorkers: "block" });
+      await page.addInitScript(recordArrival, selectors);
+      await page.goto(`http://127.0.0.1:${proxy.address().port}/${path}`, { waitUntil: "commit", timeout: 0 });
+      const ms = await (await page.waitForFunction(() => window.arrivedAt, undefined, { timeout: 300_000, polling: 100 })).jsonValue();
+      await page.close();
+      return ms;
+    };
+    // Fill the proxy's cache.
+    for (const path of ["?lesson=6.1", "?sandbox"]) await visit(path, running);
+    for (const [what, mbits, path, selectors] of visits) {
+      link.mbits = mbits;
+      const all = [];
+      for (let n = 0; n < 3; n += 1) all.push(await visit(path, selectors));
+      print(`${what} at ${mbits} Mbit/s, from /${path}`, all);
     }
+  };
+  try {
+    await withPage(measure, { path: "www/icon.svg", allow: [/favicon/] });
+  } finally {
+    proxy.close().closeAllConnections();
   }
-  proxy.close();
-  proxy.closeAllConnections();
 }
 
 const crowd = () =>

@@ -20,6 +20,26 @@ async function holdBack(page, files) {
   return release;
 }
 
+/** @typedef {import("playwright-core").Page} Page */
+
+/** @type {(page: Page) => Promise<void>} */
+const appStarted = (page) => page.locator(".arriving").waitFor({ state: "detached" });
+
+/**
+ * Runs `check` in a browser that has never loaded the app.
+ *
+ * @param {(page: Page, visit: (path: string) => Promise<unknown>) => Promise<void>} check
+ * @param {{ allow?: RegExp[] } & import("playwright-core").BrowserContextOptions} [options]
+ */
+function firstVisit(check, { allow = [], ...options } = {}) {
+  const run = (page) => check(page, (path) => page.goto(new URL(path, process.env.TERRARIUM_URL).href, { waitUntil: "commit" }));
+  return withPage(run, { path: "www/icon.svg", detail: null, allow: [/favicon/, ...allow], ...options });
+}
+
+/** @type {(page: Page, selectors: string[]) => Promise<object[]>} */
+const boxes = (page, selectors) =>
+  Promise.all(selectors.map(async (selector) => ({ selector, ...(await page.locator(`${selector}:visible`).first().boundingBox()) })));
+
 test("the course list is readable without any wasm, in less than 100 kB", () =>
   withPage(
     async (page) => {
@@ -30,7 +50,7 @@ test("the course list is readable without any wasm, in less than 100 kB", () =>
       await page.reload({ waitUntil: "commit" });
       await page.getByRole("heading", { name: "Learn Kafka by breaking it" }).waitFor();
       await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
-      assert.equal(await page.getByRole("navigation", { name: "Lessons" }).getByRole("link").count(), lessons);
+      assert.equal(await page.getByRole("navigation", { name: "Lessons" }).getByRole("listitem").getByRole("link").count(), lessons);
       const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
       assert.ok(bytes > 10_000 && bytes < MOST, `${bytes} bytes`);
       release();
@@ -40,7 +60,7 @@ test("the course list is readable without any wasm, in less than 100 kB", () =>
     { front: true },
   ));
 
-test("a lesson's text is readable before the page's wasm, and stays until the engine runs it", () =>
+test("on a later visit, a lesson's text is readable before the page's wasm, and stays until the engine runs it", () =>
   withPage(
     async (page) => {
       await page.locator(".lesson-stage canvas").waitFor();
@@ -51,6 +71,7 @@ test("a lesson's text is readable before the page's wasm, and stays until the en
       await page.locator(".arriving").getByText(text).waitFor();
       assert.equal(await page.title(), `${title} · Kafka Terrarium`);
       releasePage();
+      await appStarted(page);
       await page.locator(".lesson-body").getByText(text).waitFor();
       assert.equal(await page.locator(".lesson-stage canvas").count(), 0);
       assert.equal(new URL(page.url()).search, "?lesson=1.1");
@@ -59,6 +80,96 @@ test("a lesson's text is readable before the page's wasm, and stays until the en
     },
     { path: "?lesson=1.1" },
   ));
+
+test("a learner makes a prediction while both wasm files download, and the app continues there", () =>
+  firstVisit(async (page, visit) => {
+    const [releasePage, releaseEngine] = [await holdBack(page, /page_bg/), await holdBack(page, /engine_bg/)];
+    await visit("?lesson=6.1");
+    await page.getByRole("button", { name: "Make a prediction" }).click();
+    const options = await page.getByRole("radio").allInnerTexts();
+    await page.getByRole("radio").first().click();
+    await page.keyboard.press("ArrowUp");
+    assert.equal(await page.getByRole("radio", { checked: true }).innerText(), options[2]);
+    await Promise.all([page.waitForRequest(/engine_bg/), releasePage()]);
+    for (const [answer, name] of ["Less than 1 second", "About 9 seconds", "Until broker 1 restarts"].entries()) {
+      await page.getByRole("radio", { name }).click();
+      assert.deepEqual(await page.evaluate(() => window.earlyPrediction), { lesson: "6.1", answer });
+    }
+    releaseEngine();
+    await appStarted(page);
+    await page.locator(".lesson[data-state=bet] .choices").waitFor();
+    assert.deepEqual(await page.getByRole("radio").allInnerTexts(), options, "the options keep their letters");
+  }));
+
+test("every form of a lesson's link shows its text and its picture without any wasm", () =>
+  firstVisit(async (page, visit) => {
+    await holdBack(page, /page_bg/);
+    const { title, question } = JSON.parse(readFileSync(new URL("../../www/previews/1.2.json", import.meta.url), "utf8"));
+    for (const [path, heading, canPredict] of [
+      ["lesson-1.2.html", title, true],
+      ["lesson-1.2.html?step=bet", question, true],
+      ["index.html?lesson=1.2&path=core", title, true],
+      ["?lesson=1.2&step=why", question, true],
+      ["?embed&lesson=1.2", title, true],
+      ["?lesson=1.2&playlist=1.1,1.2", title, true],
+      // Lesson 1.4 was merged into 1.2.
+      ["lesson-1.4.html", title, true],
+      ["?lesson=1.4", title, true],
+      ["?lesson=1.2&present", title, false],
+      ["?lesson=1.2&seed=2", title, false],
+      ["?lesson=1.2&step=task", title, false],
+    ]) {
+      await visit(path);
+      await page.waitForLoadState("domcontentloaded");
+      await page.getByRole("heading", { name: heading.replaceAll("`", "") }).waitFor();
+      await page.locator(".setup-picture").getByText("billing").first().waitFor();
+      assert.equal(await page.locator("[data-go=bet]").isEnabled(), canPredict, path);
+      assert.equal(await page.locator(".topbar").isVisible(), !path.includes("embed"), path);
+    }
+  }));
+
+test("a lesson's picture is also a file, in both themes", () =>
+  firstVisit(async (page, visit) => {
+    for (const [theme, ink] of Object.entries({ light: "rgb(18, 32, 27)", dark: "rgb(233, 241, 237)" })) {
+      await visit(`lessons/6.1.svg#${theme}`);
+      await page.waitForLoadState();
+      assert.equal(await page.getByText("checkout").evaluate((text) => getComputedStyle(text).fill), ink);
+    }
+  }));
+
+for (const [file, path] of [["page_bg", ""], ["engine_bg", "?lesson=1.1"]]) {
+  fullTier(`if ${file}.wasm can't be downloaded, the static page says so and offers Reload`, () =>
+    firstVisit(
+      async (page, visit) => {
+        await page.route(new RegExp(file), (route) => route.abort(), { times: 1 });
+        await visit(path);
+        await page.getByRole("alert").filter({ hasText: /Cannot start the simulator.*The download failed/ }).waitFor();
+        assert.equal(await page.getByRole("status").count(), 0, "nothing says that it's still loading");
+        await page.getByRole("button", { name: "Reload" }).click();
+        await page.locator("canvas").waitFor();
+      },
+      { allow: [/ERR_FAILED|Failed to fetch/] },
+    ));
+}
+
+for (const [name, path, selectors] of [
+  ["home page", "", [".topbar", ".hero", ".pitch", ".hero-stage", ".tube", ".doors", ".module"]],
+  ["lesson page", "lesson-6.1.html", [".topbar", ".lesson-panel", ".steps", ".lesson-body h1", ".lesson-foot", ".lesson-stage"]],
+]) {
+  fullTier(`the static ${name} has the app's layout`, () =>
+    firstVisit(
+      async (page, visit) => {
+        const release = await holdBack(page, /page_bg/);
+        await visit(path);
+        await page.waitForLoadState("domcontentloaded");
+        const before = await boxes(page, selectors);
+        release();
+        await page.locator("canvas").waitFor();
+        assert.deepEqual(before, await boxes(page, selectors), "update the markup in xtask/src/prerender");
+      },
+      { reducedMotion: "reduce" },
+    ));
+}
 
 fullTier("a file that is dropped before the engine has arrived opens when it does", () =>
   withPage(

@@ -128,7 +128,7 @@ fullTier("the page shows how much is downloaded, and says so if the download fai
       await opened(page);
       let resume = server.stall("page_bg.wasm");
       await page.reload({ waitUntil: "commit" });
-      await page.locator(".download", { hasText: /^(49|50)%$/ }).waitFor();
+      await page.locator(".splash").getByText(/^(49|50)%$/).waitFor();
       resume();
       await opened(page);
 
@@ -147,7 +147,7 @@ fullTier("the page shows how much is downloaded, and says so if the download fai
       await page.getByText("Cannot load the simulator (HTTP 503).").waitFor();
       server.breaks("page_bg.wasm");
       await page.reload();
-      await page.getByText("Cannot load the page (HTTP 503).").waitFor();
+      await page.getByRole("alert").filter({ hasText: /Cannot start the simulator.*HTTP 503/ }).waitFor();
     },
     { caching: "no-store", serviceWorkers: "block", allow: [/503/] },
   ));

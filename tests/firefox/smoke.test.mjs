@@ -32,6 +32,7 @@ async function withPage(path, check) {
     page.on("response", (response) => response.status() >= 400 && errors.push(`${response.status()}: ${response.url()}`));
     try {
       await page.goto(new URL(path, url).href);
+      await page.waitForSelector(".arriving", { hidden: true });
       await check(page);
     } finally {
       // A page error explains more than the timeout that it causes.

@@ -35,6 +35,8 @@ const addProducer = (tab, name) =>
   tab.evaluate(async (it) => {
     await window.terrarium.pause();
     await window.terrarium.command(`producer ${it} --topic orders`);
+    // Back can show this document again for a moment, before it reloads.
+    addEventListener("pagehide", () => (window.wasLeft = true));
   }, name);
 
 /**
@@ -44,7 +46,7 @@ const addProducer = (tab, name) =>
  * @param {string} producer
  */
 async function assertResumed(tab, producer) {
-  await tab.waitFor((name) => window.terrarium?.state()?.scene.producers.some((it) => it.name === name), producer);
+  await tab.waitFor((name) => !window.wasLeft && window.terrarium?.state()?.scene.producers.some((it) => it.name === name), producer);
   assert.doesNotMatch(await tab.evaluate(() => document.body.innerText), /Another tab/);
   assert.equal(await tab.evaluate(() => window.terrarium.save()), true);
 }
@@ -73,6 +75,8 @@ test("the sandbox draws a running cluster, and its session survives a reload", (
     await tab.goto("?sandbox");
     await tab.waitFor(() => window.terrarium?.state()?.scene.partitions.some((it) => it.logEndOffset > 0));
     await stageIsDrawn(tab);
+    // The journal protects commands only once the session has had its first save.
+    await assertResumed(tab, "checkout");
     await addProducer(tab, "reloaded");
     await tab.reload();
     await assertResumed(tab, "reloaded");
