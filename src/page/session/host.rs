@@ -3,15 +3,17 @@
 pub(crate) mod durable;
 mod engine;
 mod journal;
+mod page_cache;
 pub(crate) mod release;
 
 use crate::browser::files::version;
 use crate::browser::keep;
+use gloo::events::EventListener;
 use journal::Journal;
 use std::cell::RefCell;
 use std::rc::Rc;
 use terrarium_model::detour::Request;
-use terrarium_model::link::{ToPage, ToWorker, decode_plain, encode};
+use terrarium_model::link::{ToPage, ToWorker, decode, encode};
 use terrarium_model::save::CURRENT;
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
@@ -28,6 +30,7 @@ pub(crate) struct Host {
     early: RefCell<Option<Vec<ToWorker>>>,
     _engine: engine::Download,
     _releases: release::Releases,
+    _page_cache: Option<EventListener>,
     _on_message: Closure<dyn Fn(MessageEvent)>,
     _on_error: Closure<dyn Fn(Event)>,
 }
@@ -42,24 +45,24 @@ impl Drop for Host {
 }
 
 impl Host {
-    /// Starts the worker. `told` receives its messages, or a [`ToPage::Failed`] if it can't start. `stores` is whether
+    /// Starts the worker. `notify` receives its messages, or a [`ToPage::Failed`] if it can't start. `stores` is whether
     /// it saves the session.
-    pub(crate) fn start(told: impl Fn(ToPage) + Clone + 'static, stores: bool) -> Result<Self, JsValue> {
+    pub(crate) fn start(notify: impl Fn(ToPage) + Clone + 'static, stores: bool) -> Result<Self, JsValue> {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         options.set_name(&keep::folder());
         let worker = Worker::new_with_options(&format!("www/worker.js{}", version()), &options)?;
         let journal = stores.then(|| Rc::new(RefCell::new(Journal::read())));
         let hear = {
-            let (journal, told) = (journal.clone(), told.clone());
+            let (journal, notify) = (journal.clone(), notify.clone());
             move |message: ToPage| {
                 journal.iter().for_each(|journal| journal.borrow_mut().hears(&message));
-                told(message);
+                notify(message);
             }
         };
-        let (fail, differ) = (hear.clone(), told.clone());
+        let (fail, differ) = (hear.clone(), notify.clone());
         let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| {
-            match decode_plain(&js_sys::Uint8Array::new(&event.data()).to_vec()) {
+            match decode(&js_sys::Uint8Array::new(&event.data()).to_vec()) {
                 Some(message) => hear(message),
                 None => differ(ToPage::Failed { message: DIFFERENT.into() }),
             }
@@ -72,10 +75,20 @@ impl Host {
         });
         worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
         worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
-        let _engine = engine::Download::hand_to(&worker, told.clone());
-        let _releases = release::Releases::listen(told);
+        let _engine = engine::Download::hand_to(&worker, notify.clone());
+        let _releases = release::Releases::listen(notify);
+        let _page_cache = stores.then(|| page_cache::terminate_when_cached(worker.clone()));
         let early = RefCell::new(Some(Vec::new()));
-        Ok(Self { worker, journal, early, _engine, _releases, _on_message: on_message, _on_error: on_error })
+        Ok(Self {
+            worker,
+            journal,
+            early,
+            _engine,
+            _releases,
+            _page_cache,
+            _on_message: on_message,
+            _on_error: on_error,
+        })
     }
 
     /// Sends a request to the worker.

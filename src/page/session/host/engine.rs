@@ -24,8 +24,8 @@ pub(super) struct Download {
 
 impl Download {
     /// Posts the module to `worker` as its first message, as soon as it's compiled.
-    pub(super) fn hand_to(worker: &Worker, told: impl Fn(ToPage) + Clone + 'static) -> Self {
-        let (worker, failed) = (worker.clone(), told.clone());
+    pub(super) fn hand_to(worker: &Worker, notify: impl Fn(ToPage) + Clone + 'static) -> Self {
+        let (worker, failed) = (worker.clone(), notify.clone());
         spawn_local(async move {
             let posted =
                 JsFuture::from(Promise::resolve(&global(MODULE))).await.and_then(|it| worker.post_message(&it));
@@ -38,7 +38,7 @@ impl Download {
         });
         let report = move || {
             if let Some(fraction) = global(PROGRESS).as_f64() {
-                told(ToPage::Downloading { permille: (fraction * 1_000.0) as u16 });
+                notify(ToPage::Downloading { permille: (fraction * 1_000.0) as u16 });
             }
         };
         // The download may have started, and stalled, before the page was listening.

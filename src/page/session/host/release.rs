@@ -21,13 +21,13 @@ const NOT_SAVED: &str = "Your session couldn’t be saved and will be lost. Load
 pub(super) struct Releases(#[expect(dead_code, reason = "it listens until it is dropped")] EventListener);
 
 impl Releases {
-    /// Calls `told` when a new release is ready, or right away if one already is.
-    pub(super) fn listen(told: impl Fn(ToPage) + Clone + 'static) -> Self {
+    /// Calls `notify` when a new release is ready, or right away if one already is.
+    pub(super) fn listen(notify: impl Fn(ToPage) + Clone + 'static) -> Self {
         if change_over().is_some() {
-            let told = told.clone();
-            gloo::timers::callback::Timeout::new(0, move || told(ToPage::Notice(Notice::NewVersion))).forget();
+            let notify = notify.clone();
+            gloo::timers::callback::Timeout::new(0, move || notify(ToPage::Notice(Notice::NewVersion))).forget();
         }
-        Self(EventListener::new(&window(), READY, move |_| told(ToPage::Notice(Notice::NewVersion))))
+        Self(EventListener::new(&window(), READY, move |_| notify(ToPage::Notice(Notice::NewVersion))))
     }
 }
 
