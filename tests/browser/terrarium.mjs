@@ -171,3 +171,30 @@ export async function makeMoves(lesson, ...labels) {
 
 /** The moves that solve lesson 1.1. */
 export const SOLVES_1_1 = ["Stop the broker", "Send Bob's order", "Start the broker and wait"];
+
+/** Goes to a view from the top bar, through its menu on a phone. */
+export async function goTo(page, name) {
+  await page.locator(".shell:not(.arriving) > .topbar").waitFor();
+  const menu = page.locator(".views-toggle");
+  if (await menu.isVisible()) await menu.click();
+  await page.getByRole("navigation", { name: "Views" }).getByRole("link", { name }).click();
+}
+
+/** Clicks a tool in the rail, and then a choice in its menu. On a phone, this opens the sheet first. */
+export async function useTool(page, ...names) {
+  const isSheet = page.viewportSize().width < 900;
+  if (isSheet) await page.locator(".to-tools:visible").first().click();
+  for (const name of names.filter((it) => !isSheet || it !== "Detail")) {
+    await page.locator(".rail").getByRole("button", { name, exact: true }).click();
+  }
+}
+
+/** Flips a switch in the Help menu, and returns whether it's on now. */
+export async function flipSwitch(page, name) {
+  await page.getByRole("button", { name: "Help", exact: true }).click();
+  const toggle = page.getByRole("group", { name: "Help" }).getByRole("button", { name });
+  await toggle.click();
+  const isOn = (await toggle.getAttribute("aria-pressed")) === "true";
+  await page.keyboard.press("Escape");
+  return isOn;
+}
