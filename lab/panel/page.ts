@@ -1,4 +1,4 @@
-// The page's interface to the panel. The Rust side is in `src/page/lab.rs` and
+// The page's interface to the panel. The Rust side is in `src/page/views/sandbox/lab.rs` and
 // `crates/model/src/inspector/programs.rs`.
 
 export interface Page {

@@ -308,7 +308,7 @@ impl Session {
         self.stepping.clear();
         let mut player = Player::new(opened.scene, opened.position, opened.hop);
         player.recall(opened.recent, opened.history);
-        player.set_tour(opened.tour);
+        player.set_tour(opened.tour.filter(|_| !self.is_fork()));
         match &self.teaches {
             Some(teaching) => teaching.begin(&mut player),
             None if opened_to_stand => self.playback.begin_still(&mut player),

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { pausedAfter, skipRun, state, until } from "./terrarium.mjs";
+import { goTo, pausedAfter, skipRun, state, until } from "./terrarium.mjs";
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
@@ -124,7 +124,7 @@ for (const colorScheme of ["light", "dark"]) {
         await press("kafka-topics.sh --describe");
         await page.locator(".typed .out").waitFor();
         await check(page, "the challenge");
-        await press("Course");
+        await goTo(page, "Learn");
         await page.getByRole("link", { name: "Summary" }).first().click();
         await page.locator(".quiz button").first().click();
         await check(page, "a summary");

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { opened, pausedAfter, state, until } from "./terrarium.mjs";
+import { opened, pausedAfter, state, until, useTool } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
@@ -146,7 +146,7 @@ fullTier("a topic can get another partition and be deleted", () =>
 
 /** Starts a new cluster the way a first-time visitor would. */
 async function begin(page, name) {
-  await page.getByRole("button", { name: "New cluster" }).click();
+  await useTool(page, "Clusters");
   await page.getByRole("dialog", { name: "New cluster" }).getByRole("button", { name }).click();
 }
 

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { opened, pausedAfter, skipRun, state, until } from "./terrarium.mjs";
+import { opened, pausedAfter, skipRun, state, until, useTool } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const press = (page, name) => page.getByRole("button", { name }).click();
@@ -12,7 +12,7 @@ const press = (page, name) => page.getByRole("button", { name }).click();
 test("a what-if can be compared, shared, and undone", () =>
   withPage(async (page) => {
     await opened(page);
-    await press(page, "What if…?");
+    await useTool(page, "What if");
     await page.getByLabel("New value").fill("2");
     await press(page, "Run and compare");
     const sentence = { name: /^In this run, Kafka lost \d+ orders with min\.insync\.replicas=1 and none with min\.insync\.replicas=2\.$/ };
@@ -27,7 +27,8 @@ test("a what-if can be compared, shared, and undone", () =>
     await other.getByRole("heading", sentence).waitFor();
     await other.close();
 
-    await press(page, "Exit comparison");
+    await press(page, "Continue in “what if”");
+    await until(page, (s) => s.branch === "what if");
     await press(page, "Undo the last command");
     await until(page, (s) => s.branch === "main" && s.branches.length === 1);
   }, { ...wide, path: "?scenario=unclean-election" }));

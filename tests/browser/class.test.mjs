@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { paste, shown, skipRun } from "./terrarium.mjs";
+import { goTo, paste, shown, skipRun, useTool } from "./terrarium.mjs";
 
 const laptop = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: null };
 const phone = { viewport: { width: 390, height: 664 }, reducedMotion: "reduce", hasTouch: true };
@@ -150,7 +150,7 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       await heading(page, "What if no consumer is running?");
       await pressUntil(page, "PageDown", page.getByRole("heading", { name: "Hand in your results" }));
       await page.keyboard.press("Escape");
-      await button(page, "Teach").click();
+      await goTo(page, "Teach");
 
       const codes = [];
       const students = [["Jörg <u>M</u>", /Nothing/, "Certain"], ["=1+1", /Nothing/, "Guessing"], ["", /kicked out/, "Fairly sure"]];
@@ -228,10 +228,10 @@ test("the ready-made classes have their lengths, and old results files still loa
 test("a new cluster that starts from a playlist's scenario opens in the sandbox, and survives a reload", () =>
   withPage(
     async (page) => {
-      await page.locator(".topbar .scen", { hasText: "The leader dies" }).waitFor();
-      await button(page, "New cluster").click();
+      await page.locator(".session-name", { hasText: "The leader dies" }).waitFor();
+      await useTool(page, "Clusters");
       await page.locator(".dialog .scenario", { hasText: "An order is written twice" }).click();
-      const title = page.locator(".topbar .scen", { hasText: "An order is written twice" });
+      const title = page.locator(".session-name", { hasText: "An order is written twice" });
       await title.waitFor();
       assert.equal(await page.locator(".playlist-bar").count(), 0);
       await page.evaluate(() => window.terrarium.save());
@@ -245,16 +245,14 @@ test("a scenario in a playlist leaves the sandbox alone, and damaged links say s
   withPage(
     async (page) => {
       await page.getByRole("link", { name: "Start", exact: true }).click();
-      await page.locator(".topbar .scen", { hasText: "The leader dies" }).waitFor();
+      await page.locator(".session-name", { hasText: "The leader dies" }).waitFor();
       await page.getByRole("link", { name: /^Next: 2 of 2/ }).click();
       await heading(page, "What if no consumer is running?");
       await page.goBack();
       await page.getByRole("link", { name: "1 of 2 · Kafka class" }).click();
-      await button(page, "Sandbox").click();
-      await page.locator(".topbar .scen", { hasText: "First light" }).waitFor();
+      await goTo(page, "Sandbox");
+      await page.locator(".session-name", { hasText: "First light" }).waitFor();
 
-      const alerts = [];
-      page.on("dialog", (dialog) => alerts.push(dialog.message()) && dialog.accept());
       for (const [query, message] of [
         ["?playlist=3:6.1,6.3", "This link is incomplete or damaged."],
         ["?lesson=6.1&playlist=6.1,6.77", "There’s no lesson or scenario called “6.77.”"],
@@ -263,7 +261,7 @@ test("a scenario in a playlist leaves the sandbox alone, and damaged links say s
         await page.goto(new URL(query, page.url()).href);
         await page.getByRole("alert").getByText(message).waitFor();
       }
-      assert.deepEqual(alerts, ["Cannot open the lesson: this link is incomplete or damaged. Make sure you copied all of it."]);
+      assert.equal(await page.locator(".toast").innerText(), "Cannot open the lesson: this link is incomplete or damaged. Make sure you copied all of it.");
     },
     { ...laptop, path: "?playlist=leader-crash,1.1" },
   ));
@@ -294,7 +292,7 @@ fullTier("a corrected link replaces the student's copy, and a long playlist is o
         await student.goto(await linkOf(page));
         await student.getByRole("link", { name: "Start", exact: true }).click();
         await button(student, "Make a prediction").waitFor();
-        await button(student, "Kafka Terrarium").click();
+        await goTo(student, "Learn");
         assert.deepEqual(await student.locator(".yours li a span").allInnerTexts(), ["Corrected"]);
       });
 

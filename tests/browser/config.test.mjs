@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { begun, drop, opened, paste } from "./terrarium.mjs";
+import { begun, drop, opened, paste, useTool } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -20,7 +20,7 @@ test("a Compose file dropped on the course opens and can be fixed", () =>
       await page.getByRole("heading").first().waitFor();
       await drop(page, "docker-compose.yml", file("mistakes.yml"));
       await page.getByRole("heading", { name: "6 warnings" }).waitFor();
-      await page.locator(".scen", { hasText: "docker-compose.yml" }).waitFor();
+      await page.locator(".session-name", { hasText: "docker-compose.yml" }).waitFor();
       assert.equal(await page.getByRole("link", { name: "Lesson 11.1" }).first().getAttribute("href"), "?lesson=11.1");
       await button(page, "line 12").click();
       const text = page.getByRole("textbox", { name: "File contents" });
@@ -40,9 +40,9 @@ fullTier("a pasted file opens, and a client's properties are checked against its
     async (page) => {
       await opened(page);
       await paste(page, file("three-brokers.yml"));
-      await page.locator(".scen", { hasText: "Your config" }).waitFor();
+      await page.locator(".session-name", { hasText: "Your config" }).waitFor();
       await button(page, "Go to the cluster").click();
-      await button(page, "New cluster").click();
+      await useTool(page, "Clusters");
       await button(page, "Import Compose or config").click();
       await page.getByRole("textbox", { name: "File contents" }).fill("bootstrap.servers=localhost:9092\n");
       await page.getByText("Use localhost:29092.").waitFor();
@@ -56,7 +56,7 @@ fullTier("pasted output of kafka-topics.sh opens as a cluster", () =>
       await opened(page);
       const topic = "Topic: orders\tPartitionCount: 1\tReplicationFactor: 2\tConfigs:\n";
       await paste(page, `${topic}\tTopic: orders\tPartition: 0\tLeader: 4\tReplicas: 4,7\tIsr: 4,7\n`);
-      await page.locator(".scen", { hasText: "Your config" }).waitFor();
+      await page.locator(".session-name", { hasText: "Your config" }).waitFor();
       await page.getByText("2 brokers, 1 topic, 1 partition.").waitFor();
     },
     { viewport },
@@ -66,7 +66,7 @@ test("a session can be exported as code", () =>
   withPage(
     async (page) => {
       await begun(page, "cluster --brokers 2 --controllers 1\nrun 1s\ncrash broker 2\nrun 1s\n");
-      await page.locator(".scen").click();
+      await page.locator(".session-name").click();
       await button(page, "Export as code").click();
       await page.getByRole("region", { name: "session.sh" }).getByText("docker compose kill broker-2").waitFor();
       await button(page, "Python").click();

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { makeMoves, skipRun } from "./terrarium.mjs";
+import { goTo, makeMoves, skipRun } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name });
 const link = (page, name) => page.getByRole("link", { name });
@@ -43,14 +43,14 @@ test("progress from the first release still counts, and a merged lesson's link o
       await page.locator(".modules li", { hasText: /^1\.1 .*Solved$/ }).waitFor();
       await link(page, "Hand in my results").click();
       const code = await page.locator(".hand-in code").innerText();
-      await button(page, "Teach").click();
+      await goTo(page, "Teach");
       await page.getByLabel("Paste result codes here").fill(code);
       await button(page, "Add codes").click();
       const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Save as CSV").click()]);
       const [heads, row] = readFileSync(await download.path(), "utf8").replaceAll('"', "").split("\r\n");
       assert.deepEqual(heads.match(/[\d.]+(?= prediction)/g), ["1.1", "1.4", "7.4"]);
       assert.match(row, /,B,yes,yes,A,no,no,C,no,no$/);
-      await button(page, "Course").click();
+      await goTo(page, "Learn");
       await link(page, "Summary").first().click();
       await page.locator(".results li", { hasText: /^1\.1 .*Correct · Challenge solved$/ }).waitFor();
       await page.goto(new URL("lesson-1.4.html", page.url()).href);
@@ -114,5 +114,6 @@ test("the home page and the sandbox link to the manual", () =>
     await page.getByRole("main").getByRole("link", { name: /first ten minutes/i }).first().click();
     await page.getByRole("heading", { name: "Your first ten minutes" }).waitFor();
     await page.goto(new URL("../../?sandbox", page.url()).href);
+    await button(page, "Help").click();
     assert.equal(await page.getByRole("link", { name: "Manual" }).getAttribute("href"), "manual/index.html");
   }, { front: true }));

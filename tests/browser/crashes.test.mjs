@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { opened, paused, state, toExplanation, until, workerWith } from "./terrarium.mjs";
+import { goTo, opened, paused, state, toExplanation, until, workerWith } from "./terrarium.mjs";
 
 const options = { allow: [/unreachable|Out of memory|ERR_FAILED/], reducedMotion: "reduce" };
 const CRASHED = "The simulator crashed, probably because it ran out of memory.";
@@ -59,7 +59,7 @@ test("a saved session that crashes every worker can be set aside", () =>
     await repair(page);
     await page.reload();
     await opened(page);
-    await page.locator(".topbar .scen").click();
+    await page.locator(".session-name").click();
     await page.getByRole("dialog").getByRole("button", { name: /^Open / }).click();
     await until(page, (it) => it.scene.topics.includes("poisoned"));
   }, options));
@@ -133,7 +133,7 @@ fullTier("after a crash, a lesson resumes at its step, and the next lesson gets 
     await reload(page);
     await page.getByRole("heading", { name: "Why it happened" }).waitFor();
     await crash();
-    await button(page, "Course").click();
+    await goTo(page, "Learn");
     await page.getByRole("link", { name: "Continue with lesson 1.0" }).click();
     await page.locator(".lesson-stage canvas").waitFor();
   }, options));

@@ -20,7 +20,7 @@ producer p --topic t --rate 5/s --producer-property acks=${acks}
 run 2s
 `;
   await page.evaluate((text) => window.terrarium.restart(text), script);
-  await page.locator(".scen", { hasText: "Under test" }).waitFor();
+  await page.locator(".session-name", { hasText: "Under test" }).waitFor();
 }
 
 test("a breakpoint stops time, both during playback and when skipping ahead", () =>

@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { begun, paused, state } from "./terrarium.mjs";
+import { begun, paused, state, useTool } from "./terrarium.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -161,7 +161,7 @@ fullTier("the lab loads on demand, and code from a shared session waits for Run"
     await begun(page, `${CLUSTER}program gift <<END\nconsole.log('it ran')\nEND\n`);
     await advance(page, 1);
     assert.deepEqual(loaded, []);
-    await page.getByRole("button", { name: "Code lab" }).click();
+    await useTool(page, "Your app", "Code lab");
     await page.getByText("It won't run until you click Run.").waitFor();
     assert.equal(await page.getByRole("textbox", { name: "Code" }).inputValue(), "console.log('it ran')\n");
     assert.deepEqual([await printed(page), loaded], [[], ["lab/panel.js"]]);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { SOLVES_1_1, makeMoves, skipRun, toExplanation } from "./terrarium.mjs";
+import { goTo, makeMoves, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).filter({ visible: true });
 const heading = (page, name) => page.getByRole("heading", { name });
@@ -49,7 +49,7 @@ test("a reload and the Back button return to the same step, with the same names"
       };
       await page.reload();
       await isStillThere();
-      await button(page, "Course").click();
+      await goTo(page, "Learn");
       await page.getByText(/^1 of \d+ done$/).first().waitFor();
       await page.goBack();
       await isStillThere();
@@ -58,7 +58,7 @@ test("a reload and the Back button return to the same step, with the same names"
       await page.locator(".steps").getByRole("button", { name: "Explain" }).click();
       await isStillThere();
       // Opening a finished lesson from the course is a retake, which uses different names.
-      await button(page, "Course").click();
+      await goTo(page, "Learn");
       await page.getByRole("link", { name: /What if no consumer is running/ }).last().click();
       await page.locator("[data-state=set-up] .lesson-stage [role=option]", { hasText: "cart" }).waitFor({ state: "attached" });
       assert.doesNotMatch(await page.locator(".lesson").innerText(), /checkout|billing/);
@@ -88,7 +88,7 @@ fullTier("a lesson leaves the sandbox as it was", () =>
       dispatchEvent(new PopStateEvent("popstate"));
     });
     await heading(page, "What if no consumer is running?").waitFor();
-    await button(page, "Sandbox").click();
+    await goTo(page, "Sandbox");
     await page.locator(".frame .glass").waitFor();
     const topics = await page.evaluate(() => window.terrarium.state().scene.topics);
     assert.ok(topics.includes("mine"), `the user's own session is there: ${topics}`);

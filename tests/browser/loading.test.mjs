@@ -181,7 +181,7 @@ fullTier("a file that is dropped before the engine has arrived opens when it doe
       await page.getByText("Starting the cluster…").waitFor();
       release();
       await page.getByRole("heading", { name: "6 warnings" }).waitFor();
-      await page.locator(".scen", { hasText: "compose.yml" }).waitFor();
+      await page.locator(".session-name", { hasText: "compose.yml" }).waitFor();
     },
     { front: true },
   ));

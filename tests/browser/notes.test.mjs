@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
+import { goTo } from "./terrarium.mjs";
 
 test("presenter notes follow and control a presentation, and keep working without it", () =>
   withPage(
@@ -46,7 +47,7 @@ fullTier("a three-lesson module prints on one page", () =>
       for (const format of ["A4", "Letter"]) {
         assert.equal(sheets(await page.pdf({ format, preferCSSPageSize: true })), 2, `${format}: front and back`);
       }
-      await page.getByRole("button", { name: "Course" }).click();
+      await goTo(page, "Learn");
       await page.getByRole("heading", { name: "The full course" }).waitFor();
     },
     { front: true },

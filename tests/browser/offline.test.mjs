@@ -253,7 +253,7 @@ fullTier("two copies of the page on one host share nothing, and each migrates th
         assert.deepEqual(names.sort(), ["ab"[n], "before"]);
         assert.equal(await copy.evaluate(() => document.documentElement.dataset.theme), ["light", "dark"][n]);
         await copy.getByRole("button", { name: "Open the sandbox" }).click();
-        await copy.locator(".scen").click();
+        await copy.locator(".session-name").click();
         await copy.getByText("1 session saved").waitFor();
       }
       const caches = await page.evaluate(() => caches.keys());

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { fullTier, withPage } from "./harness.mjs";
 import { built } from "./host.mjs";
-import { opened, skipRun, state } from "./terrarium.mjs";
+import { goTo, opened, skipRun, state } from "./terrarium.mjs";
 
 /** Opens a copy of the file with `query`. Passes `check` the page and any other URLs that it requested. */
 async function fromAStick(query, check) {
@@ -53,7 +53,7 @@ fullTier("a lesson runs, and its progress survives a reload", () =>
     await skipRun(page);
     await page.getByRole("radio").nth(1).click();
     await page.getByRole("button", { name: "See why" }).click();
-    await page.getByRole("button", { name: "Course" }).click();
+    await goTo(page, "Learn");
     await page.getByText(/^1 of \d+ done$/).first().waitFor();
     await page.reload();
     await page.getByRole("link", { name: "Continue with lesson 1.0" }).waitFor();

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { opened, paused, pausedAfter, pointOf, select, selected, state, until } from "./terrarium.mjs";
+import { flipSwitch, opened, paused, pausedAfter, pointOf, select, selected, state, until } from "./terrarium.mjs";
 
 const overflow = (page) =>
   page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
@@ -47,7 +47,7 @@ fullTier("single-letter shortcuts work and can be disabled", () =>
     await pausedAfter(page, 1);
     await page.keyboard.press("p");
     await until(page, (s) => s.scene.producers.length === 3);
-    await page.getByRole("button", { name: "Letters" }).click();
+    await flipSwitch(page, "Letter shortcuts");
     await page.locator("canvas[role=listbox]").focus();
     await page.keyboard.press("p");
     await page.waitForTimeout(300);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { begun, pointOf, shown, state, until } from "./terrarium.mjs";
+import { begun, goTo, pointOf, shown, state, until } from "./terrarium.mjs";
 
 const hall = { viewport: { width: 1280, height: 720 } };
 const headline = (page) => page.locator(".caption h1").innerText();
@@ -230,7 +230,7 @@ fullTier("the audience can skip the prediction, and reduced motion is respected"
       await turn(page, "PageDown", "");
       await page.keyboard.press("f");
       await page.getByRole("heading", { name: "Why it happened" }).waitFor();
-      await page.getByRole("button", { name: "Course" }).click();
+      await goTo(page, "Learn");
       await page.getByRole("link", { name: "Start with lesson 1.0" }).waitFor();
     },
     { ...hall, path: "?lesson=6.1", reducedMotion: "reduce" },

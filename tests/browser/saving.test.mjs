@@ -12,7 +12,7 @@ test("a reload restores the same session", () =>
     await page.evaluate(() => window.terrarium.advance(1));
     const before = await state(page);
     assert.equal(await page.evaluate(() => window.terrarium.save()), true);
-    await page.getByText("Saved in this browser").waitFor();
+    await page.getByText("Saved", { exact: true }).waitFor();
     await page.reload();
     const after = await opened(page);
     // The first session plays until it's paused. Screen time belongs to the visit, so it isn't saved with the session.
@@ -29,7 +29,7 @@ fullTier("a playing session is saved automatically", () =>
     await opened(page);
     await page.evaluate(() => window.terrarium.speed(16));
     await page.waitForTimeout(1_000);
-    await page.getByText("Saved in this browser").waitFor({ timeout: 10_000 });
+    await page.getByText("Saved", { exact: true }).waitFor({ timeout: 10_000 });
     await page.waitForTimeout(4_000);
     const { seed, time } = await state(page);
     await page.reload();

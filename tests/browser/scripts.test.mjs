@@ -32,13 +32,13 @@ test("a dropped script opens as the run that the CLI makes, with its output in t
       await opened(page);
       await drop(page, "mine.terra", SCRIPT);
       await isOpen(page);
-      await page.locator(".scen", { hasText: "mine.terra" }).waitFor();
+      await page.locator(".session-name", { hasText: "mine.terra" }).waitFor();
       await page.getByText("The script ran with seed 1. Its output is in the terminal.").waitFor();
       assert.equal((await state(page)).traceHash, nativeHash(SCRIPT));
       await page.getByRole("tab", { name: "Terminal" }).click();
       await becomes(() => page.locator(".term .out").allTextContents(), ["Created topic mine.", "0"]);
       await button(page, "Undo the last command").click();
-      await page.locator(".scen", { hasText: "First light" }).waitFor();
+      await page.locator(".session-name", { hasText: "First light" }).waitFor();
     },
     { ...still, front: true },
   ));
@@ -46,7 +46,7 @@ test("a dropped script opens as the run that the CLI makes, with its output in t
 fullTier("an imported script may come from Windows, names its seed, and reports failed lines", () =>
   withPage(async (page) => {
     await opened(page);
-    await page.locator(".scen").click();
+    await page.locator(".session-name").click();
     const buffer = Buffer.from(`\ufeff${SCRIPT}expect leo(mine-0) = 9\n# seed 42\n`.replaceAll("\n", "\r\n"), "utf16le");
     await page.getByLabel("Import a file").setInputFiles({ name: "Mine.TERRA", mimeType: "text/plain", buffer });
     await isOpen(page);
@@ -57,7 +57,7 @@ fullTier("a whole script can be pasted on the page or into the terminal", () =>
   withPage(async (page) => {
     await opened(page);
     await paste(page, `> # Pasted\n${SCRIPT}`);
-    await page.locator(".scen", { hasText: "Pasted" }).waitFor();
+    await page.locator(".session-name", { hasText: "Pasted" }).waitFor();
     await page.getByRole("tab", { name: "Terminal" }).click();
     await becomes(() => page.evaluate(() => document.activeElement.id), "line");
     await paste(page, `# a comment\n${SCRIPT.replace("--brokers 2", "--brokers 4")}`);
@@ -107,7 +107,6 @@ fullTier("pasted commands stop at the first one that fails", async () => {
 fullTier("a dropped file of an unknown kind gets a message", () =>
   withPage(async (page) => {
     await opened(page);
-    const said = new Promise((resolve) => page.on("dialog", (dialog) => dialog.accept().then(() => resolve(dialog.message()))));
     await drop(page, "notes.pdf", "text");
-    assert.match(await said, /^Cannot open notes\.pdf: expected a script \(\.terra\)/);
+    assert.match(await page.getByRole("alert").innerText(), /^Cannot open notes\.pdf: expected a script \(\.terra\)/);
   }, still));

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { begun, opened, pausedAfter, state } from "./terrarium.mjs";
+import { begun, opened, pausedAfter, state, useTool } from "./terrarium.mjs";
 
 const SCRIPT = "> # Two orders\ncluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\nproducer shop --topic orders --rate 5/s\nrun 5s";
 
@@ -92,7 +92,7 @@ fullTier("a session that is too long for a link is saved as a file", () =>
 fullTier("a scenario is chosen by its thumbnail and starts just before the action", () =>
   withPage(async (page) => {
     await opened(page);
-    await page.getByRole("button", { name: "New cluster" }).click();
+    await useTool(page, "Clusters");
     const dialog = page.getByRole("dialog", { name: "New cluster" });
     await dialog.locator(".thumbnail svg").nth(16).waitFor();
     // The scenario plays as soon as it opens, so read its state in the page at that moment.

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { opened, shown, state, until } from "./terrarium.mjs";
+import { opened, shown, state, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
 const LINE = "crash broker 2";
@@ -40,11 +40,11 @@ fullTier("letters don't change a cluster that is hidden or behind a dialog", () 
       const { traceHash } = await opened(page);
       await page.keyboard.type("bxr");
       await page.getByRole("button", { name: "Open the sandbox" }).click();
-      await page.getByRole("button", { name: "New cluster" }).click();
+      await useTool(page, "Clusters");
       await page.getByRole("heading", { name: "New cluster" }).click();
       await page.keyboard.type("bxr");
       await page.keyboard.press("Escape");
-      await page.getByRole("button", { name: "Code lab" }).click();
+      await useTool(page, "Your app", "Code lab");
       await page.locator(".code button").first().focus();
       await page.keyboard.type("bxr");
       await page.evaluate(() => window.terrarium.save());

@@ -6,9 +6,10 @@ import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { opened, paused, pointOf, shown, state, until } from "./terrarium.mjs";
+import { goTo, opened, paused, pointOf, shown, state, until, useTool } from "./terrarium.mjs";
 
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
+const RAIL = 64;
 const visitor = { detail: null, viewport: { width: 1280, height: 720 } };
 const button = (page, name) => page.getByRole("button", { name, exact: typeof name === "string" }).filter({ visible: true }).first();
 const playLabel = (page) => page.locator(".play").getAttribute("aria-label");
@@ -40,36 +41,40 @@ test("a first visit gives the stage 80% of the height, and panels open one at a 
       await page.setViewportSize(viewport);
       await shown(page);
       const { width, height } = await page.locator(".glass canvas").boundingBox();
-      assert.ok(height >= viewport.height * 0.8 && width === viewport.width, `${width} by ${height}`);
+      assert.ok(height >= viewport.height * 0.8 && width === viewport.width - RAIL, `${width} by ${height}`);
       assert.equal(await isCropped(page), false);
     }
+    await useTool(page, "Detail");
     assert.equal(await button(page, "Simple").getAttribute("aria-pressed"), "true");
+    await page.keyboard.press("Escape");
     await accessible(page, "a first visit");
     const open = async () => Promise.all(["nav.tools", ".tabs", ".insp"].map((selector) => page.locator(selector).count()));
     assert.deepEqual(await open(), [0, 0, 0]);
-    await button(page, "+ Add").click();
+    await useTool(page, "Add");
     await becomes(open, [1, 0, 0]);
     await button(page, "Event log").click();
     await becomes(open, [0, 1, 0]);
     await becomes(() => isCropped(page), false);
     await button(page, "Close the panel").click();
     await becomes(open, [0, 0, 0]);
-    await button(page, "Expert").click();
+    await useTool(page, "Detail", "Expert");
     await page.reload();
     await opened(page);
     await becomes(open, [1, 1, 1]);
-    await button(page, "Course").click();
+    await goTo(page, "Learn");
     await page.locator(".modules").waitFor();
   }, visitor));
 
-test("three suggestions appear until the first action", () =>
+test("three suggestions stay until they're dismissed", () =>
   withPage(async (page) => {
     await opened(page);
     await becomes(() => page.locator(".try-this b").allTextContents(), ["Crash a leader", "Add a consumer", "Lose a record"]);
     const { leader } = (await paused(page)).scene.partitions.find(({ name }) => name === "orders-0");
     await button(page, /^Crash a leader/).click();
     await until(page, `(it) => it.playing && it.scene.brokers.find(({ id }) => id === ${leader}).process === "down"`);
-    assert.equal(await page.locator(".try-this").count(), 0);
+    await button(page, /^Add a consumer/).waitFor();
+    await button(page, "Hide suggestions").click();
+    await page.locator(".try-this").waitFor({ state: "detached" });
     await page.reload();
     await opened(page);
     await paused(page);
@@ -227,9 +232,9 @@ for (const [name, viewport, tier] of SMALL) {
       await button(page, "Show solution").tap();
       await check("the task's stage", true);
       await button(page, "Continue").waitFor({ timeout: 60_000 });
-      await button(page, "More options").tap();
+      await page.locator(".views-toggle").tap();
       await accessible(page, "the top bar's menu");
-      await button(page, "Sandbox").tap();
+      await page.getByRole("link", { name: "Sandbox" }).tap();
       await page.locator(".try-this").waitFor();
       await accessible(page, "the sandbox");
     }, { detail: null, viewport, hasTouch: true, reducedMotion: "reduce", path: "?lesson=3.1" }));

@@ -96,7 +96,7 @@ for (const [how, leave] of [
 ]) {
   fullTier(`a command typed just before the tab ${how} is saved`, () =>
     withPage(async (page) => {
-      await page.getByText("Saved in this browser").waitFor();
+      await page.getByText("Saved", { exact: true }).waitFor();
       for (let n = 1; n <= 6; n += 1) {
         await opened(page);
         // Alternate between paused and playing.

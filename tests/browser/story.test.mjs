@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { begun, opened, paused } from "./terrarium.mjs";
+import { begun, flipSwitch, opened, paused } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 } };
 const told = (page) => page.locator(".story p").innerText().then((text) => text.replaceAll(/\s+/g, " "));
@@ -48,11 +48,11 @@ fullTier("during playback, notable events are captioned and announced, but routi
     assert.match(said[0][1], /^Broker \d is not responding\. The controller waits 9 s for a heartbeat\.$/);
     assert.equal(said.find(([, text]) => /Fetch|Produce|__/.test(text)), undefined, JSON.stringify(said));
     for (let n = 1; n < said.length; n += 1) assert.ok(said[n][0] - said[n - 1][0] > 1_300, JSON.stringify(said));
-    await page.getByRole("button", { name: "Mute announcements" }).click();
+    assert.equal(await flipSwitch(page, "Announcements"), false);
     await becomes(() => page.locator("#narrative").textContent(), "");
     await page.reload();
     await opened(page);
-    assert.equal(await page.getByRole("button", { name: "Mute announcements" }).getAttribute("aria-pressed"), "true");
+    assert.equal(await flipSwitch(page, "Announcements"), true, "it was still off");
   }, wide));
 
 test("a crash shows its causes in order with the setting, and its messages are one click away", () =>

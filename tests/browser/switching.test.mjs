@@ -3,16 +3,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { begun, opened, paused, state, until } from "./terrarium.mjs";
+import { begun, opened, paused, state, until, useTool } from "./terrarium.mjs";
 
 const still = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" };
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 const command = (page, line) => page.evaluate((it) => window.terrarium.command(it), line);
 
 async function choose(page, title) {
-  await button(page, "New cluster").click();
+  await useTool(page, "Clusters");
   await page.locator(".scenario", { hasText: title }).first().click();
-  await page.locator(".scen", { hasText: title }).waitFor();
+  await page.locator(".session-name", { hasText: title }).waitFor();
 }
 
 fullTier("after 4× and then 1×, a scenario plays at the default pace, also after a reload", () =>
@@ -48,7 +48,7 @@ test("the selection, an armed tool, and the terminal's tools stay with their ses
     await opened(page);
     const selected = () => page.locator(".glass [aria-selected=true]").getAttribute("id");
     const first = await selected();
-    await page.locator(".scen").click();
+    await page.locator(".session-name").click();
     page.once("dialog", (dialog) => dialog.accept("A copy"));
     await button(page, "Save a copy").click();
     await button(page, "Close").click();
@@ -57,7 +57,7 @@ test("the selection, an armed tool, and the terminal's tools stay with their ses
     const producer = command(page, "kafka-console-producer.sh --topic orders").catch((error) => error.message);
     await page.locator("canvas[role=listbox]").press("k");
     await page.locator(".hint").waitFor();
-    await page.locator(".scen").click();
+    await page.locator(".session-name").click();
     await button(page, "Open A copy").click();
     assert.match(await producer, /another session was opened/);
     await becomes(selected, first);

@@ -24,7 +24,8 @@ fullTier("every term that the page marks has a card", () =>
     }
     assert.ok(marked.size > 25, [...marked].join());
     // Each term is also in the list of all terms and opens from there.
-    await page.getByRole("button", { name: "Terms" }).click();
+    await page.getByRole("search").getByRole("combobox").click();
+    await page.getByRole("button", { name: "Browse all terms" }).click();
     const list = page.getByRole("dialog", { name: "Kafka glossary" });
     const listed = await list.locator("[data-term]").evaluateAll((all) => all.map((it) => it.dataset.term));
     for (const name of marked) assert.ok(listed.includes(name), name);

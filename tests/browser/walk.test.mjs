@@ -1,5 +1,6 @@
 // A seeded random walk through every view, tab, dialog, and way to switch sessions, by clicking. After each click, the stage
-// must be drawn and must match a fresh load of the same state. To try another walk, set WALK_SEED.
+// must be drawn and must match a fresh load of the same state. Leaving a view and returning must restore it too.
+// To try another walk, set WALK_SEED.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -25,6 +26,8 @@ run 2s
 // Every move is looked up after every click, and lookups by role are too slow for that.
 const css = (selector, hasText) => (page) => page.locator(selector, { hasText });
 const button = (name) => (page) => page.locator(`button[aria-label="${name}"], button:text-is("${name}"), button:has(> span:text-is("${name}"))`);
+const view = (name) => css(`.views [aria-label="${name}"]`);
+const tool = (name, within = "*") => css(`${within} ~ .rail [aria-label="${name}"]`);
 const tab = (name) => css(`[role=tab]:text-is("${name}")`);
 const scenario = (title) => css(".dialog .scenario b", new RegExp(`^${title}$`));
 
@@ -37,34 +40,40 @@ const scenario = (title) => css(".dialog .scenario b", new RegExp(`^${title}$`))
  */
 const MOVES = [
   // Views.
-  ["sandbox", css(".course button, .topbar button", /^(Open the sandbox|Sandbox)$/), { via: null }],
-  ["course", css(".topbar button", /^Course$/)],
+  ["sandbox", view("Sandbox"), { via: "back" }],
+  ["course", view("Learn"), { via: "back" }],
+  ["on call", view("On call")],
+  ["search", css(".search input"), { act: search }],
   ["back", css("body"), { via: null, act: (page) => page.goBack() }],
-  ["code lab", css("button", /^(Code lab|Run your own code)$/)],
-  ["lesson", css(".tube a"), { via: "back", any: true }],
+  ["code lab", tool("Your app"), { act: choose("Code lab") }],
+  ["lesson", css(".tube a"), { via: "course", any: true }],
   ["lesson: next", css(".lesson:is([data-state=set-up], [data-state=bet]) .big.primary"), { via: "lesson" }],
   ["lesson: predict", css(".lesson[data-state=bet] [role=radio]"), { via: "lesson: next" }],
   ["lesson: next step", css(".lesson[data-state=run] .next-step"), { via: ["lesson: next", "lesson: predict"] }],
-  ["handout", button("Handout for module 1"), { via: "back" }],
-  ["summary", css(".modules a", "Summary"), { via: "back" }],
-  ["assessment", css(".course .after a"), { via: "back" }],
-  ["live view", css(".topbar .to-live")],
-  ["experiments", css(".topbar .to-experiments")],
+  ["handout", button("Handout for module 1"), { via: "course" }],
+  ["summary", css(".modules a", "Summary"), { via: "course" }],
+  ["assessment", css(".course .after a"), { via: "course" }],
+  ["live view", tool("Your app"), { act: choose("Live") }],
+  ["experiments", view("Experiments")],
   ["another question", css(".questions [aria-pressed=false]"), { via: "experiments", any: true }],
-  ["teach", button("Prepare a class"), { via: "back" }],
+  ["teach", view("Teach")],
   ["ready-made class", button("20-minute demo"), { via: "teach" }],
   ["present a playlist", css("#t-present"), { via: "ready-made class" }],
   ["playlist", css("main.hall:has(.join) [aria-label^=Exit]"), { via: "present a playlist" }],
   ["playlist: scenario", css(".playlist li a", "The leader dies"), { via: "playlist" }],
   ["lesson maker", button("Turn into a lesson"), { via: "sessions", act: makeLesson }],
-  ["presentation", css(".topbar .hall")],
+  ["presentation", tool("Present")],
   ["comparison", button("Compare to KRaft"), { via: "ZooKeeper scenario" }],
   ["theme", css(".topbar button", "Theme")],
+  // Detours.
+  ["lesson: detour", tool("Try it here", ".lesson"), { via: "lesson", act: takeDetour }],
+  ["scenario: detour", tool("Try it here", ".frame"), { via: "failover scenario", act: takeDetour }],
+  ["leave the detour", css(".detour .primary"), { via: "scenario: detour" }],
   // Levels and panels. The walk starts at Expert, where all panels are open.
-  ["Simple", css(".frame .levels [aria-pressed=false]", "Simple")],
-  ["Standard", css(".levels [aria-pressed=false]", "Standard")],
-  ["Expert", css(".levels [aria-pressed=false]", "Expert"), { via: "Simple" }],
-  ["toolbox", css(".topbar .add"), { act: andBack(css(".topbar .add")) }],
+  ["Simple", css(".frame:has(.insp) ~ .rail .levels"), { act: choose("Simple") }],
+  ["Standard", tool("Detail"), { act: choose("Standard") }],
+  ["Expert", css(".frame.no-inspector ~ .rail .levels"), { via: "Simple", act: choose("Expert") }],
+  ["toolbox", tool("Add"), { act: andBack(tool("Add")) }],
   ["play bar: timeline", css(".panel-buttons .btn", "Timeline"), { via: "Simple", act: andBack(button("Close the panel")) }],
   ["play bar: guarantees", css(".panel-buttons .btn", "Guarantees"), { via: "Simple" }],
   ["next step", css(".frame .next-step:not([aria-disabled])"), { via: "failover scenario" }],
@@ -79,17 +88,17 @@ const MOVES = [
   ["terminal below", button("Below"), { via: "Terminal" }],
   ["terminal right", button("Right"), { via: "Terminal" }],
   // Dialogs.
-  ["sessions", css(".topbar .scen")],
-  ["new cluster", button("New cluster")],
-  ["share", css(".frame .topbar button", "Share")],
-  ["terms", css(".frame .topbar button", "Terms")],
-  ["keys", css(".topbar .map")],
+  ["sessions", css("button.session-name")],
+  ["new cluster", tool("Clusters")],
+  ["share", tool("Share", ".frame")],
+  ["terms", css(".search input"), { act: browseTerms }],
+  ["keys", css(".topbar button", "Help"), { act: choose("Keyboard shortcuts") }],
   ["guarantees", css(".laws-chip")],
   ["history check", css(".dialog button", "Check the history"), { via: "guarantees" }],
   ["explorer", css(".dialog button", "Find what breaks it"), { via: "guarantees" }],
   ["breakpoints", button("Breakpoints")],
   ["rebalance comparison", css("button", "Compare how groups rebalance"), { via: ["Groups", "first scenario"] }],
-  ["what-if", button("What if…?")],
+  ["what-if", tool("What if")],
   ["branches", button("Branches"), { via: "branch" }],
   ["new", css(".tools button", "New…")],
   ["configs", css(".insp .wide[aria-haspopup=dialog]"), { via: "Timeline" }],
@@ -102,6 +111,7 @@ const MOVES = [
   ["first scenario", scenario("First light"), { via: "new cluster", act: switchSession }],
   ["ZooKeeper scenario", scenario("With ZooKeeper: a leader dies"), { via: "new cluster", act: switchSession }],
   ["Streams scenario", scenario("A word count survives a crash"), { via: "new cluster", act: switchSession }],
+  ["share group scenario", scenario("A share group's lock expires"), { via: "new cluster", act: switchSession }],
   ["run script", css(".dialog textarea[aria-label=Script]"), { via: "script", act: runScript }],
   ["keep a copy", button("Save a copy"), { via: "sessions" }],
   ["open a copy", css(".dialog button[aria-label^='Open ']"), { via: "keep a copy", act: switchSession }],
@@ -118,15 +128,35 @@ const MOVES = [
   ["zoom out", button("Zoom out"), { via: "zoom in" }],
 ].map(([name, find, more]) => ({ name, find, via: "sandbox", ...more }));
 
-/**
- * A playlist's scenario runs in a temporary session, which `window.terrarium` doesn't control and a reload starts over.
- * So the moves that change a session or its time have no fresh load to compare with there.
- */
-const NEEDS_SAVED_SESSION = new Set([
-  "next step", "previous step", "presenter: crash a leader", "keep a copy", "open a copy", "undo",
-  "play", "previous event", "next event", "branch", "crash", "menu",
-]);
-const isTemporary = (page) => /^[a-z]/.test(new URL(page.url()).searchParams.get("lesson") ?? "");
+/** Opens a menu, and clicks one of its choices. */
+function choose(name) {
+  return async (page, menu) => {
+    await menu.click();
+    await button(name)(page).click();
+  };
+}
+
+async function search(page, field) {
+  await field.fill("poison");
+  await page.getByRole("group", { name: "Scenarios" }).getByRole("option").first().click();
+}
+
+async function browseTerms(page, field) {
+  await field.click();
+  await button("Browse all terms")(page).click();
+}
+
+/** Takes a detour, checks that going back restores the view, and then continues in the detour. */
+async function takeDetour(page, target) {
+  const before = [page.url(), await drawn(page)];
+  await target.click();
+  await page.locator(".detour").waitFor();
+  await opened(page);
+  await page.goBack();
+  await becomes(async () => [page.url(), await drawn(page)], before);
+  await page.goForward();
+  await page.locator(".detour").waitFor();
+}
 
 /** Open panels aren't stored, so a move that opens or closes one undoes that with `back` once the stage has followed. */
 function andBack(back) {
@@ -197,6 +227,7 @@ const stage = (page) =>
       return `${canvas.width}x${canvas.height} ${hash}`;
     };
     const all = (selector) => [...document.querySelectorAll(selector)];
+    if (document.querySelector(".arriving")) return null;
     if (document.querySelector(".glass")) {
       const [picture] = all(".glass canvas").map(fingerprint);
       const listed = all(".glass [role=option]").map((option) => option.textContent);
@@ -248,19 +279,46 @@ async function loadFresh(fresh, page) {
   // This closes the previous load's database.
   await fresh.goto(new URL("www/icon.svg", page.url()).href);
   await fresh.context().setStorageState(await page.context().storageState({ indexedDB: true }));
+  const inTab = await page.evaluate(() => ({ ...sessionStorage }));
+  await fresh.evaluate((all) => sessionStorage.clear() ?? void Object.assign(sessionStorage, all), inTab);
   await fresh.goto(page.url());
   await drawn(fresh);
   // The Records tab is drawn before the engine has answered with the log.
   const log = css("#panel[aria-labelledby=tab-records]", "Segments");
   if ((await log(page).count()) > 0) await log(fresh).waitFor();
-  // Neither the zoom nor a drawer that shows its default tab is stored. These events also work behind a dialog.
-  if ((await hasDrawer(page)) && !(await hasDrawer(fresh))) await button("Open the panels")(fresh).dispatchEvent("click");
-  let picture = await drawn(fresh);
-  for (let steps = 0; steps < MOST_ZOOM_STEPS && (await zoomLevel(fresh)) !== (await zoomLevel(page)); steps += 1) {
-    await fresh.locator(".glass canvas").dispatchEvent("wheel", { ctrlKey: true, deltaY: -1 });
-    picture = await drawn(fresh);
+  return arrange(fresh, await arrangement(page));
+}
+
+const arrangement = async (page) => ({ drawer: await hasDrawer(page), zoom: await zoomLevel(page) });
+
+/** Neither the zoom nor a drawer that shows its default tab is stored. These events also work behind a dialog. */
+async function arrange(page, { drawer, zoom }) {
+  if (drawer && !(await hasDrawer(page))) await css(".panel-buttons .btn", "Timeline")(page).dispatchEvent("click");
+  let picture = await drawn(page);
+  for (let steps = 0; steps < MOST_ZOOM_STEPS && (await zoomLevel(page)) !== zoom; steps += 1) {
+    await page.locator(".glass canvas").dispatchEvent("wheel", { ctrlKey: true, deltaY: -1 });
+    picture = await drawn(page);
   }
   return picture;
+}
+
+/** The view, with its step and its mode. */
+const placeOf = (page) => new URL(page.url()).search.replace(/&tab=\w+/, "");
+
+/** Goes to another view, and comes back with the browser's Back button. */
+async function leaveAndReturn(page) {
+  const [address, before] = [page.url(), await arrangement(page)];
+  const [name, query, content] = address.includes("?oncall") ? ["Teach", "?teach", ".teach"] : ["On call", "?oncall", ".on-call"];
+  // A presentation has no top bar, so the way out is another history entry.
+  if (await view(name)(page).isVisible()) await view(name)(page).click();
+  else await page.evaluate((to) => history.pushState(0, "", to) ?? dispatchEvent(new PopStateEvent("popstate")), query);
+  await page.locator(content).waitFor();
+  await page.goBack();
+  await page.locator(content).waitFor({ state: "detached" });
+  await drawn(page);
+  await dismissMessages(page);
+  await arrange(page, before);
+  assert.equal(page.url(), address);
 }
 
 /** Fails if `work` hangs. Playwright's timeouts don't cover code that waits inside the page. */
@@ -278,8 +336,7 @@ async function available(page) {
     // Going back from the course could leave the page, and a menu isn't in the browser's history.
     return { move, targets, count: (await page.locator(".hero, .menu").count()) > 0 ? 0 : 1 };
   };
-  const moves = MOVES.filter(({ name }) => !isTemporary(page) || !NEEDS_SAVED_SESSION.has(name));
-  return (await Promise.all(moves.map(look))).filter(({ count }) => count > 0);
+  return (await Promise.all(MOVES.map(look))).filter(({ count }) => count > 0);
 }
 
 /** Usually picks a move that is new, or that leads to a new one, so that the walk reaches everything soon. */
@@ -327,7 +384,7 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
       t.after(() => fresh.close());
       const draw = generator(SEED);
       const missing = new Set(MOVES.map(({ name }) => name));
-      const [path, known] = [[], new Map()];
+      const [path, known, left] = [[], new Map(), new Set()];
       while (missing.size > 0) {
         assert.ok(path.length < MOST_CLICKS, `never reached: ${[...missing].join(", ")}`);
         const { move, targets, count } = pick(await available(page), missing, draw);
@@ -336,12 +393,20 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
         missing.delete(move.name);
         await inTime(async () => {
           await (move.act ? move.act(page, target) : target.click());
+          await drawn(page);
+          await opened(page);
           await paused(page);
           await drawn(page);
           await dismissMessages(page);
           const key = await identity(page);
           if (!known.has(key)) known.set(key, await loadFresh(fresh, page));
           await becomes(() => stage(page), known.get(key));
+          const place = placeOf(page);
+          if ((!left.has(place) || draw(8) === 0) && (await page.locator(".dialog, .menu").count()) === 0) {
+            left.add(place);
+            await leaveAndReturn(page);
+            await becomes(() => stage(page), known.get(key));
+          }
         }).catch((error) => {
           throw new Error(`at ${page.url()} after: ${path.join(" > ")}\n${error.message}`, { cause: error });
         });

@@ -5,6 +5,7 @@ mod branches;
 mod cli;
 mod config;
 mod connect;
+mod detours;
 mod experiments;
 mod explore;
 mod failover;

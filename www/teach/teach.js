@@ -5,7 +5,7 @@
 // DOM as text nodes.
 
 /**
- * What the app offers. See src/page/course/teach.rs.
+ * What the app offers. See src/page/views/teach.rs.
  *
  * @typedef {object} Page
  * @property {() => string} version The query string for static files.

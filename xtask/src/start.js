@@ -1,5 +1,5 @@
 // Downloads the page's wasm and starts it. The engine's wasm follows as soon as the page's has arrived, so the two don't compete
-// for bandwidth. src/page/desk/host/engine.rs hands the compiled engine to the workers, and register.js hands both files to the
+// for bandwidth. src/page/session/host/engine.rs hands the compiled engine to the workers, and register.js hands both files to the
 // service worker. xtask/src/html.rs fills in the constants, and inlines the import.
 import { showPreview } from "./preview.js";
 

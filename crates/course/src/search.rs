@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn one_word_finds_all_three_kinds() {
-        assert!(found("Coordinator", Kind::Term).contains(&"group coordinator"));
+        assert!(found("Coordinator", Kind::Term).contains(&"Group coordinator"));
         assert!(found("coordinators", Kind::Lesson).contains(&"3.6"));
         assert!(found("coord", Kind::Scenario).contains(&"coordinator-crash"));
         assert_eq!(found("isr", Kind::Term)[0], term("ISR").unwrap().name);

@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use terrarium_model::detour::Request;
 use terrarium_model::link::{SaveStatus, Shared, ToWorker};
+use wasm_bindgen::JsValue;
 
 type LinkReply = Box<dyn FnOnce(&Session, Shared)>;
 type FileReply = Box<dyn FnOnce(Vec<u8>)>;
@@ -32,6 +33,8 @@ impl Copies {
 /// A session that lasts as long as the browser tab.
 pub(super) struct TabSession {
     key: String,
+    /// Whether it started as a copy, whose script was cut short.
+    is_fork: bool,
     pub(super) script: String,
     /// The session's latest state. Without one, the script runs.
     pub(super) link: RefCell<Option<String>>,
@@ -42,25 +45,39 @@ impl Session {
     /// Creates a paused session that's stored in the browser tab under `key`. If nothing is stored there, it continues
     /// `link`, or else runs `script`.
     pub(crate) fn in_tab(key: String, link: Option<String>, script: String, seed: Option<u64>) -> Rc<Self> {
+        let is_fork = link.is_some();
         let link = RefCell::new(tab_storage::get(&key).or(link));
         let options = SessionOptions { seed, scenario: None, alone: true, is_aside: true };
         Rc::new_cyclic(|me| Self {
-            tab: Some(TabSession { key, script, link, status: Cell::new(None) }),
+            tab: Some(TabSession { key, is_fork, script, link, status: Cell::new(None) }),
             ..Self::bare(me.clone(), false, options)
         })
     }
 
-    /// Stores the current state in the browser tab, if the session lives there.
-    pub(super) fn store_in_tab(&self) {
+    /// Stores the current state in the browser tab, if the session lives there, and then answers the save `request`.
+    pub(super) fn store_in_tab(&self, request: Option<u32>) {
         if self.tab.is_none() || self.phase() != Phase::Open || self.computes_what_if() {
-            return;
+            return self.answer_save(request);
         }
-        self.request_link(&Request::Session(Box::new(ToWorker::Share)), |session, shared| {
+        self.request_link(&Request::Session(Box::new(ToWorker::Share)), move |session, shared| {
             let Some(tab) = &session.tab else { return };
             let is_stored = tab_storage::set(&tab.key, &shared.link);
             tab.status.set(Some(if is_stored { SaveStatus::Saved } else { SaveStatus::MemoryOnly }));
             tab.link.replace(Some(shared.link));
+            session.answer_save(request);
         });
+    }
+
+    fn answer_save(&self, request: Option<u32>) {
+        if let Some((done, _)) = request.and_then(|id| self.commands.promised(id)) {
+            // A promise's resolve function doesn't throw.
+            let _ = done.call1(&JsValue::NULL, &(self.save_status() == Some(SaveStatus::Saved)).into());
+        }
+    }
+
+    /// Whether the session is a detour's copy. The steps of its script no longer apply.
+    pub(super) fn is_fork(&self) -> bool {
+        self.tab.as_ref().is_some_and(|tab| tab.is_fork)
     }
 
     /// Requests a link that opens the session at the playhead.

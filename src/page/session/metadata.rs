@@ -8,7 +8,6 @@ use std::cell::{Cell, RefCell};
 use terrarium_model::link::{Notice, Opened, SaveStatus, SavedSessionEntry, ToWorker};
 use terrarium_model::save::REPLACED;
 use terrarium_model::scenarios::Scenario;
-use wasm_bindgen::JsValue;
 
 /// How long a notice about a passing event stays on screen, in milliseconds.
 const BRIEF_MS: u32 = 20_000;
@@ -61,13 +60,10 @@ impl SessionMetadata {
 impl Session {
     pub(super) fn saved(&self, id: Option<u32>, status: SaveStatus) {
         self.metadata.save.set(Some(status));
-        self.store_in_tab();
+        self.store_in_tab(id);
         if id.is_some() && id == self.metadata.returns.get() {
             self.metadata.returns.take();
             self.ask(&ToWorker::OpenKept { key: REPLACED.into() });
-        }
-        if let Some((done, _)) = id.and_then(|id| self.commands.promised(id)) {
-            let _ = done.call1(&JsValue::NULL, &JsValue::from_bool(status == SaveStatus::Saved));
         }
         self.emit(&Event::Changed);
     }

@@ -226,7 +226,8 @@ impl Session {
         if switched {
             self.queries.renumber();
         }
-        if let (Some(player), Some(sought)) = (self.player.borrow_mut().as_mut(), sought) {
+        if let (Some(player), Some(mut sought)) = (self.player.borrow_mut().as_mut(), sought) {
+            sought.tour.take_if(|_| self.is_fork());
             player.jump(sought);
             if goal == Goal::Redo && !switched {
                 player.redone();
@@ -240,7 +241,7 @@ impl Session {
                 Some(goal) => self.ask(&ToWorker::Seek { goal }),
                 None => {
                     self.playback.visiting.take().into_iter().for_each(|id| self.dissect(id));
-                    self.store_in_tab();
+                    self.store_in_tab(None);
                     self.arrived();
                 }
             }
@@ -277,7 +278,7 @@ impl Session {
     /// Updates what can be undone and redone.
     pub(super) fn can_undo(&self, mut undoable: Undoable) {
         // A detour starts with this command, which isn't the user's.
-        undoable.undo.take_if(|line| line == CANCEL_SCRIPT && self.tab.is_some() && self.branches().open == 0);
+        undoable.undo.take_if(|line| line == CANCEL_SCRIPT && self.is_fork());
         self.playback.undoable.replace(undoable);
         self.emit(&Event::Changed);
     }
@@ -295,7 +296,7 @@ impl Session {
 
     /// Undoes the last command. If there isn't one, goes back to the session that this one replaced.
     pub(crate) fn undo(&self) {
-        if self.has_commands() || !self.go_back() && self.tab.is_none() {
+        if self.has_commands() || !self.go_back() && !self.is_fork() {
             self.seek(Goal::Undo);
         }
     }

@@ -253,21 +253,25 @@ impl SandboxView {
         }
         tools.push(Tool::new("branch", "What if", "Change one thing in the past, and compare", open(Dialog::WhatIf)));
         tools.extend(cluster.detour_tool());
-        match source {
-            Source::Sandbox { .. } => {
-                tools.push(Tool::new("broker", "Clusters", "New, saved, or imported", open(Dialog::NewCluster)));
-                tools.push(Tool::your_app(&cluster.shell));
-            }
-            &Source::Scenario(scenario) if cluster.session.has_changes() => {
-                let session = cluster.session.clone();
-                let reset = cluster.shell.callback(move |shell| {
-                    session.begin(Some(scenario.script.into()), scenario.seed());
-                    let undo = shell.callback(|shell| shell.to.cluster.send(PlaybackAction::Undo.into()));
-                    shell.notify("The scenario is back to its original state.".into(), "Undo", undo);
-                });
-                tools.push(Tool::new("restart", "Reset", "Go back to the unchanged scenario", reset));
-            }
-            _ => {}
+        if let &Source::Scenario(scenario) = source
+            && cluster.session.has_changes()
+        {
+            let session = cluster.session.clone();
+            let reset = cluster.shell.callback(move |shell| {
+                session.begin(Some(scenario.script.into()), scenario.seed());
+                let undo = shell.callback(|shell| shell.to.cluster.send(PlaybackAction::Undo.into()));
+                shell.notify("The scenario is back to its original state.".into(), "Undo", undo);
+            });
+            tools.push(Tool::new("restart", "Reset", "Go back to the unchanged scenario", reset));
+        }
+        if !cluster.route.detour {
+            // A new cluster replaces the sandbox's, and never a playlist's scenario.
+            let in_sandbox = cluster
+                .shell
+                .callback(|shell| shell.visit(Route { dialog: Some(Dialog::NewCluster), ..View::Sandbox.into() }));
+            let clusters = if cluster.is_sandbox { open(Dialog::NewCluster) } else { in_sandbox };
+            tools.push(Tool::new("broker", "Clusters", "New, saved, or imported", clusters));
+            tools.push(Tool::your_app(&cluster.shell));
         }
         if cluster.canvas.width < 900.0 {
             let panels = sender.callback(|()| Action::Tab(Tab::Timeline));

@@ -148,8 +148,7 @@ impl Cluster {
             (self.shell.clone(), self.route.clone(), self.place_name(), self.back_label());
         let title = format!("Detour from {}", place.replace(['“', '”'], ""));
         self.session.fork(title.clone(), move |copy| {
-            let description =
-                format!("A copy of {place} at {:.1} s. Change anything you like.", copy.at.0 as f64 / 1e6);
+            let description = format!("A copy of {place} at {:.2} s. Try anything.", copy.at.0 as f64 / 1e6);
             let detour = Detour::new(&origin, title, description, back, Start::Fork(copy.link));
             detour.pending.set(pending);
             shell.send(ShellAction::Detour(detour));

@@ -15,7 +15,7 @@ pub(crate) fn sentence(notice: &Notice) -> String {
         }
         Notice::OtherTab => {
             "Another tab has this session open. Changes here won’t be saved unless you save a copy under \
-             Sessions. To save here, close the other tab and reload this one."
+             Clusters > Sessions. To save here, close the other tab and reload this one."
                 .into()
         }
         Notice::SetAside { key, reason } => {
@@ -88,8 +88,10 @@ pub(crate) fn notices(cluster: &Cluster) -> Html {
 /// Shows what the page is waiting for, or why it can't continue.
 pub(crate) fn progress(cluster: &Cluster) -> Html {
     let start_over = || {
-        let (onclick, title) =
-            (cluster.sender.callback(|_| Action::StartOver), "The saved session stays available under Sessions");
+        let (onclick, title) = (
+            cluster.sender.callback(|_| Action::StartOver),
+            "The saved session stays available under Clusters > Sessions",
+        );
         html! { if cluster.session.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
     };
     let text = match cluster.session.phase() {

@@ -10,9 +10,9 @@ use yew::prelude::*;
 
 const DETAIL: &str = "Detail";
 const LEVELS: [(Detail, &str, &str); 3] = [
-    (Detail::Simple, "Simple", "Records, partitions, and clients"),
-    (Detail::Standard, "Standard", "More labels and messages"),
-    (Detail::Expert, "Expert", "Everything, with all panels open"),
+    (Detail::Simple, "Simple", "Names, roles, and records"),
+    (Detail::Standard, "Standard", "Adds offsets, the ISR, and lag"),
+    (Detail::Expert, "Expert", "Adds every request, and opens the panels"),
 ];
 
 /// A button in the rail or in a menu.

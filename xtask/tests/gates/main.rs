@@ -5,6 +5,7 @@
 
 mod imports;
 mod manifest;
+mod page;
 mod safari;
 mod tidy;
 

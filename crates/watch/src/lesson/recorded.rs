@@ -165,7 +165,9 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
             typed += 1;
             let kind = Line::parse(&line.line).ok().filter(|_| line.refused.is_none()).map(|line| line.kind);
             match kind {
-                _ if is_cancellation(&line.line) => {}
+                _ if is_cancellation(&line.line) => {
+                    deeds.retain(|command| command.is_typed || !is_scheduled_after(&command.text, line.at));
+                }
                 Some(Statement::Input(input)) => write(&mut deeds, input),
                 Some(kind) => deeds.extend(deed(&kind, &line.line, line.at, true, with_checks).map(|deed| {
                     let origin = Origin::Typed(typed as u32 - 1);
@@ -179,6 +181,10 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
             return deeds;
         }
     }
+}
+
+fn is_scheduled_after(line: &str, now: SimTime) -> bool {
+    Line::parse(line).is_ok_and(|line| matches!(line.kind, Statement::At { time, .. } if time > now))
 }
 
 fn is_cancellation(line: &str) -> bool {

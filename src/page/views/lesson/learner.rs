@@ -176,7 +176,7 @@ impl Learner {
     /// resumes, and a presentation starts at its first slide.
     fn resumes(&self, place: &Place, asked: Option<Step>) -> bool {
         let is_due = self.progress.due(today()).contains(&&*place.id);
-        let has_open_challenge = !self.progress.has_solved(&place.id) && !is_due;
+        let has_open_challenge = place.step == Step::Task && !self.progress.has_solved(&place.id) && !is_due;
         // An author who previews a draft wants to see all of it.
         let is_draft = place.id.starts_with(terrarium_course::LOCAL_PREFIX);
         let is_unfinished = (place.reached < Step::Why || has_open_challenge) && place.slide.is_none() && !is_draft;

@@ -146,7 +146,7 @@ fn link(props: &Props) -> Html {
             if is_long {
                 <p>{ format!("This {} is too long for a link. It would need {length} characters, and email and chat apps \
                  cut off links longer than {LONGEST_LINK}.", props.what) }</p>
-                <p>{ if props.what == "lesson" { "Send it as a file instead. To open it, use “Open a lesson file” on the home page." } else { "Send it as a file instead. To open it, use “Import a file” under Sessions." } }</p>
+                <p>{ if props.what == "lesson" { "Send it as a file instead. To open it, use “Open a lesson file” on the home page." } else { "Send it as a file instead. To open it, use “Import a file” under Clusters > Sessions." } }</p>
             } else {
                 <input ref={field} type="text" readonly=true value={address} aria-label="Link" onfocus={select} />
             }

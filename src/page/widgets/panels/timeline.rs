@@ -50,7 +50,7 @@ pub(crate) fn track(cluster: &Cluster, made: Option<&TimelineLayout>) -> Html {
         <div class="scrub" role="group" aria-label="Timeline">
             <span class="lab" aria-hidden="true">{ "Session" }</span>
             <div class="tracks">
-                <div class="rail" aria-hidden="true"><i class="done" style={wide(0.0, now)}></i><i class="rest" style={wide(now, tip)}></i></div>
+                <div class="baseline" aria-hidden="true"><i class="done" style={wide(0.0, now)}></i><i class="rest" style={wide(now, tip)}></i></div>
                 <input type="range" min="0" max={ms(whole.end)} step="1" value={ms(now * whole.end)} oninput={scrub} onkeydown={keys}
                     aria-label="Moment" aria-valuetext={text} />
                 { for whole.marks.iter().map(|marks| self::marks(&cluster.sender, marks, now)) }

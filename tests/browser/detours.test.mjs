@@ -1,0 +1,195 @@
+// Detours, what-ifs, branches, and reloads all lead back to where the user was.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, fullTier, withPage } from "./harness.mjs";
+import { goTo, makeMoves, opened, pausedAfter, SOLVES_1_1, shown, state, toExplanation, until, useTool } from "./terrarium.mjs";
+
+const still = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: "Simple" };
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
+const down = (it) => it.scene.brokers.filter(({ process }) => process === "down").map(({ id }) => id);
+
+/** Everything that tells the user where they are. */
+async function place(page) {
+  await page.locator(".glass [role=option][id]").first().waitFor({ state: "attached" });
+  await shown(page);
+  const texts = await page.locator("[role=timer], .caption, .slide, .headline, .lesson-body, .detour p").allTextContents();
+  return [new URL(page.url()).search, ...texts];
+}
+
+async function inDetour(page) {
+  await page.getByRole("region", { name: "Detour" }).waitFor();
+  return opened(page);
+}
+
+/** Presses PageDown until the run is at this step. */
+async function turnTo(page, step) {
+  for (let turns = 0; (await page.locator(`[aria-valuetext^="Step ${step} of"]`).count()) === 0; turns += 1) {
+    assert.ok(turns < 8, `never reached step ${step}`);
+    const before = String(await place(page));
+    await page.keyboard.press("PageDown");
+    await becomes(async () => String(await place(page)) === before, false);
+  }
+  await page.waitForTimeout(500);
+  return place(page);
+}
+
+test("the button, Escape, and Back all return from a lesson's detour, which survives a reload and can be kept", () =>
+  withPage(async (page) => {
+    await page.getByRole("radio").nth(1).click();
+    await page.locator(".lesson-foot .primary").click();
+    const before = await turnTo(page, 2);
+    const time = await page.getByRole("timer").textContent();
+    for (const leave of [() => page.keyboard.press("Escape"), () => page.goBack(), () => button(page, "Back to the lesson").click()]) {
+      await useTool(page, "Try it here");
+      const copy = await inDetour(page);
+      assert.deepEqual([`${copy.time.toFixed(2)} s`, down(copy), copy.scene.brokers.length], [time, [1], 3]);
+      await page.keyboard.press("b");
+      await until(page, (it) => it.scene.brokers.length === 4);
+      await page.evaluate(() => window.terrarium.save());
+      await leave();
+      await becomes(() => place(page), before);
+    }
+    await button(page, "Reopen it").click();
+    await inDetour(page);
+    await page.reload();
+    assert.equal((await inDetour(page)).scene.brokers.length, 4);
+    await button(page, "Keep as a session").click();
+    await page.getByText("Saved “Detour from lesson 6.1” with your sessions.").waitFor();
+    await page.keyboard.press("Escape");
+    await becomes(() => place(page), before);
+
+    await goTo(page, "Sandbox");
+    await page.locator(".session-name", { hasText: "First light" }).click();
+    await button(page, "Open Detour from lesson 6.1").click();
+    await until(page, (it) => it.scene.brokers.length === 4);
+  }, { ...still, path: "?lesson=6.1&step=bet" }));
+
+fullTier("a question during a presented lesson keeps its step and its hand counts, and so does a reload", () =>
+  withPage(async (page) => {
+    await button(page, "Count hands").click();
+    await page.getByLabel("Hands for A").fill("7");
+    await page.keyboard.press("Enter");
+    const before = await turnTo(page, 3);
+    const effects = {
+      c: () => page.waitForFunction(() => window.terrarium.state().scene.consumers.some(({ delivered }) => delivered === 0)),
+      w: () => page.getByRole("dialog", { name: "What if…?" }).getByRole("button", { name: "Cancel" }).click(),
+      "/": () => page.locator("#line:focus").waitFor(),
+    };
+    for (const [key, effect] of Object.entries(effects)) {
+      await page.keyboard.press(key);
+      await inDetour(page);
+      await effect();
+      await button(page, "Back to the presentation").click();
+      await becomes(() => place(page), before);
+    }
+    await page.reload();
+    await becomes(() => place(page), before);
+    await becomes(async () => {
+      await page.keyboard.press("PageDown");
+      await shown(page);
+      return page.locator(".hands").getByText(/^A.*: 7 \(100%\)$/).count();
+    }, 1);
+  }, { ...still, path: "?lesson=3.3&step=bet&present" }));
+
+fullTier("a what-if or a crash during a presented scenario leaves the rest of it intact", () =>
+  withPage(async (page) => {
+    const before = await turnTo(page, 3);
+    await button(page, "What if acks=1?").click();
+    await page.getByRole("heading", { name: /^In this run/ }).waitFor();
+    await page.keyboard.press("Escape");
+    await becomes(() => place(page), before);
+    assert.deepEqual(down(await state(page)), [1]);
+
+    await button(page, "Crash a leader").click();
+    await inDetour(page);
+    await advance(page, 60);
+    assert.ok(down(await state(page)).includes(1), "the script doesn't restart broker 1 in the copy");
+    await page.keyboard.press("Escape");
+    await becomes(() => place(page), before);
+    await page.reload();
+    await becomes(() => place(page), before);
+    await turnTo(page, 4);
+  }, { ...still, path: "?lesson=leader-crash&playlist=leader-crash,1.1&present" }));
+
+fullTier("a change to a playlist's scenario is announced, can stop the script, and survives a reload", () =>
+  withPage(async (page) => {
+    await turnTo(page, 2);
+    await page.keyboard.press("b");
+    await page.getByText("The scenario’s remaining faults and restarts will still happen.").waitFor();
+    await button(page, "Stop the scenario").click();
+    await advance(page, 60);
+    assert.equal(await page.evaluate(() => window.terrarium.save()), true);
+    await page.reload();
+    const after = await opened(page);
+    assert.deepEqual([after.scene.brokers.length, down(after)], [4, [1]]);
+    await page.getByText("You’re in the branch “what if”.").waitFor();
+    await useTool(page, "Reset");
+    await until(page, (it) => it.branches.length === 1);
+    await button(page, "Undo").click();
+    await until(page, (it) => it.scene.brokers.length === 4);
+    await button(page, "Back to main").click();
+    await until(page, (it) => it.branch === "main" && it.scene.brokers.length === 3);
+  }, { ...still, path: "?lesson=leader-crash&playlist=leader-crash,1.1" }));
+
+test("a what-if in the sandbox returns to main at the same time, even after a reload", () =>
+  withPage(async (page) => {
+    await pausedAfter(page, 2);
+    await page.evaluate(() => window.terrarium.command("crash broker 2"));
+    const { time, traceHash } = await pausedAfter(page, 5);
+    await useTool(page, "What if");
+    await page.getByLabel("New value").fill("3");
+    await button(page, "Run and compare").click();
+    await page.getByRole("heading", { name: /^In this run/ }).waitFor();
+    await page.evaluate(() => window.terrarium.save());
+    await page.reload();
+    await button(page, "Back to the sandbox").click();
+    const after = await state(page);
+    assert.deepEqual([after.branch, after.branches.length, after.time, after.traceHash], ["main", 2, time, traceHash]);
+  }, still));
+
+fullTier("a challenge resumes with its moves, and without the sandbox's zoom", () =>
+  withPage(async (page) => {
+    await toExplanation(page);
+    await button(page, "Start the challenge").click();
+    await makeMoves(page, ...SOLVES_1_1.slice(0, 2));
+    await goTo(page, "Sandbox");
+    await opened(page);
+    await button(page, "Zoom in").click();
+    await goTo(page, "Learn");
+    await page.getByRole("link", { name: /What if no consumer is running/ }).last().click();
+    await makeMoves(page, SOLVES_1_1[2]);
+    await page.getByText("Solved!").waitFor();
+    assert.equal(await page.getByRole("group", { name: "Zoom" }).count(), 0);
+  }, { ...still, path: "?lesson=1.1" }));
+
+fullTier("a draft's detour has the draft's cluster, and replacing its commands can be undone", () =>
+  withPage(async (page) => {
+    await page.locator(".session-name", { hasText: "The leader dies" }).click();
+    await button(page, "Turn into a lesson").click();
+    const commands = () => page.locator(".done-list ol").innerText();
+    const before = await commands();
+    await useTool(page, "Try it here");
+    assert.deepEqual(down(await inDetour(page)), []);
+    await page.evaluate(() => window.terrarium.command("pause broker 3"));
+    await advance(page, 3);
+    await button(page, "Use in the lesson").click();
+    await page.locator(".toast").waitFor();
+    await button(page, "Source").click();
+    const source = await page.getByLabel("Lesson source").inputValue();
+    assert.match(source, /^pause broker 3$/m);
+    assert.doesNotMatch(source, /^(crash|cancel) /m);
+    await page.locator(".toast").getByRole("button", { name: "Undo" }).click();
+    await becomes(async () => /^crash /m.test(await page.getByLabel("Lesson source").inputValue()), true);
+    await page.locator(".steps button").first().click();
+    await page.reload();
+    assert.equal(await commands(), before);
+  }, { ...still, path: "?scenario=leader-crash" }));
+
+fullTier("a link to another tab's detour opens the view itself, and a diagnosis offers no detour", () =>
+  withPage(async (page) => {
+    await page.locator(".lesson-stage canvas").waitFor();
+    assert.doesNotMatch(page.url(), /detour/);
+    assert.equal(await button(page, "Try it here").count(), 0);
+  }, { ...still, path: "?lesson=sick-3&detour" }));

@@ -1,0 +1,62 @@
+// The top bar, the rail, and the search.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, fullTier, withPage } from "./harness.mjs";
+import { goTo, opened, useTool } from "./terrarium.mjs";
+
+const current = (page) => page.locator(".views [aria-current] b").textContent();
+
+/** The names of the shell's visible controls that are cut off, outside the window, or unlabeled. */
+const unreadable = (page) =>
+  page.locator(":is(.shell > .topbar, .rail) :is(a, button):visible, .session-name cite:visible").evaluateAll((all) =>
+    all
+      .filter((it) => !it.textContent.trim() || it.scrollWidth > it.clientWidth + 1 || it.getBoundingClientRect().right > innerWidth)
+      .map((it) => it.outerHTML),
+  );
+
+for (const viewport of [{ width: 1280, height: 720 }, { width: 390, height: 664 }]) {
+  fullTier(`every view has the same readable top bar, which marks it, at ${viewport.width} px`, () =>
+    withPage(async (page) => {
+      const bar = () => page.locator(".shell > .topbar :is(.views, .search, .utilities)").allTextContents();
+      const expected = await bar();
+      const visits = [
+        ["Sandbox", ".try-this", () => opened(page)],
+        ["Sandbox", ".with-code", () => useTool(page, "Your app", "Code lab")],
+        ["Sandbox", ".live-view", () => useTool(page, "Your app", "Live")],
+        ["Experiments", ".experiments"],
+        ["Teach", "#t-present"],
+        ["On call", ".on-call"],
+        ["On call", ".lesson-foot", () => page.getByRole("link", { name: "Start the incident" }).click()],
+        ["Learn", ".modules"],
+        ["Learn", ".lesson-foot", () => page.locator(".tube a").first().click()],
+      ];
+      for (const [name, content, go = () => goTo(page, name)] of visits) {
+        await go();
+        await page.locator(content).waitFor({ state: "attached" });
+        const overflows = await page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
+        assert.deepEqual([await current(page), await bar(), await unreadable(page), overflows], [name, expected, [], false], content);
+      }
+    }, { viewport, detail: null, reducedMotion: "reduce" }));
+}
+
+test("one search finds terms, lessons, and scenarios, and leaves the sandbox as it was", () =>
+  withPage(async (page) => {
+    const { seed, traceHash } = await opened(page);
+    const search = page.getByRole("search").getByRole("combobox");
+    await search.pressSequentially("group coordinator");
+    await search.press("Enter");
+    await page.getByRole("dialog", { name: "group coordinator" }).waitFor();
+    await page.keyboard.press("Escape");
+    await page.getByRole("option", { name: /^3\.6 / }).click();
+    await page.waitForURL(/lesson=3\.6/);
+    await search.fill("zombie giraffe");
+    await page.getByText("No results for “zombie giraffe”").waitFor();
+    await search.fill("the leader dies");
+    await page.getByRole("option", { name: /^The leader dies/ }).click();
+    await page.locator(".session-name", { hasText: "The leader dies" }).waitFor();
+    await goTo(page, "Sandbox");
+    const after = await opened(page);
+    assert.deepEqual([after.seed, after.traceHash], [seed, traceHash]);
+    await becomes(() => page.getByRole("tab", { selected: true }).textContent(), "Tables");
+  }, { path: "?sandbox&tab=tables", reducedMotion: "reduce" }));

@@ -1,0 +1,78 @@
+//! Tests the copy of a session that a detour starts with.
+
+use kafka_terrarium::base::{SimDuration, SimTime};
+use kafka_terrarium::session::{Session, link_of, save_of_link};
+use kafka_terrarium::view::{Goal, Watch};
+use terrarium_watch::detour::fork;
+use terrarium_watch::lesson::{Lesson, lesson_of};
+
+const SCRIPT: &str = "\
+cluster --brokers 3 --controllers 1 --network datacenter
+kafka-topics.sh --create --topic orders --replica-assignment 1:2:3
+producer shop --topic orders --rate 2/s
+at 30s crash broker 3
+run 2s
+crash broker 1
+run 20s
+start broker 1
+run 20s
+";
+
+/// Copies a session the way the page does: at a moment in its past, and through a link.
+fn copy_at(watch: &mut Watch, at: SimTime) -> Session {
+    watch.seek(Goal::Time(at));
+    watch.seek_on(u64::MAX);
+    let link = link_of(&fork(watch.session(), "Detour").to_save()).unwrap();
+    let copy = Session::from_save(&save_of_link(&link).unwrap()).unwrap();
+    assert_eq!((copy.world().now(), copy.world().trace_hash()), (at, watch.session().world().trace_hash()));
+    assert_eq!((copy.title(), copy.difference()), (Some("Detour"), None));
+    copy
+}
+
+fn copy_after_the_crash() -> Session {
+    copy_at(&mut Watch::start(Session::start(SCRIPT, 1).unwrap()).0, SimTime(10_000_000))
+}
+
+#[test]
+fn a_copy_has_the_same_past_and_nothing_scripted_in_its_future() {
+    let mut copy = copy_after_the_crash();
+    copy.command("run 60s").unwrap();
+    copy.command("start broker 1").expect("the script didn't start it");
+    copy.command("crash broker 3").expect("the script didn't crash it");
+}
+
+#[test]
+fn canceling_a_script_keeps_what_the_user_scheduled() {
+    let mut copy = copy_after_the_crash();
+    for line in ["at 20s crash broker 2", "cancel script", "run 15s", "start broker 2"] {
+        copy.command(line).expect(line);
+    }
+    assert_eq!(copy.command("cancel orders").unwrap_err().message, "cannot cancel `orders`: expected `script`");
+}
+
+#[test]
+fn a_lesson_from_a_copy_has_only_the_commands_that_ran() {
+    let mut copy = copy_after_the_crash();
+    for line in ["pause broker 2", "run 40s"] {
+        copy.command(line).unwrap();
+    }
+    let lesson = lesson_of(&copy, None).unwrap();
+    let faults: Vec<&str> =
+        lesson.lines().filter(|line| line.contains(" broker ") || line.contains("cancel")).collect();
+    assert_eq!(faults, ["crash broker 1", "pause broker 2"], "{lesson}");
+}
+
+#[test]
+fn every_step_of_a_lesson_can_be_copied() {
+    for outline in terrarium_course::lessons().iter().step_by(1) {
+        let started =
+            Lesson::named(kafka_terrarium::lesson::text_of(&outline.id).unwrap(), 1).unwrap().begin(1).unwrap();
+        let mut watch = started.watched.0;
+        let steps: Vec<SimTime> = watch.tour().unwrap().steps.iter().map(|step| step.key).collect();
+        for at in [started.told.moments.bet].into_iter().chain(steps) {
+            let mut copy = copy_at(&mut watch, at);
+            copy.advance_to(at + SimDuration::from_secs(2));
+            assert_eq!(copy.stopped(), None, "lesson {} at {at}", outline.id);
+        }
+    }
+}
