@@ -274,23 +274,25 @@ fn partition(scene: &Scene, tp: &TopicPartition) -> PartitionState {
 }
 
 thread_local! {
-    /// The sandbox's session, and then the scenario and the detour that are on screen in its place.
-    static SESSIONS: RefCell<Vec<Rc<Session>>> = const { RefCell::new(Vec::new()) };
+    /// The sessions that the API can control, each with its layer.
+    static SESSIONS: RefCell<Vec<(u8, Rc<Session>)>> = const { RefCell::new(Vec::new()) };
     /// Each event's name and listener.
     static LISTENERS: RefCell<Vec<(String, Function)>> = const { RefCell::new(Vec::new()) };
 }
 
 /// The session that the API controls.
 fn current() -> Rc<Session> {
-    SESSIONS.with_borrow(|all| all.last().cloned()).expect("the sandbox's session is never unregistered")
+    SESSIONS
+        .with_borrow(|all| all.iter().max_by_key(|(layer, _)| *layer).map(|(_, session)| session.clone()))
+        .expect("the sandbox's session is never unregistered")
 }
 
-/// Makes the API control a session until [`unregister`] is called. The first call installs `window.terrarium`.
-pub(crate) fn register(session: &Rc<Session>) {
+/// Makes the API control a session while none has a higher `layer`. The first call installs `window.terrarium`.
+pub(crate) fn register(session: &Rc<Session>, layer: u8) {
     if SESSIONS.with_borrow(Vec::is_empty) {
         install();
     }
-    SESSIONS.with_borrow_mut(|all| all.push(session.clone()));
+    SESSIONS.with_borrow_mut(|all| all.push((layer, session.clone())));
     let source = Rc::downgrade(session);
     session.listen(move |event| {
         if source.as_ptr() == Rc::as_ptr(&current()) {
@@ -300,7 +302,7 @@ pub(crate) fn register(session: &Rc<Session>) {
 }
 
 pub(crate) fn unregister(session: &Rc<Session>) {
-    SESSIONS.with_borrow_mut(|all| all.retain(|other| other != session));
+    SESSIONS.with_borrow_mut(|all| all.retain(|(_, other)| other != session));
 }
 
 fn install() {

@@ -233,7 +233,10 @@ impl Session {
             ToPage::Searched { permille, over, found } => {
                 self.is_searched(LessonSearchProgress { permille, over, found })
             }
-            ToPage::Loading { permille } => self.enter(Phase::Loading(permille)),
+            ToPage::Loading { permille } => {
+                self.expect_replay();
+                self.enter(Phase::Loading(permille));
+            }
             ToPage::Opened(opened) => self.open(*opened),
             ToPage::Batch { frames, computed, tip, done } => {
                 if let Some(player) = self.player.borrow_mut().as_mut() {

@@ -14,7 +14,7 @@ const down = (it) => it.scene.brokers.filter(({ process }) => process === "down"
 async function place(page) {
   await page.locator(".glass [role=option][id]").first().waitFor({ state: "attached" });
   await shown(page);
-  const texts = await page.locator("[role=timer], .caption, .slide, .headline, .lesson-body, .detour p").allTextContents();
+  const texts = await page.locator("[role=timer], .story p, .caption, .slide, .headline, .lesson-body, .detour p").allTextContents();
   return [new URL(page.url()).search, ...texts];
 }
 
@@ -171,7 +171,7 @@ fullTier("a draft's detour has the draft's cluster, and replacing its commands c
     const commands = () => page.locator(".done-list ol").innerText();
     const before = await commands();
     await useTool(page, "Try it here");
-    assert.deepEqual(down(await inDetour(page)), []);
+    assert.deepEqual(down(await inDetour(page)), [1], "the draft's run starts with the restart");
     await page.evaluate(() => window.terrarium.command("pause broker 3"));
     await advance(page, 3);
     await button(page, "Use in the lesson").click();
@@ -179,9 +179,9 @@ fullTier("a draft's detour has the draft's cluster, and replacing its commands c
     await button(page, "Source").click();
     const source = await page.getByLabel("Lesson source").inputValue();
     assert.match(source, /^pause broker 3$/m);
-    assert.doesNotMatch(source, /^(crash|cancel) /m);
+    assert.doesNotMatch(source, /^(start|cancel) /m);
     await page.locator(".toast").getByRole("button", { name: "Undo" }).click();
-    await becomes(async () => /^crash /m.test(await page.getByLabel("Lesson source").inputValue()), true);
+    await becomes(async () => /^start /m.test(await page.getByLabel("Lesson source").inputValue()), true);
     await page.locator(".steps button").first().click();
     await page.reload();
     assert.equal(await commands(), before);

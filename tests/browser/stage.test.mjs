@@ -45,7 +45,7 @@ test("a first visit gives the stage 80% of the height, and panels open one at a 
       assert.equal(await isCropped(page), false);
     }
     await useTool(page, "Detail");
-    assert.equal(await button(page, "Simple").getAttribute("aria-pressed"), "true");
+    assert.equal(await button(page, /^Simple/).getAttribute("aria-pressed"), "true");
     await page.keyboard.press("Escape");
     await accessible(page, "a first visit");
     const open = async () => Promise.all(["nav.tools", ".tabs", ".insp"].map((selector) => page.locator(selector).count()));

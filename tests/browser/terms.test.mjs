@@ -53,7 +53,7 @@ test("hovering over a term opens its card next to it, and moving away closes it"
     await card(page, "High watermark").hover();
     await page.waitForTimeout(600);
     await card(page, "High watermark").waitFor();
-    await page.locator("h1").hover();
+    await page.locator(".brand").hover();
     await card(page, "High watermark").waitFor({ state: "detached" });
   }, wide));
 

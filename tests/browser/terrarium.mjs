@@ -12,7 +12,7 @@ export const state = (page) => page.evaluate(() => window.terrarium.state());
 
 /** Waits until `holds` returns true for the state. `holds` runs in the page, so it can't capture variables. */
 export const until = (page, holds) =>
-  page.waitForFunction(`(${holds})(window.terrarium.state())`, undefined, { timeout: 30_000, polling: 50 });
+  page.waitForFunction(`((it) => it && (${holds})(it))(window.terrarium.state())`, undefined, { timeout: 30_000, polling: 50 });
 
 /**
  * Waits until the page has stopped changing for a few frames. Rendering follows the key or click that triggers it, and
@@ -185,7 +185,7 @@ export async function useTool(page, ...names) {
   const isSheet = page.viewportSize().width < 900;
   if (isSheet) await page.locator(".to-tools:visible").first().click();
   for (const name of names.filter((it) => !isSheet || it !== "Detail")) {
-    await page.locator(".rail").getByRole("button", { name, exact: true }).click();
+    await page.locator(".rail").getByRole("button").getByText(name, { exact: true }).click();
   }
 }
 

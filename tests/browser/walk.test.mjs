@@ -25,9 +25,9 @@ run 2s
 
 // Every move is looked up after every click, and lookups by role are too slow for that.
 const css = (selector, hasText) => (page) => page.locator(selector, { hasText });
-const button = (name) => (page) => page.locator(`button[aria-label="${name}"], button:text-is("${name}"), button:has(> span:text-is("${name}"))`);
-const view = (name) => css(`.views [aria-label="${name}"]`);
-const tool = (name, within = "*") => css(`${within} ~ .rail [aria-label="${name}"]`);
+const button = (name) => (page) => page.locator(`button[aria-label="${name}"], button:text-is("${name}"), button:has(> :is(span, b):text-is("${name}"))`);
+const view = (name) => css(`.views b:text-is("${name}")`);
+const tool = (name, within = "*") => css(`${within} ~ .rail .item:has(> b:text-is("${name}"))`);
 const tab = (name) => css(`[role=tab]:text-is("${name}")`);
 const scenario = (title) => css(".dialog .scenario b", new RegExp(`^${title}$`));
 

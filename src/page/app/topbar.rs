@@ -56,7 +56,7 @@ pub(super) fn top_bar(Props { page, section, routes }: &Props) -> Html {
     };
     let entry = |(n, (name, symbol, description)): (usize, (&'static str, &str, &'static str))| {
         html! {
-            <a class="item" href={href(&routes[n])} onclick={shell.follow(routes[n].clone())} aria-label={name}
+            <a class="item" href={href(&routes[n])} onclick={shell.follow(routes[n].clone())}
                 aria-current={(n == *section as usize).then_some("page")}>
                 { icon(symbol, 22) }<b>{ name }</b><small>{ description }</small>
             </a>
@@ -112,7 +112,7 @@ fn help(page: &ViewProps, close: &Callback<()>) -> Html {
     html! {
         <div class="popup help" role="group" aria-label="Help">
             if let Some(href) = url::manual() {
-                <a class="item" {href} target="_blank" aria-label="Manual" onclick={close.reform(drop)}>
+                <a class="item" {href} target="_blank" onclick={close.reform(drop)}>
                     { icon("book", 20) }<b>{ "Manual" }</b><small>{ "Opens in a new tab." }</small>
                 </a>
             }

@@ -2,8 +2,9 @@
 //!
 //! Playback waits meanwhile: a request that was meant for the old session would reach the new one.
 
-use super::lifecycle::now_ms;
+use super::lifecycle::{WorkerStage, now_ms};
 use super::{Event, Phase, Session};
+use crate::browser::url;
 use terrarium_model::link::ToWorker;
 
 /// How long a switch may take, in milliseconds, before the page says that it's working on it.
@@ -27,6 +28,13 @@ impl Session {
         }
     }
 
+    /// Starts a switch if the worker is replaying a link that was sent before its first session had opened.
+    pub(super) fn expect_replay(&self) {
+        if self.switch.get().is_none() && self.lifecycle.stage.get() == WorkerStage::Opened {
+            self.switch.set(Some(Switch { last_line: self.fresh_id(), since_ms: now_ms(), is_slow: false }));
+        }
+    }
+
     /// Returns `true` while a switch is in progress, and tells the listeners when it becomes slow.
     pub(super) fn waits_for_switch(&self) -> bool {
         let Some(switch) = self.switch.get() else { return false };
@@ -37,14 +45,19 @@ impl Session {
         true
     }
 
-    /// Whether the next session is taking a while, as a long script does.
+    /// Whether the next session is taking a while, as a long script or replay does.
     pub(crate) fn is_switching_slowly(&self) -> bool {
-        self.phase() == Phase::Open && self.switch.get().is_some_and(|switch| switch.is_slow)
+        matches!(self.phase(), Phase::Open | Phase::Loading(_))
+            && self.switch.get().is_some_and(|switch| switch.is_slow)
     }
 
     /// Cancels the switch. The worker doesn't listen while it runs a script, so this replaces the worker.
     pub(crate) fn cancel_switch(&self) {
         if self.switch.get().is_some() {
+            // A reload must not open the same link again.
+            if self.lifecycle.follows_link.take() {
+                url::leave_link();
+            }
             self.recover("Canceled.".into());
         }
     }

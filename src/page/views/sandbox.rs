@@ -67,7 +67,12 @@ impl Component for SandboxView {
             })
         };
         let _save_on_exit = [save(&document(), "visibilitychange"), save(&window(), "pagehide")];
-        api::register(&session);
+        let layer = match source {
+            Source::Sandbox { .. } => 0,
+            Source::Scenario(_) => 1,
+            Source::Detour(_) => 2,
+        };
+        api::register(&session, layer);
         let send = ctx.link().callback(|action: Action| action);
         let mut cluster = Cluster::new(session, page, send.clone());
         if let Source::Sandbox { .. } = source {

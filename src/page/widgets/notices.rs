@@ -95,11 +95,15 @@ pub(crate) fn progress(cluster: &Cluster) -> Html {
         html! { if cluster.session.can_start_over() { <button class="btn line" {onclick} {title}>{ "Start a new session" }</button> } }
     };
     let text = match cluster.session.phase() {
-        Phase::Open if cluster.session.is_switching_slowly() => {
+        phase if cluster.session.is_switching_slowly() => {
+            let text = match phase {
+                Phase::Loading(permille) => format!("Replaying the saved session: {}%", permille / 10),
+                _ => "Running the new session’s script…".to_owned(),
+            };
             let session = cluster.session.clone();
             return html! {
                 <div class="notice" role="status">
-                    <p>{ "Running the new session’s script…" }</p>
+                    <p>{ text }</p>
                     <button class="btn line" onclick={move |_| session.cancel_switch()}>{ "Cancel" }</button>
                 </div>
             };

@@ -81,7 +81,7 @@ impl Tool {
     fn button_with(&self, onclick: Callback<MouseEvent>, expanded: Option<bool>) -> Html {
         let state = |state: Option<bool>| state.map(|state| state.to_string());
         html! {
-            <button class="item" {onclick} aria-label={self.label} title={self.description} disabled={!self.is_enabled}
+            <button class="item" {onclick} title={self.description} disabled={!self.is_enabled}
                 aria-pressed={state(self.pressed)} aria-expanded={state(expanded)}>
                 { icon(self.icon, 20) }<b>{ self.label }</b><small>{ self.description }</small>
             </button>
