@@ -101,7 +101,7 @@ fn every_cost_has_its_numbers() {
         [
             "Size = 1: Eager has the lowest peak lag: 10 records, compared with 90 for KIP-848.",
             "Size = 1: The cost is more duplicates: 67, compared with 0 for KIP-848.",
-            "Size = 2: Eager has the lowest peak lag, but it has more duplicates: 50, compared with 3 for KIP-848.",
+            "Size = 2: Eager has the lowest peak lag (20 records), but it has 47 more duplicates than KIP-848.",
         ]
     );
 }
@@ -134,7 +134,16 @@ fn only_the_most_serious_problem_is_described() {
     }
     let problem = "With KIP-848, the group is overloaded. It can process 5 records per second and gets 9. The table \
                    marks another unhealthy variant.";
-    assert_eq!(results.plain_finding(), [problem, "Only static ended healthy (peak lag: 1 record)."]);
+    assert_eq!(results.plain_finding(), [problem, "Only static always ended healthy (peak lag: 1 record)."]);
+}
+
+#[test]
+fn a_variant_that_fails_once_only_loses_if_its_other_runs_do() {
+    for (lags, winners) in [([900, 90, 80], &[1][..]), ([900, 10, 10], &[])] {
+        let mut results = results("--vary c=x,y", &[lags, [10; 3]]);
+        results.runs[0].as_mut().unwrap().1.problem = Some(Problem::Behind);
+        assert_eq!(results.winners(), winners, "{:?}", results.finding());
+    }
 }
 
 #[test]

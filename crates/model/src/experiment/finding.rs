@@ -163,7 +163,7 @@ impl Results {
         let variants: Vec<usize> =
             problems.iter().filter(|(_, problem)| is_alike(*problem)).map(|(variant, _)| *variant).collect();
         let mut runs = variants.iter().flat_map(|variant| self.diagnoses_of(*variant));
-        let seeds = if runs.any(|diagnosis| diagnosis.problem.is_none()) { "on some seeds, " } else { "" };
+        let seeds = if runs.any(|diagnosis| diagnosis.problem.is_none()) { "on at least one seed, " } else { "" };
         let others = match problems.len() - variants.len() {
             0 => "",
             1 => " The table marks another unhealthy variant.",
@@ -221,7 +221,7 @@ impl Results {
     fn summary_bullet(&self, all: &[usize]) -> String {
         match all {
             [only] => self.value_bullet(*only, self.experiment.report[0]),
-            _ => "There’s *no winner*, because these numbers depend on when each run was stopped.".into(),
+            _ => "There’s *no winner*, because no variant ended healthy on every seed.".into(),
         }
     }
 
@@ -255,7 +255,8 @@ impl Results {
         };
         let (healthy, what) = (self.healthy(case), noun(measure));
         let compared = if healthy.len() < case.len() { "the other variants" } else { "the variants" };
-        let up_to = if matches!(measure, Measure::ProduceMax | Measure::UnownedMax) { "up to " } else { "" };
+        // The value is the median of each run's maximum, so some runs exceed it.
+        let up_to = if matches!(measure, Measure::ProduceMax | Measure::UnownedMax) { "typically up to " } else { "" };
         let rest = match verdict {
             Verdict::OnlyHealthy(winners) => format!(" ({what}: {})", self.medians(winners, measure)),
             Verdict::Tie if is_data_loss(measure) => ". That doesn’t prove that they’re safe".into(),
@@ -277,7 +278,7 @@ impl Results {
         };
         let claim = match verdict {
             Verdict::AllUnhealthy => "there’s *no winner*".into(),
-            Verdict::OnlyHealthy(winners) => format!("{} ended healthy", only(winners)),
+            Verdict::OnlyHealthy(winners) => format!("{} always ended healthy", only(winners)),
             Verdict::Tie if is_data_loss(measure) => format!("{compared} *tie*, with no {what} in these runs"),
             Verdict::Tie | Verdict::Overlap => format!("{compared} *tie* on {what}"),
             Verdict::NeedsSeeds if case.iter().any(|variant| self.of(*variant).len() < MIN_SEEDS) => {
@@ -323,15 +324,27 @@ impl Results {
         format!("the cost{whose} is *{}*: {}", more(measure), self.contrast(winner, rival, &case.variants, measure))
     }
 
-    /// Joins a verdict's claim and its cost. The numbers are the cost's, because those may not be in the table.
+    /// Joins a verdict's claim and its cost, with one number for each.
     fn trade_off(&self, claim: &str, case: &Case, Cost { winner, measure, rival }: Cost) -> String {
-        let name = self.describe(&[winner], &case.variants);
-        let opening = match case.verdict {
-            Verdict::Gradual { .. } => format!("{claim} on {}, and {name}", noun(self.experiment.report[0])),
-            _ if case.verdict.winners() == [winner] => format!("{claim}, but it"),
+        let first = self.experiment.report[0];
+        let [name, other] = [winner, rival].map(|variant| self.describe(&[variant], &case.variants));
+        let value = self.medians(&[winner], first);
+        let opening = match (&case.verdict, case.verdict.winners()) {
+            (Verdict::Best { .. }, [_]) => format!("{claim} ({value}), but it"),
+            (Verdict::Best { .. } | Verdict::Tie, _) => format!("{claim} (about {value}), but {name}"),
+            (Verdict::Gradual { .. }, _) => format!("{claim} on {}, and {name}", noun(first)),
+            (_, [_]) => format!("{claim}, but it"),
             _ => format!("{claim}, but {name}"),
         };
-        format!("{opening} has *{}*: {}", more(measure), self.contrast(winner, rival, &case.variants, measure))
+        let [high, low] = [winner, rival].map(|variant| self.range(variant, measure).median);
+        let (gap, more) = (amount(measure, high - low), more(measure));
+        if high == NEVER {
+            format!("{opening} has *{more}* than {other}")
+        } else if wording::is_count(measure) && high - low > 1 {
+            format!("{opening} has *{gap} {more}* than {other}")
+        } else {
+            format!("{opening} has *{more}* than {other}, by {gap}")
+        }
     }
 
     /// Returns another result that helps with the choice, if there is one.

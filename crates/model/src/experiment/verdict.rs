@@ -137,7 +137,11 @@ impl Results {
             return Verdict::AllUnhealthy;
         }
         let always_fails = |variant: &usize| self.diagnoses_of(*variant).all(|diagnosis| diagnosis.problem.is_some());
-        let failing = case.iter().filter(|variant| always_fails(variant)).count();
+        // A variant that only fails on some seeds may have been unlucky, unless its other runs lose too.
+        let always_loses = |variant: &usize| {
+            !healthy.contains(variant) && healthy.iter().all(|winner| self.beats(measure, *winner, *variant))
+        };
+        let failing = case.iter().filter(|variant| always_fails(variant) || always_loses(variant)).count();
         let verdict = match self.compare(&healthy, measure) {
             Verdict::Tie | Verdict::Overlap if failing > 0 && failing + healthy.len() == case.len() => {
                 Verdict::OnlyHealthy(healthy)
