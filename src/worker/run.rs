@@ -149,9 +149,16 @@ impl Run {
         }
     }
 
-    /// Describes how the history differs from the saved one, if an earlier version saved it.
+    /// Describes how the history differs from the saved one, if an earlier version or a larger machine saved it.
     pub(super) fn difference(&self) -> Option<String> {
-        self.branches.all().iter().find_map(|track| track.watch.whole().difference()).map(ToString::to_string)
+        let session =
+            self.branches.all().iter().map(|track| track.watch.whole()).find(|it| it.difference().is_some())?;
+        match crate::session::limits::exhausted(session) {
+            Some(error) => {
+                Some(format!("Only part of this session fits in the browser: {}.", error.message.trim_end_matches('.')))
+            }
+            None => session.difference().map(ToString::to_string),
+        }
     }
 
     pub(super) fn title(&self) -> String {

@@ -224,3 +224,29 @@ fullTier("every lesson works on small phones, and its solution solves its challe
     },
     { path: "?class", detail: null, reducedMotion: "reduce" },
   ));
+
+fullTier("at any width, “In real Kafka” keeps flags whole, and punctuation with its word", () =>
+  withPage(async (page) => {
+    await toExplanation(page);
+    const badBreaks = await page.locator(".real dl").evaluate((list) => {
+      const found = new Set();
+      const top = ([node, at]) => {
+        const range = new Range();
+        range.setStart(node, at);
+        range.setEnd(node, at + 1);
+        return range.getBoundingClientRect().top;
+      };
+      for (let width = 320; width < 560; width += 6) {
+        list.style.width = `${width}px`;
+        for (const paragraph of list.querySelectorAll("p")) {
+          const [walker, places] = [document.createTreeWalker(paragraph, NodeFilter.SHOW_TEXT), []];
+          while (walker.nextNode()) places.push(...walker.currentNode.data.split("").map((_, at) => [walker.currentNode, at]));
+          for (const { 0: text, index } of paragraph.textContent.matchAll(/\(\w|\w[,):](?= )|--[\w-]+/g)) {
+            if (top(places[index + text.length - 1]) > top(places[index]) + 8) found.add(text);
+          }
+        }
+      }
+      return [...found];
+    });
+    assert.deepEqual(badBreaks, []);
+  }, { path: "?lesson=3.4", reducedMotion: "reduce" }));

@@ -314,5 +314,6 @@ pub(crate) fn law(name: &str, title: &str) -> Html {
 }
 
 fn mark(term: &'static Term<'static>, text: &str) -> Html {
-    html! { <button type="button" class="explained" data-term={term.name} aria-haspopup="dialog">{ text }</button> }
+    // A line can break on both sides of a real button, which would separate a term from its punctuation.
+    html! { <span role="button" tabindex="0" class="explained" data-term={term.name} aria-haspopup="dialog">{ text }</span> }
 }

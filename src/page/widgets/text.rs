@@ -25,9 +25,15 @@ fn styled(text: &str, words: &dyn Fn(&str) -> Html) -> Html {
         }
     };
     let piece = |piece: CaptionSpan<'_>| match piece {
-        CaptionSpan::Name(name) => html! { <code>{ name.to_owned() }</code> },
+        CaptionSpan::Name(name) => html! { <code>{ for name.split_inclusive(' ').map(code_word) }</code> },
         CaptionSpan::Plain(text) | CaptionSpan::New(text) if text.matches('*').count() % 2 == 1 => words(text),
         CaptionSpan::Plain(text) | CaptionSpan::New(text) => text.split('*').enumerate().map(part).collect(),
     };
     names(text).map(piece).collect()
+}
+
+/// Keeps a line from breaking at a hyphen in a flag or a name, unless the word could be wider than a phone.
+fn code_word(word: &str) -> Html {
+    let (name, space) = word.split_at(word.trim_end().len());
+    html! { if name.contains('-') && name.len() <= 28 { <span class="unbroken">{ name }</span>{ space } } else { { word } } }
 }

@@ -115,6 +115,13 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     };
     let has_output = view.cluster.session.typed().last().is_some_and(|typed| {
         let is_question = ["kafka-", "show ", "expect "].iter().any(|start| typed.line.starts_with(start));
+        // A move that sends a whole JSON config would fill the terminal, and its effect is on the stage.
+        if typed.line.contains(" -d ")
+            && view.learner.moves.made.contains(&typed.line)
+            && !matches!(typed.answer, Some(Err(_)))
+        {
+            return false;
+        }
         is_question
             || typed.started
             || typed.answer.as_ref().is_some_and(|it| it.as_ref().map_or(true, |text| text.contains('\n')))

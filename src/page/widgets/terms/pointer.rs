@@ -2,6 +2,7 @@
 //! page.
 
 use super::{CardAction, OpenedBy};
+use crate::browser::dom;
 use crate::widgets::stage::canvas::SharedScreen;
 use gloo::events::{EventListener, EventListenerOptions, EventListenerPhase};
 use gloo::timers::callback::Timeout;
@@ -163,9 +164,10 @@ impl PointerState {
     }
 
     fn typed(&self, event: &Event) {
-        let Some(event) = event.dyn_ref::<KeyboardEvent>().filter(|_| self.open.get().is_some()) else { return };
+        let Some(event) = event.dyn_ref::<KeyboardEvent>() else { return };
         match event.key().as_str() {
-            "Escape" => {
+            "Enter" | " " if dom::is_in(event, ".explained") => self.clicked(event),
+            "Escape" if self.open.get().is_some() => {
                 event.stop_propagation();
                 event.prevent_default();
                 self.ask(CardAction::Close);
