@@ -99,6 +99,21 @@ test("a learner makes a prediction while both wasm files download, and the app c
     await appStarted(page);
     await page.locator(".lesson[data-state=bet] .choices").waitFor();
     assert.deepEqual(await page.getByRole("radio").allInnerTexts(), options, "the options keep their letters");
+    await page.getByRole("radio", { name: "Until broker 1 restarts", checked: true }).waitFor();
+  }));
+
+fullTier("a lesson that's opened from the app shows its picture and takes a prediction before the engine has arrived", () =>
+  firstVisit(async (page, visit) => {
+    const release = await holdBack(page, /engine_bg/);
+    await visit("");
+    await page.locator(".modules a[href='?lesson=6.1']").click();
+    await page.locator("img.setup-picture").evaluate((picture) => picture.decode());
+    await page.getByRole("button", { name: "Make a prediction" }).click();
+    await page.getByRole("radio", { name: "About 9 seconds" }).click();
+    assert.equal(await page.getByRole("button", { name: "Crash broker 1" }).isDisabled(), true);
+    release();
+    await page.getByRole("button", { name: "Crash broker 1" }).click();
+    await page.getByText("Your prediction: About 9 seconds").waitFor();
   }));
 
 test("every form of a lesson's link shows its text and its picture without any wasm", () =>
@@ -154,7 +169,7 @@ for (const [file, path] of [["page_bg", ""], ["engine_bg", "?lesson=1.1"]]) {
 
 for (const [name, path, selectors] of [
   ["home page", "", [".topbar", ".hero", ".pitch", ".hero-stage", ".tube", ".doors", ".module"]],
-  ["lesson page", "lesson-6.1.html", [".topbar", ".lesson-panel", ".steps", ".lesson-body h1", ".lesson-foot", ".lesson-stage"]],
+  ["lesson page", "lesson-6.1.html", [".topbar", ".lesson-panel", ".steps", ".lesson-body h1", ".lesson-foot", ":is(.lesson-stage, .stage-placeholder)", ".rail"]],
 ]) {
   fullTier(`the static ${name} has the app's layout`, () =>
     firstVisit(

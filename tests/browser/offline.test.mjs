@@ -144,7 +144,7 @@ fullTier("the page shows how much is downloaded, and says so if the download fai
 
       server.breaks("engine_bg.wasm");
       await page.reload();
-      await page.getByText("Cannot load the simulator (HTTP 503).").waitFor();
+      await page.getByRole("alert").filter({ hasText: /Cannot start the simulator.*download failed \(HTTP 503\).*Reload/ }).waitFor();
       server.breaks("page_bg.wasm");
       await page.reload();
       await page.getByRole("alert").filter({ hasText: /Cannot start the simulator.*HTTP 503/ }).waitFor();

@@ -1,7 +1,7 @@
 //! The page's connection to the worker.
 
 pub(crate) mod durable;
-mod engine;
+pub(super) mod engine;
 mod journal;
 mod page_cache;
 pub(crate) mod release;

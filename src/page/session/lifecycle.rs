@@ -163,6 +163,16 @@ impl Session {
         self.replace_worker();
     }
 
+    /// Whether the page's start script has finished downloading the engine.
+    pub(crate) fn has_downloaded_engine() -> bool {
+        super::host::engine::progress() == Some(1.0)
+    }
+
+    /// Whether the engine has started in the current worker.
+    pub(crate) fn has_engine_started(&self) -> bool {
+        self.lifecycle.stage.get() != WorkerStage::Loading
+    }
+
     /// Whether the saved session may be what keeps the page from working.
     pub(crate) fn can_start_over(&self) -> bool {
         self.is_stored()

@@ -7,6 +7,7 @@ mod learner;
 mod moves;
 mod panel;
 mod place;
+mod preview;
 mod slides;
 mod watch;
 
@@ -21,6 +22,7 @@ use crate::widgets::presentation::{self, Presented};
 use crate::widgets::rail::{Rail, Tool};
 use crate::widgets::shell::ViewProps;
 use learner::{Learner, LearnerAction, is_over};
+use preview::Preview;
 use terrarium_course::ItemKind;
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Dialog, Route, View};
@@ -29,12 +31,15 @@ use yew::prelude::*;
 pub(crate) enum Msg {
     Cluster(Action),
     Learn(LearnerAction),
+    Preview(Preview),
 }
 
 pub(crate) struct LessonView {
     id: String,
     cluster: Cluster,
     learner: Learner,
+    /// Stands in for the lesson until it opens.
+    preview: Option<Preview>,
 }
 
 impl Component for LessonView {
@@ -48,7 +53,10 @@ impl Component for LessonView {
         let mut learner = Learner::new(props.preferences.still, props.is_landing);
         learner.begin(&id, &props.route, &cluster.session);
         cluster.route.rest.retain(|parameter| parameter != WATCH);
-        let mut view = Self { id, cluster, learner };
+        if learner.has_preview && !Session::has_downloaded_engine() {
+            preview::load(&id, ctx.link().callback(Msg::Preview));
+        }
+        let mut view = Self { id, cluster, learner, preview: None };
         view.commit();
         view
     }
@@ -65,6 +73,13 @@ impl Component for LessonView {
     fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
         let mut has_changed = true;
         match msg {
+            Msg::Preview(_) if self.cluster.session.lesson().is_some() => {}
+            Msg::Preview(preview) => {
+                if let Some(step) = self.learner.wanted {
+                    self.learner.update_preview(LearnerAction::Visit(step), &preview);
+                }
+                self.preview = Some(preview);
+            }
             Msg::Learn(action) => self.learn(action),
             Msg::Cluster(Action::Lesson(key)) => self.learn(self.meaning(key)),
             Msg::Cluster(Action::Time(PlaybackAction::Slide(true))) if self.learner.step == Step::Run => {
@@ -136,6 +151,9 @@ impl LessonView {
             return self.cluster.shell.visit(route);
         }
         self.cluster.parts.all();
+        if let Some(preview) = self.preview.as_ref().filter(|_| !self.cluster.session.is_lesson_open()) {
+            return self.learner.update_preview(action, preview);
+        }
         self.learner.update(action, &self.cluster.session);
         if let Some(kind) = self.learner.exam.filter(|_| self.learner.has_answered(&self.id)) {
             self.cluster.shell.visit(self.learner.exams.next(kind));
@@ -158,6 +176,9 @@ impl LessonView {
 
     /// Passes the learner's state on to the widgets, the URL, storage, and the speaker notes.
     fn commit(&mut self) {
+        if self.cluster.session.is_lesson_open() {
+            self.preview = None;
+        }
         let (lesson, is_presented) = (self.cluster.session.lesson(), self.cluster.route.present);
         let (lesson, learner) = (lesson.as_deref(), &self.learner);
         // Where the challenge's text is hidden, the stage says how it went.

@@ -115,6 +115,13 @@ pub(crate) fn progress(cluster: &Cluster) -> Html {
         }
         Phase::Starting => "Starting the cluster…".to_owned(),
         Phase::Loading(permille) => format!("Replaying the saved session: {}%", permille / 10),
+        Phase::Failed(message) if !cluster.session.has_engine_started() => {
+            return html! {
+                <div class="startup-failure" role="alert">
+                    <h2>{ "Cannot start the simulator" }</h2><p>{ message }</p>{ reload_button("btn line") }
+                </div>
+            };
+        }
         Phase::Failed(message) => {
             return html! {
                 <div class="notice failure" role="alert">

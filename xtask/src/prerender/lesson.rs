@@ -1,7 +1,7 @@
 //! A lesson's static page: its setup, its picture, and its prediction. `preview.js` makes the buttons work.
 
 use super::{STARTUP, icon, items, prose, string};
-use crate::outline::Outline;
+use crate::outline::{MODULE_TITLES, Outline};
 use anyhow::Result;
 use serde_json::Value;
 
@@ -29,6 +29,7 @@ pub fn view(lesson: &Outline, preview: &Value, picture: &str) -> Result<String> 
     Ok(format!(
         include_str!("lesson.html"),
         id = lesson.id,
+        module = (1..).zip(MODULE_TITLES).find(|(n, _)| lesson.module() == Some(*n)).map_or("", |(_, title)| title),
         title = text(&preview["title"])?,
         setup = setup,
         marks = if marks.is_empty() { marks } else { format!(r#"<ul class="marks">{marks}</ul>"#) },

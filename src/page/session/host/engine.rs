@@ -31,13 +31,12 @@ impl Download {
                 JsFuture::from(Promise::resolve(&global(MODULE))).await.and_then(|it| worker.post_message(&it));
             if let Err(error) = posted {
                 let reason = js_sys::Error::from(error).message();
-                let message =
-                    format!("Cannot load the simulator ({reason}). Check your connection and reload the page.");
+                let message = format!("The download failed ({reason}). Check your connection and try again.");
                 failed(ToPage::Failed { message });
             }
         });
         let report = move || {
-            if let Some(fraction) = global(PROGRESS).as_f64() {
+            if let Some(fraction) = progress() {
                 notify(ToPage::Downloading { permille: (fraction * 1_000.0) as u16 });
             }
         };
@@ -45,6 +44,11 @@ impl Download {
         let _first_report = Timeout::new(0, report.clone());
         Self { _first_report, _listener: EventListener::new(&window(), PROGRESS, move |_| report()) }
     }
+}
+
+/// How much of the engine has arrived, from 0 to 1. `None` if the download hasn't started.
+pub(crate) fn progress() -> Option<f64> {
+    global(PROGRESS).as_f64()
 }
 
 fn global(name: &str) -> JsValue {

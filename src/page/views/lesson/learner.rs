@@ -4,6 +4,7 @@
 
 use super::moves::Moves;
 use super::place::{self, Place};
+use super::preview::{self, Preview};
 use super::slides;
 use crate::base::SimTime;
 use crate::session::Session;
@@ -105,6 +106,8 @@ pub(crate) struct Learner {
     is_landing: bool,
     /// The step to go to once the lesson is open.
     pub(super) wanted: Option<Step>,
+    /// Whether the lesson has a preview that matches where it opens.
+    pub(super) has_preview: bool,
     /// The place that was stored last.
     place: Place,
 }
@@ -150,6 +153,9 @@ impl Learner {
             self.wanted = asked.map(|step| if step == Step::Task { step } else { step.min(Step::Bet) });
             seed.unwrap_or_else(|| self.progress.seed(id, today()))
         };
+        let is_before_run = self.reached <= Step::Bet && self.wanted <= Some(Step::Bet);
+        self.has_preview = is_before_run && seed == preview::SEED && preview::exists(id);
+        self.bet = preview::take_early_prediction(id).filter(|_| is_before_run).or(self.bet);
         self.hands = Place::load(id, Some(seed), true).unwrap_or_default().hands;
         self.progress = progress::update(|progress| progress.open = Some(id.to_owned()));
         session.teach(id, seed, self.still || self.wanted > Some(Step::SetUp));
@@ -282,6 +288,23 @@ impl Learner {
     /// Puts the focus on the heading again, after something else covered the lesson.
     pub(super) fn focus_again(&mut self) {
         self.focused = None;
+    }
+
+    /// Handles a learner's action before the engine has run the lesson.
+    pub(super) fn update_preview(&mut self, action: LearnerAction, preview: &Preview) {
+        match action {
+            LearnerAction::Space(action) => self.update_preview(*action, preview),
+            LearnerAction::Next => self.update_preview(LearnerAction::Visit(Step::Bet), preview),
+            LearnerAction::Visit(step) if step <= Step::Bet => {
+                self.step = step;
+                self.wanted = Some(step);
+                self.reached = self.reached.max(step);
+            }
+            LearnerAction::Choose(shown) if self.step == Step::Bet => {
+                self.bet = preview.options.get(shown).map(|option| option.index).or(self.bet);
+            }
+            _ => {}
+        }
     }
 
     /// Handles a learner's action.

@@ -2,7 +2,7 @@
 
 use super::explain::{RealKafka, explain, verdict};
 use super::watch::{self, Legend};
-use super::{Learner, LearnerAction, assessment, challenge, is_over, place};
+use super::{Learner, LearnerAction, assessment, challenge, is_over, place, preview};
 use super::{LessonView, Msg};
 use crate::browser::icons::icon;
 use crate::session::Phase;
@@ -69,12 +69,9 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
             } else {
                 <main class="lesson-panel">
                     { place_name(view) }{ steps(view, ctx, None) }
-                    <div class="lesson-body">
-                        <h1>{ own::heading(id).map(|(title, _)| plain_prose(&title)) }</h1>
-                        { for view.cluster.session.early_text().iter().map(|text| html! { <p class="text">{ plain_prose(text) }</p> }) }
-                        { view.cluster.notices() }
-                    </div>
+                    { preview::panel(view, ctx) }
                 </main>
+                { preview::stage(view) }
             }
         </div>
     }
@@ -235,16 +232,28 @@ fn choices(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
                 (&lesson.choices[n].answer, Some(&lesson.choices[n].reason).filter(|_| case_seed(&lesson.id).is_none()))
             }
         };
-        html! {
-            <button key={n} class={classes!("choice", is_chosen.then_some("on"))} role="radio" aria-checked={is_chosen.to_string()}
-                disabled={is_locked} onclick={act(ctx, LearnerAction::Choose(shown))}>
-                <kbd>{ letter(shown) }</kbd>
-                <span><b>{ plain_prose(answer) }</b>if let Some(reason) = reason { <small>{ plain_prose(reason) }</small> }</span>
-            </button>
-        }
+        choice(ctx, shown, answer, reason.map(String::as_str), is_chosen, is_locked)
     };
     let options = lesson.order(learner.step).into_iter().enumerate().map(one);
     html! { <div class="choices" role="radiogroup" aria-label="Answers" onkeydown={arrows()}>{ for options }</div> }
+}
+
+/// The option at position `shown` on screen.
+pub(super) fn choice(
+    ctx: &Context<LessonView>,
+    shown: usize,
+    answer: &str,
+    reason: Option<&str>,
+    is_chosen: bool,
+    is_locked: bool,
+) -> Html {
+    html! {
+        <button key={shown} class={classes!("choice", is_chosen.then_some("on"))} role="radio" aria-checked={is_chosen.to_string()}
+            disabled={is_locked} onclick={act(ctx, LearnerAction::Choose(shown))}>
+            <kbd>{ letter(shown) }</kbd>
+            <span><b>{ plain_prose(answer) }</b>if let Some(reason) = reason { <small>{ plain_prose(reason) }</small> }</span>
+        </button>
+    }
 }
 
 /// Says whether the answer to the check is right, and where to look if it isn't.
@@ -265,7 +274,7 @@ fn checked(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
 }
 
 /// Makes the arrow keys move between the answers and select them, as in any radio group.
-fn arrows() -> Callback<KeyboardEvent> {
+pub(super) fn arrows() -> Callback<KeyboardEvent> {
     Callback::from(|event: KeyboardEvent| {
         let forward = match event.key().as_str() {
             "ArrowDown" | "ArrowRight" => true,
