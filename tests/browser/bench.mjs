@@ -114,10 +114,9 @@ async function throttlingProxy(link) {
     const file = await fetch(new URL(path, process.env.TERRARIUM_URL));
     return [file.status, file.headers.get("Content-Type") ?? "", await promisify(brotliCompress)(await file.arrayBuffer())];
   };
+  const prepare = (path) => packed.get(path) ?? packed.set(path, pack(path)).get(path);
   const proxy = createServer(async (request, response) => {
-    const path = request.url.split("?")[0];
-    if (!packed.has(path)) packed.set(path, pack(path));
-    const [status, type, bytes] = await packed.get(path);
+    const [status, type, bytes] = await prepare(request.url.split("?")[0]);
     if (link.mbits) await sleep(150);
     response.writeHead(status, { "Content-Type": type, "Content-Encoding": "br" });
     for (let at = 0; at < bytes.length && !response.destroyed; at += 4_000) {
@@ -132,7 +131,7 @@ async function throttlingProxy(link) {
     response.end();
   });
   await new Promise((listens) => proxy.listen(0, "127.0.0.1", listens));
-  return proxy;
+  return { proxy, prepare };
 }
 
 /** Runs in the page. Records when the page has painted and every selector has a match. */
@@ -148,7 +147,7 @@ function recordArrival(selectors) {
 /** Measures first visits over a slow link, each in a new profile. */
 async function slow() {
   const link = { mbits: 0 };
-  const proxy = await throttlingProxy(link);
+  const { proxy, prepare } = await throttlingProxy(link);
   const lesson = [".lesson-body .text", ".setup-picture svg"];
   // The stage lists its actors for screen readers once the engine has sent a scene.
   const running = ["canvas", "[role=option][id]"];
@@ -169,7 +168,8 @@ async function slow() {
       await page.close();
       return ms;
     };
-    // Fill the proxy's cache.
+    // Fill the proxy's cache. Compressing the wasm files can take minutes, so it must not count against a visit's timeout.
+    for (const path of ["/page_bg.wasm", "/engine_bg.wasm"]) await prepare(path);
     for (const path of ["?lesson=6.1", "?sandbox"]) await visit(path, running);
     for (const [what, mbits, path, selectors] of visits) {
       link.mbits = mbits;
