@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { goTo, opened, paused, state, toExplanation, until, workerWith } from "./terrarium.mjs";
+import { drop, goTo, opened, paused, state, toExplanation, until, workerWith } from "./terrarium.mjs";
 
 const options = { allow: [/unreachable|Out of memory|ERR_FAILED/], reducedMotion: "reduce" };
 const CRASHED = "The simulator crashed, probably because it ran out of memory.";
@@ -108,6 +108,15 @@ fullTier("a link that crashes the worker is removed from the URL, and the user's
     assert.equal((await opened(page)).seed, seed);
   }, options);
 });
+
+fullTier("a dropped file that crashes the worker says so on the home page", () =>
+  withPage(async (page) => {
+    await poison(page);
+    await visit(page, "?course");
+    await opened(page);
+    await drop(page, "mine.terra", "> # poisoned\ncluster --brokers 1\n");
+    await alert(page, CRASHED).waitFor();
+  }, options));
 
 fullTier("a comparison that crashes the worker closes", () =>
   withPage(async (page) => {

@@ -193,3 +193,24 @@ fullTier("a link to another tab's detour opens the view itself, and a diagnosis 
     assert.doesNotMatch(page.url(), /detour/);
     assert.equal(await button(page, "Try it here").count(), 0);
   }, { ...still, path: "?lesson=sick-3&detour" }));
+
+fullTier("a half-typed script survives its dialog, and removing a lesson can be undone", () =>
+  withPage(async (page) => {
+    await button(page, "Open a script").click();
+    await page.getByLabel("Script", { exact: true }).fill("cluster --brok");
+    await page.keyboard.press("Escape");
+    await useTool(page, "Clusters");
+    await button(page, "Open a script").click();
+    await becomes(() => page.getByLabel("Script", { exact: true }).inputValue(), "cluster --brok");
+    await page.keyboard.press("Escape");
+
+    await page.locator(".session-name").click();
+    await button(page, "Turn into a lesson").click();
+    await page.waitForURL(/make=/);
+    await goTo(page, "Learn");
+    await button(page, "Remove First light").click();
+    await button(page, "Edit First light").waitFor({ state: "detached" });
+    await button(page, "Undo").click();
+    await page.reload();
+    await button(page, "Edit First light").waitFor();
+  }, { ...still, path: "?sandbox&dialog=cluster" }));

@@ -1,6 +1,7 @@
 //! The sandbox's layout. The code lab reuses its middle column.
 
 use crate::browser::icons::icon;
+use crate::session::Phase;
 use crate::store::playlist;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::parts::Part;
@@ -95,7 +96,7 @@ fn missing(cluster: &Cluster) -> Html {
 fn status(cluster: &Cluster) -> Html {
     let onclick = cluster.sender.callback(|_| Action::Open(Dialog::Sessions));
     html! {
-        if cluster.has_panels() {
+        if cluster.has_panels() && cluster.session.phase() == Phase::Open {
             { guarantees::chip(cluster) }
             if cluster.is_sandbox {
                 <button class="session-name" {onclick} aria-haspopup="dialog" title="Saved sessions (S)">{ session_name(cluster) }</button>

@@ -4,6 +4,7 @@
 //! choosing the seed.
 
 use crate::browser::files;
+use crate::browser::tab_storage;
 use crate::session::{Session, use_parsed};
 use crate::widgets::cluster::{Action, Cluster, Opening};
 use crate::widgets::dialog;
@@ -15,6 +16,9 @@ use yew::prelude::*;
 
 /// The seed that `terrarium run` uses by default, so that the page shows the same run.
 const DEFAULT_SEED: u64 = 1;
+
+/// The key for what the user typed last, so that closing the dialog doesn't lose it.
+const DRAFT: &str = "terrarium-script";
 
 const EXAMPLE: &str = "cluster --brokers 3
 kafka-topics.sh --create --topic orders --replication-factor 3
@@ -106,7 +110,9 @@ fn editor(props: &Props) -> Html {
     let field = use_node_ref();
     {
         let text = text.clone();
-        use_effect_with(props.source.clone(), move |source| text.set(source.text.clone()));
+        use_effect_with(props.source.clone(), move |source| {
+            text.set(tab_storage::get(DRAFT).filter(|_| source.text.is_empty()).unwrap_or_else(|| source.text.clone()));
+        });
     }
     let entered = seed.as_ref().map(|seed| seed.trim().parse::<u64>());
     let source =
@@ -120,7 +126,11 @@ fn editor(props: &Props) -> Html {
     let shown_seed = (*seed).clone().unwrap_or_else(|| source.seed().to_string());
     let edit_text = {
         let text = text.clone();
-        move |event: InputEvent| text.set(event.target_unchecked_into::<HtmlTextAreaElement>().value())
+        move |event: InputEvent| {
+            let typed = event.target_unchecked_into::<HtmlTextAreaElement>().value();
+            tab_storage::set(DRAFT, &typed);
+            text.set(typed);
+        }
     };
     let edit_seed = move |event: InputEvent| seed.set(Some(event.target_unchecked_into::<HtmlInputElement>().value()));
     let body = html! {
