@@ -30,8 +30,10 @@ use terrarium_base as base;
 use terrarium_model::detour::Request;
 use terrarium_model::link::{Parsed, Question, ToPage, ToWorker, decode, encode};
 use terrarium_sim::{explore, script, session, sim};
+use terrarium_watch::activity::activity;
+use terrarium_watch::branches::Track;
 use terrarium_watch::history::Judging;
-use terrarium_watch::queries::{parse, vocabulary};
+use terrarium_watch::queries::{lag_history, parse, vocabulary};
 use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, MessageEvent};
 
@@ -94,6 +96,10 @@ pub fn start() {
             match decode(&bytes) {
                 Some(Request::Session(message)) => worker.clone().handle(*message),
                 Some(Request::Fork { title }) => worker.fork(&title),
+                Some(Request::Activity(at)) => worker.report(|track| Parsed::Activity(activity(track, at))),
+                Some(Request::Lag(group, partitions)) => {
+                    worker.report(|track| Parsed::Lag(lag_history(&track.watch, &group, &partitions)));
+                }
                 Some(Request::Resume { link }) => worker.resumed.set(Some(link)),
                 None => worker.tell(&ToPage::Failed {
                     message: "The worker received a message it can’t read. Reload the page.".into(),
@@ -138,6 +144,13 @@ impl Worker {
     /// Sends a message to the page.
     fn tell(&self, message: &ToPage) {
         post(&self.scope, message);
+    }
+
+    /// Sends the page a report on the open branch.
+    fn report(&self, make: impl FnOnce(&Track) -> Parsed) {
+        if let Some(run) = self.run.borrow().as_ref() {
+            self.tell(&ToPage::Parsed(make(run.branches.open())));
+        }
     }
 
     fn handle(self: Rc<Self>, message: ToWorker) {

@@ -62,7 +62,12 @@ impl Worker {
         match Run::start(script, seed.unwrap_or_else(fresh_seed)) {
             Ok(mut run) => {
                 if let (Some(save), Some(saver)) = (self.own(), self.saver.borrow().as_ref()) {
-                    saver.change_too(when_begun(save));
+                    if saver.writes() {
+                        saver.change_too(when_begun(save));
+                    } else {
+                        // Another tab owns the current session, but any tab can add to the list.
+                        wasm_bindgen_futures::spawn_local(self.clone().import(save));
+                    }
                 }
                 run.beginning().into_iter().for_each(|at| run.go(Goal::Time(at)));
                 self.journal.session.set(self.new_mark().session);

@@ -15,20 +15,20 @@ producer shop --topic orders --rate 2/s --producer-property acks=1
 run 2s
 ";
 
-fn second(n: u64) -> SimTime {
+pub(crate) fn second(n: u64) -> SimTime {
     SimTime(n * 1_000_000)
 }
 
-fn start(script: &str) -> Branches {
+pub(crate) fn start(script: &str) -> Branches {
     Branches::new(Watch::start(Session::start(script, 3).expect("a script")))
 }
 
-fn go(branches: &mut Branches, goal: Goal) -> SeekResult {
+pub(crate) fn go(branches: &mut Branches, goal: Goal) -> SeekResult {
     assert!(branches.seek(goal), "{goal:?}");
     std::iter::repeat_with(|| branches.seek_on(goal, 64)).flatten().next().expect("it arrives")
 }
 
-fn play(branches: &mut Branches, to: SimTime) {
+pub(crate) fn play(branches: &mut Branches, to: SimTime) {
     let track = branches.open_mut();
     loop {
         let (frame, arrived) = track.watch.go_on(to);
@@ -40,7 +40,7 @@ fn play(branches: &mut Branches, to: SimTime) {
 }
 
 /// Builds a session in which the leader is cut off from its followers, keeps acknowledging writes, and crashes.
-fn loss() -> Branches {
+pub(crate) fn loss() -> Branches {
     let mut branches = start(CLUSTER);
     for (at, line) in [
         (10, "cut broker 1 broker 2"),
@@ -62,7 +62,7 @@ fn fork(branches: &mut Branches, at: u64, line: &str) {
     play(branches, second(at + 3));
 }
 
-fn what_if(branches: &mut Branches, what: &WhatIf) -> Option<String> {
+pub(crate) fn what_if(branches: &mut Branches, what: &WhatIf) -> Option<String> {
     branches.what_if(what);
     go(branches, Goal::WhatIf);
     branches.list().refused
@@ -76,7 +76,7 @@ fn ends(branches: &Branches) -> Vec<Position> {
     branches.all().iter().map(|track| position(track.watch.whole().world())).collect()
 }
 
-fn assert_loads_whole(branches: &Branches, save: &[u8]) {
+pub(crate) fn assert_loads_whole(branches: &Branches, save: &[u8]) {
     let mut loader = BranchesLoader::new(save).expect("a save");
     let loaded = std::iter::repeat_with(|| loader.go_on(500).expect("it is whole")).flatten().next().expect("it ends");
     assert_eq!((loaded.list(), ends(&loaded)), (branches.list(), ends(branches)));
@@ -94,7 +94,7 @@ fn frame(pair: &mut Pair, player: &mut PairPlayer) {
     }
 }
 
-fn compare(branches: &Branches) -> (Pair, PairPlayer) {
+pub(crate) fn compare(branches: &Branches) -> (Pair, PairPlayer) {
     let mut pair = Pair::of_branches(branches, branches.list().pair().expect("two")).expect("both are there");
     let player = open(&mut pair);
     (pair, player)

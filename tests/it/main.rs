@@ -20,6 +20,7 @@ mod promises;
 mod recordings;
 mod registry;
 mod released;
+mod sandbox;
 mod script;
 mod session;
 mod streams;

@@ -1,5 +1,6 @@
 //! What the page and the worker exchange for a detour: a copy of a cluster that the user can change freely.
 
+use crate::base::{SimTime, TopicPartition};
 use crate::link::ToWorker;
 use serde::{Deserialize, Serialize};
 
@@ -18,4 +19,8 @@ pub enum Request {
     Resume {
         link: String,
     },
+    /// Asks what the user has done, and what had come of it by this time. The response is `Parsed::Activity`.
+    Activity(SimTime),
+    /// Asks for a group's lag over time in these partitions. The response is `Parsed::Lag`.
+    Lag(String, Vec<TopicPartition>),
 }

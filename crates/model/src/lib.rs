@@ -4,12 +4,14 @@
 //! moment, and [`picture::draw`] draws it. Every number in a [`scene::Scene`] is read from a machine's state, and
 //! every packet is one message of the trace.
 
+pub mod activity;
 pub mod address;
 pub mod caption;
 pub mod compare;
 mod compat;
 pub mod detour;
 pub mod experiment;
+pub mod filter;
 pub mod forms;
 pub mod inspector;
 pub mod lesson;

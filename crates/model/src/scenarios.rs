@@ -44,17 +44,22 @@ pub static HOME: Scenario =
 pub const STORY_SEED: u64 = 1;
 
 impl Scenario {
-    /// Returns the scenario with this script.
+    /// Returns the scenario with this script, or with an earlier version of it.
     pub fn of(script: &str) -> Option<&'static Self> {
-        SCENARIOS.iter().find(|scenario| scenario.script == script)
+        SCENARIOS
+            .iter()
+            .find(|scenario| scenario.script == script)
+            .or_else(|| Self::named(name_of_version(fnv(script))?))
     }
 
     pub fn named(name: &str) -> Option<&'static Self> {
         SCENARIOS.iter().find(|scenario| scenario.name == name)
     }
 
+    /// Returns the scenario that has this title, or used to.
     pub fn titled(title: &str) -> Option<&'static Self> {
-        SCENARIOS.iter().find(|scenario| scenario.title() == title)
+        let former = || Self::named(versions().find(|[.., former]| *former == title)?[0]);
+        SCENARIOS.iter().find(|scenario| scenario.title() == title).or_else(former)
     }
 
     pub fn title(&self) -> &'static str {
@@ -70,6 +75,34 @@ impl Scenario {
     pub fn seed(&self) -> Option<u64> {
         self.group.map(|_| STORY_SEED)
     }
+}
+
+/// Returns the scenarios whose section, title, or description contains each word of `query`.
+pub fn search(query: &str) -> Vec<&'static Scenario> {
+    let query = query.to_lowercase().replace('’', "'");
+    let matches = |it: &&Scenario| {
+        let text = [it.name, it.group.unwrap_or(""), it.title(), &it.text()].join(" ").to_lowercase();
+        query.split_whitespace().all(|word| text.contains(word))
+    };
+    SCENARIOS.iter().filter(matches).collect()
+}
+
+/// Returns the name, hash, and title of every version of every scenario. A save contains its scenario's text, so lines
+/// are only ever added to this file.
+fn versions() -> impl Iterator<Item = [&'static str; 3]> {
+    include_str!("scenario_versions.txt").lines().filter_map(|line| {
+        let mut fields = line.splitn(3, ' ');
+        Some([fields.next()?, fields.next()?, fields.next()?])
+    })
+}
+
+/// Returns the line that lists a scenario's current version in `scenario_versions.txt`.
+pub fn version_line(scenario: &Scenario) -> String {
+    format!("{} {:016x} {}\n", scenario.name, fnv(scenario.script), scenario.title())
+}
+
+fn name_of_version(hash: u64) -> Option<&'static str> {
+    versions().find(|[_, known, _]| u64::from_str_radix(known, 16) == Ok(hash)).map(|[name, ..]| name)
 }
 
 fn notes(script: &str) -> impl Iterator<Item = &str> {
@@ -88,18 +121,20 @@ pub struct BuiltIn<'a> {
 }
 
 impl<'a> BuiltIn<'a> {
-    /// Recognizes a scenario by its hash. Unlike [`Scenario::of`], this doesn't link every script into the wasm.
+    /// Recognizes any version of a scenario. Unlike [`Scenario::of`], this doesn't link every script into the wasm.
     pub fn of(script: &'a str) -> Option<Self> {
-        static KNOWN: [(u64, bool); SCENARIOS.len()] = {
-            let (mut known, mut at) = ([(0, false); SCENARIOS.len()], 0);
+        static KNOWN: [(u64, &str, bool); SCENARIOS.len()] = {
+            let (mut known, mut at) = ([(0, "", false); SCENARIOS.len()], 0);
             while at < known.len() {
-                known[at] = (fnv(SCENARIOS[at].script), SCENARIOS[at].group.is_some());
+                known[at] = (fnv(SCENARIOS[at].script), SCENARIOS[at].name, SCENARIOS[at].group.is_some());
                 at += 1;
             }
             known
         };
         let hash = fnv(script);
-        KNOWN.iter().find(|known| known.0 == hash).map(|&(_, is_story)| Self { title: title(script), is_story })
+        let name = name_of_version(hash);
+        let found = KNOWN.iter().find(|known| known.0 == hash || Some(known.1) == name);
+        found.map(|&(.., is_story)| Self { title: title(script), is_story })
     }
 }
 

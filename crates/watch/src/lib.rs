@@ -3,6 +3,7 @@
 //! This code runs in the worker and in the command line, never on the page's thread. It reads the trace and the machines'
 //! state, and changes a world only through commands.
 
+pub mod activity;
 pub mod branches;
 pub mod compare;
 pub mod detour;

@@ -1,7 +1,9 @@
 //! Text that the page asks the worker to parse, because only the engine has the parsers.
 
+use crate::activity::Activity;
 use crate::base::reports::{Diagnosis, Experiment};
 use crate::experiment::ClusterNumbers;
+use crate::metrics::LagHistory;
 use serde::{Deserialize, Serialize};
 
 /// Text to parse. The result doesn't depend on the open session.
@@ -30,8 +32,8 @@ pub enum Parse {
 pub enum Parsed {
     /// The script's title, or the line number and message of its first error.
     Script(Result<Option<String>, (u32, String)>),
-    /// What the file describes, or why it can't be read.
-    Config(Result<ConfigReport, String>),
+    /// What the file describes, or the line number and message of the error that keeps it from being read.
+    Config(Result<ConfigReport, (u32, String)>),
     /// The lesson's text, or why it isn't a lesson.
     Lesson(Result<String, String>),
     /// The first error.
@@ -42,6 +44,10 @@ pub enum Parsed {
     Cluster(Result<ClusterNumbers, String>),
     /// What went wrong in a run. It comes just before [`super::ToPage::Measured`], which is released and can't hold it.
     Diagnosis(Diagnosis),
+    /// The response to `Request::Activity`.
+    Activity(Activity),
+    /// The response to `Request::Lag`.
+    Lag(LagHistory),
 }
 
 /// What a config file describes.

@@ -96,7 +96,7 @@ impl Chart<'_> {
         let x = |at: u64| area.x + axes.x(SimTime(at), area.w);
         let y = |value: u64| bottom - axes.height_of(value) * (bottom - top);
         let faults = self.run.map_or(&[][..], |run| &run.faults);
-        for (n, fault) in faults.iter().enumerate() {
+        for fault in faults {
             let (from, to) = (x(fault.at.0), x(fault.until.unwrap_or(axes.end).0));
             ops.push(filled(
                 Shape::Box(Rect::new(from, top, (to - from).max(1.0), bottom - top), [0.0; 4]),
@@ -108,10 +108,10 @@ impl Chart<'_> {
                 "bad",
                 1.0,
             ));
-            let room = faults.get(n + 1).map_or(area.right(), |next| x(next.at.0)) - from - 12.0;
-            if room > 5.6 * fault.command.len() as f64 {
-                ops.push(text(&fault.command, Rect::new(from + 7.0, top - 15.0, room, 14.0), 11.0, Align::Left, "bad"));
-            }
+        }
+        let markers: Vec<_> = faults.iter().map(|fault| (x(fault.at.0), &*fault.command)).collect();
+        for (label, left, width) in marker_labels(&markers, area) {
+            ops.push(text(&label, Rect::new(left, top - 15.0, width, 14.0), 11.0, Align::Left, "bad"));
         }
         let values: Vec<u64> = match axes.is_logarithmic {
             true => (0..6).map(|n| FLOOR * 10u64.pow(n)).take_while(|value| *value <= axes.top).collect(),
@@ -164,6 +164,35 @@ impl Chart<'_> {
             ops.push(stroked(points, self.color, 1.5));
         }
     }
+}
+
+/// Labels fault markers, given their positions and commands. Returns each label's text, left edge, and width.
+///
+/// Markers that are too close for a label between them share one. It goes after them, or else before them.
+fn marker_labels(markers: &[(f64, &str)], area: Rect) -> Vec<(String, f64, f64)> {
+    const SPACE: f64 = 7.0;
+    let width = |label: &str| 5.6 * label.chars().count() as f64;
+    let total = |n: usize| crate::text::count(n as i64, "fault");
+    let (mut labels, mut first, mut free) = (Vec::new(), 0, area.x);
+    for (last, (x, _)) in markers.iter().enumerate() {
+        let (next, (start, command)) = (markers.get(last + 1), markers[first]);
+        let end = next.map_or(area.right(), |(x, _)| x - SPACE);
+        let more = if last > first { format!(" +{}", last - first) } else { String::new() };
+        let verb = command.split(' ').next().unwrap_or(command);
+        let choices = [format!("{command}{more}"), format!("{verb}{more}"), total(last - first + 1)];
+        let placed = choices.into_iter().find_map(|label| {
+            let width = width(&label);
+            let after = Some(x + SPACE).filter(|left| left + width <= end);
+            let before = Some(start - SPACE - width).filter(|left| next.is_none() && *left >= free);
+            Some((label, after.or(before)?, width))
+        });
+        if let Some((label, left, width)) = placed {
+            (first, free) = (last + 1, left + width + SPACE);
+            labels.push((label, left, width));
+        }
+    }
+    // There's always room for a count above the vertical axis.
+    if first < markers.len() { vec![(total(markers.len()), area.x, MARGINS[0] - 4.0)] } else { labels }
 }
 
 /// Formats an axis label.

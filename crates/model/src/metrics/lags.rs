@@ -2,8 +2,9 @@
 //! shows them.
 
 use super::series::{Coverage, Stretch, Timed};
-use crate::base::{SortedMap, TopicPartition};
+use crate::base::{SimTime, Sort, SortedMap, TopicPartition};
 use crate::scene::Scene;
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The window for estimating whether a group is catching up, in microseconds.
@@ -29,6 +30,26 @@ impl Timed for LagSample {
 #[derive(Clone, Debug, Default)]
 pub struct Lags {
     all: SortedMap<(Arc<str>, TopicPartition), (Vec<LagSample>, Coverage)>,
+}
+
+/// A group's offsets in the worker's snapshots.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LagHistory {
+    pub group: Arc<str>,
+    /// A partition, a time, and the high watermark and the committed offset at that time.
+    pub points: Vec<(TopicPartition, SimTime, i64, i64)>,
+}
+
+impl LagHistory {
+    /// Returns a partition's samples in order, together with the finer ones that were taken while it was `played`.
+    pub fn merged(&self, tp: &TopicPartition, played: &[LagSample]) -> Vec<LagSample> {
+        let mut samples = played.to_vec();
+        for &(_, at, end, committed) in self.points.iter().filter(|(of, ..)| of == tp) {
+            samples.push(LagSample { at: at.0 as f64, end, committed });
+        }
+        samples.order_by(|a, b| a.at.total_cmp(&b.at));
+        samples
+    }
 }
 
 /// An estimate of when a group will catch up.

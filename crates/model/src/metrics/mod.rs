@@ -8,5 +8,5 @@ mod series;
 pub(crate) use chart::text;
 pub use chart::{Axes, Chart};
 pub use gauges::{Gauge, Gauges, Metric};
-pub use lags::{Drain, LagSample, Lags};
+pub use lags::{Drain, LagHistory, LagSample, Lags};
 pub use series::Stretch;

@@ -197,10 +197,10 @@ pub fn when_followed(current: Option<Vec<u8>>, original: Option<Vec<u8>>) -> Vec
     current.map(|save| Change::Add(KEPT, save)).into_iter().chain(original).collect()
 }
 
-/// Returns the extra change for replacing a modified session with a new one. Only the most recently replaced session is
-/// kept.
+/// Returns the extra changes for replacing a modified session with a new one. The session that was replaced before it
+/// becomes an ordinary save.
 pub fn when_begun(replaced: Vec<u8>) -> Vec<Change> {
-    vec![Change::Put(REPLACED.into(), replaced)]
+    vec![Change::Move(REPLACED.into(), KEPT), Change::Put(REPLACED.into(), replaced)]
 }
 
 fn stamp(bytes: &[u8]) -> Option<Stamp> {
@@ -309,11 +309,11 @@ mod tests {
     }
 
     #[test]
-    fn keeps_only_the_most_recently_replaced_session() {
+    fn keeps_every_replaced_session() {
         let shelf = shelf();
         save(&shelf, b"new", when_begun(b"one".to_vec())).expect("there is room");
         save(&shelf, b"newer", when_begun(b"two".to_vec())).expect("there is room");
-        assert_eq!(kept(&shelf), [entry("replaced", b"two")]);
+        assert_eq!(kept(&shelf), [entry("replaced", b"two"), entry("save-1", b"one")]);
     }
 
     #[test]

@@ -6,7 +6,9 @@ use crate::queries::{check_line, setting_in_force};
 use crate::script::{CommandResult, Origin};
 use crate::session::{ChangedSetting, Fork, TypedCommand};
 use std::collections::VecDeque;
+use terrarium_model::activity::WITHOUT;
 use terrarium_model::compare::WhatIf;
+use terrarium_model::playback::Goal;
 
 /// The placeholder for the old value of a setting that had none.
 pub(crate) const UNSET: &str = "no value";
@@ -22,8 +24,8 @@ pub(crate) fn aftermath(line: &str) -> SimDuration {
 pub(super) struct Rerun {
     track: Track,
     fork: Fork,
-    /// Identifies the change's output, which shows whether it failed.
-    change: Origin,
+    /// Identifies the change's output, which shows whether it failed. `None` if a command was left out.
+    change: Option<Origin>,
     later: VecDeque<TypedCommand>,
     end: SimTime,
     /// The script line at which the parent stopped, if it did.
@@ -33,13 +35,16 @@ pub(super) struct Rerun {
 impl Rerun {
     /// Applies the change to a clone of `parent`.
     pub(super) fn new(parent: &Track, what: &WhatIf) -> Result<Self, String> {
+        if let Some(line) = what.line.strip_prefix(WITHOUT) {
+            return Self::without(parent, what, line);
+        }
         let verdict = check_line(&what.line);
         if !verdict.changes {
             return Err(verdict.wrong.unwrap_or_else(|| "this command changes nothing in the cluster".into()));
         }
         let mut track = parent.clone();
         track.go(what.at);
-        let (session, whole) = (track.watch.session(), parent.watch.whole());
+        let session = track.watch.session();
         let (at, before) = (session.world().now(), session.log().len());
         let setting = what.setting.clone().map(|(owner, name, value)| {
             let old = setting_in_force(session.world(), &owner, &name);
@@ -49,14 +54,40 @@ impl Rerun {
             return Err(format!("{} is already {} at this point", same.name, same.values[0]));
         }
         track.command(&what.line, true).map_err(|error| error.message)?;
-        Ok(Self {
+        let fork = Fork { parent: parent.branch.id, at, line: what.line.clone(), setting, commands: 0 };
+        Ok(Self { change: Some(Origin::Typed(before as u32)), ..Self::continuing(parent, track, fork, before) })
+    }
+
+    /// Takes a clone of `parent` back to just before the command `line`, which the user typed at `what.at`.
+    fn without(parent: &Track, what: &WhatIf, line: &str) -> Result<Self, String> {
+        let is_wanted = |it: &TypedCommand| it.at == what.at && it.line.trim() == line.trim() && it.refused.is_none();
+        let Some(nth) = parent.watch.whole().log().iter().position(is_wanted) else {
+            return Err(format!("cannot leave out `{line}`: you didn’t run it at {}", what.at));
+        };
+        let mut track = parent.clone();
+        // Several commands can have the same time, so a seek alone can't stop between them.
+        track.go(what.at + SimDuration(1));
+        for _ in nth..track.watch.session().log().len() {
+            track.watch.seek(Goal::Undo);
+            track.seek_on(Goal::Undo, u64::MAX).ok_or("cannot rewind to that command")?;
+        }
+        track.watch.forget_undone();
+        track.undone.clear();
+        let fork = Fork { parent: parent.branch.id, at: what.at, line: what.line.clone(), setting: None, commands: 0 };
+        Ok(Self::continuing(parent, track, fork, nth + 1))
+    }
+
+    /// Prepares to rerun the parent's commands from the one at index `next`.
+    fn continuing(parent: &Track, track: Track, fork: Fork, next: usize) -> Self {
+        let whole = parent.watch.whole();
+        Self {
             track,
-            fork: Fork { parent: parent.branch.id, at, line: what.line.clone(), setting, commands: 0 },
-            change: Origin::Typed(before as u32),
-            later: whole.log().iter().skip(before).filter(|typed| typed.refused.is_none()).cloned().collect(),
-            end: parent.end().max(at + aftermath(&what.line)),
+            change: None,
+            later: whole.log().iter().skip(next).filter(|typed| typed.refused.is_none()).cloned().collect(),
+            end: parent.end().max(fork.at + aftermath(fork.line.trim_start_matches(WITHOUT))),
             stopped: whole.stopped().map(|error| error.line),
-        })
+            fork,
+        }
     }
 
     /// Continues for about `turns` turns. Returns whether the branch is complete.
@@ -80,7 +111,7 @@ impl Rerun {
             return Some(error.message.clone());
         }
         let outputs = self.track.watch.session().outputs();
-        outputs.iter().filter(|output| output.origin == self.change).find_map(|output| match &output.said {
+        outputs.iter().filter(|output| Some(output.origin) == self.change).find_map(|output| match &output.said {
             CommandResult::Tool(tool) if !matches!(tool.exit, 0 | 130) => {
                 // Java prints a chain of exceptions with the root cause last.
                 tool.said().rsplit("Exception: ").next().map(|cause| cause.trim().to_owned())

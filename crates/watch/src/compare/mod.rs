@@ -17,6 +17,7 @@ use crate::session::{Fork, TypedCommand};
 use measures::Run;
 use std::sync::Arc;
 use survey::Survey;
+use terrarium_model::activity::WITHOUT;
 use terrarium_model::compare::{Comparison, Contrast, PairResponse, Side};
 use terrarium_model::presentation::{FALLING, Subject};
 use terrarium_model::stage::Selection;
@@ -68,8 +69,12 @@ impl Pair {
             }
             names = setting_names(setting);
         } else if let Some(fork) = change {
-            let words = if fork.line.len() > 30 { "the command".into() } else { format!("`{}`", fork.line) };
-            names = [format!("without {words}"), "with it".into()];
+            names = [format!("without {}", command_name(&fork.line)), "with it".into()];
+        } else if let ([left_out], []) = (&missing(&own[0], &own[1])[..], &missing(&own[1], &own[0])[..])
+            && !outcome::outside_differs(tracks.each_ref())
+        {
+            names = [format!("with {}", command_name(&left_out.line)), "without it".into()];
+            sides[1].change = format!("{WITHOUT}{}", left_out.line);
         }
         let from = SimTime(fork.0.saturating_sub(BEFORE));
         let comparison = Comparison { sides, from, fork, end, ..Comparison::default() };
@@ -166,6 +171,11 @@ impl Pair {
         };
         PairResponse::Moved(to, self.tracks.iter_mut().zip(&self.comparison.sides).map(one).collect())
     }
+}
+
+/// Returns how the summary refers to a command. A long one appears only above its stage.
+fn command_name(line: &str) -> String {
+    if line.len() > 30 { "the command".into() } else { format!("`{line}`") }
 }
 
 /// Returns how the summary refers to each value of a setting. A long name appears only once, and a long value only

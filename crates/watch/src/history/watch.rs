@@ -217,6 +217,11 @@ impl Watch {
         }
     }
 
+    /// Makes the undone commands impossible to redo.
+    pub(crate) fn forget_undone(&mut self) {
+        self.undone.clear();
+    }
+
     /// Takes a snapshot before a batch of history is computed ahead of playback.
     pub fn begin_stretch(&mut self) {
         if self.near.len() == NEAR {

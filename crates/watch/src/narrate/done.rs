@@ -9,7 +9,9 @@ use terrarium_model::text::{capital, count};
 pub fn done(line: &str, session: &Session) -> Option<String> {
     let words = match &Line::parse(line).ok()?.kind {
         Statement::Change(command) => command_words(command)?,
-        Statement::Fault(fault) => fault_words(fault, &|named| name(named, session)),
+        Statement::Fault(fault) => {
+            fault_words(fault, &|named| node_name(named, session, session.log().len().saturating_sub(1)))
+        }
         Statement::At { time, .. } => format!("scheduled for {time}"),
         Statement::Several(lines) => format!("started {}", count(lines.len() as i64, "consumer")),
         Statement::RestartGroup { group, .. } => format!("restarted every consumer in {group}"),
@@ -21,8 +23,8 @@ pub fn done(line: &str, session: &Session) -> Option<String> {
     Some(format!("{}.", capital(&words)))
 }
 
-/// Returns the name of a host that the last command named or selected with an expression.
-fn name(named: &LocatedNode, session: &Session) -> String {
+/// Returns the name of a host that the `nth` typed command named or selected with an expression.
+pub(crate) fn node_name(named: &LocatedNode, session: &Session, nth: usize) -> String {
     let world = session.world();
     let host = match &named.node {
         Node::Producer(name) | Node::Consumer(name) | Node::Copier(name) | Node::Program(name) => return name.clone(),
@@ -36,7 +38,9 @@ fn name(named: &LocatedNode, session: &Session) -> String {
         Node::Found(_) => {
             let place = (named.at.line, named.at.column);
             let mut chosen = session.chosen().iter().rev();
-            chosen.find(|it| it.typed.is_some() && (it.line, it.column) == place).and_then(|it| it.host(world))
+            chosen
+                .find(|it| it.typed == Some(nth as u32) && (it.line, it.column) == place)
+                .and_then(|it| it.host(world))
         }
     };
     host.map_or_else(|| "a node".into(), |host| world.host_name(host).to_owned())

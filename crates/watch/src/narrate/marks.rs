@@ -238,7 +238,7 @@ fn assignment(event: &TraceEvent, fact: &Fact) -> Option<(Arc<str>, Assignment)>
 }
 
 /// Classifies a command by its verb.
-fn command_kind(line: &str) -> MarkKind {
+pub(crate) fn command_kind(line: &str) -> MarkKind {
     match line.split_whitespace().next().unwrap_or_default() {
         "crash" | "power-loss" => MarkKind::Crash,
         "start" | "heal" | "resume" | "repair" | "replace" => MarkKind::Repair,

@@ -19,8 +19,9 @@ mod zookeeper;
 
 use crate::sim::Unreachable;
 pub use done::done;
+pub(crate) use done::node_name;
 pub(crate) use groups::{group_text, member_client};
-pub(crate) use marks::{changed_partition, mark_breach_in, registration, znode_changes};
+pub(crate) use marks::{changed_partition, command_kind, mark_breach_in, registration, znode_changes};
 pub use marks::{is_marked, mark_breach, mark_event, write_of};
 pub(crate) use mirroring::command_words as mirror_command_words;
 pub(crate) use retention::retention_text;

@@ -42,7 +42,7 @@ pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (Messag
                 MessagePayload::Words { label: label(response.api), summary: acquired(body, names).into() },
                 name_of(share_error(body)),
             ),
-            _ => (MessagePayload::Metadata, None),
+            other => (MessagePayload::Metadata, first_error(other)),
         },
         Message::ZooKeeper(message) => of_zookeeper(message),
         Message::Control(message) => {
@@ -54,6 +54,50 @@ pub(super) fn cargo(message: &Message, names: &TopicNames, acks: i16) -> (Messag
             (MessagePayload::Metadata, Some(response.summary()))
         }
         _ => (MessagePayload::Metadata, None),
+    }
+}
+
+/// Returns the first error in a response that carries no records.
+fn first_error(body: &ResponseKind) -> Option<String> {
+    match body {
+        ResponseKind::JoinGroup(body) => name_of(body.error_code),
+        ResponseKind::SyncGroup(body) => name_of(body.error_code),
+        ResponseKind::Heartbeat(body) => name_of(body.error_code),
+        ResponseKind::LeaveGroup(body) => name_of(body.error_code),
+        ResponseKind::ConsumerGroupHeartbeat(body) => name_of(body.error_code),
+        ResponseKind::ShareGroupHeartbeat(body) => name_of(body.error_code),
+        ResponseKind::InitProducerId(body) => name_of(body.error_code),
+        ResponseKind::AddOffsetsToTxn(body) => name_of(body.error_code),
+        ResponseKind::EndTxn(body) => name_of(body.error_code),
+        ResponseKind::BrokerHeartbeat(body) => name_of(body.error_code),
+        ResponseKind::BrokerRegistration(body) => name_of(body.error_code),
+        ResponseKind::ApiVersions(body) => name_of(body.error_code),
+        ResponseKind::SaslHandshake(body) => name_of(body.error_code),
+        ResponseKind::SaslAuthenticate(body) => name_of(body.error_code),
+        ResponseKind::OffsetCommit(body) => {
+            body.topics.iter().flat_map(|it| &it.partitions).find_map(|it| name_of(it.error_code))
+        }
+        ResponseKind::TxnOffsetCommit(body) => {
+            body.topics.iter().flat_map(|it| &it.partitions).find_map(|it| name_of(it.error_code))
+        }
+        ResponseKind::ListOffsets(body) => {
+            body.topics.iter().flat_map(|it| &it.partitions).find_map(|it| name_of(it.error_code))
+        }
+        ResponseKind::OffsetForLeaderEpoch(body) => {
+            body.topics.iter().flat_map(|it| &it.partitions).find_map(|it| name_of(it.error_code))
+        }
+        ResponseKind::Metadata(body) => body.topics.iter().find_map(|it| name_of(it.error_code)),
+        ResponseKind::CreateTopics(body) => body.topics.iter().find_map(|it| name_of(it.error_code)),
+        ResponseKind::DeleteTopics(body) => body.responses.iter().find_map(|it| name_of(it.error_code)),
+        ResponseKind::OffsetFetch(body) => {
+            name_of(body.error_code).or_else(|| body.groups.iter().find_map(|it| name_of(it.error_code)))
+        }
+        ResponseKind::FindCoordinator(body) => {
+            name_of(body.error_code).or_else(|| body.coordinators.iter().find_map(|it| name_of(it.error_code)))
+        }
+        ResponseKind::AlterPartition(body) => name_of(body.error_code)
+            .or_else(|| body.topics.iter().flat_map(|it| &it.partitions).find_map(|it| name_of(it.error_code))),
+        _ => None,
     }
 }
 

@@ -32,14 +32,14 @@ pub fn check_draft(draft: &Draft) -> Option<(usize, String)> {
     draft.mistake().or_else(|| draft.topic_configs().and_then(|(field, text)| Some((field, topic_configs(text)?))))
 }
 
-fn config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, String> {
+fn config(name: &str, text: &str, cluster: Option<&str>) -> Result<ConfigReport, (u32, String)> {
     if FileKind::of(name, text) == FileKind::Client {
         let spec = cluster.and_then(|script| Script::parse(script).ok()).map(|script| script.spec);
         let report = spec.map(|spec| check_client(text, &spec)).unwrap_or_default();
         return Ok(plain("Client properties, checked against the current cluster’s setup.".into(), report, None));
     }
     let imported = Imported::read(name, text, &|_| None);
-    let imported = imported.map_err(|error| format!("Line {}: {}.", error.line, error.message))?;
+    let imported = imported.map_err(|error| (error.line, error.message))?;
     let script = imported.script();
     Ok(plain(imported.summary, imported.report, Some(script)))
 }

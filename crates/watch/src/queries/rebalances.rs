@@ -20,7 +20,11 @@ pub(crate) struct GroupNotes {
     /// The group of each in-flight request.
     asked: OrdMap<(ConnId, i32), Arc<str>>,
     groups: OrdMap<Arc<str>, Vector<RebalanceEvent>>,
+    ownership: OrdMap<Arc<str>, Vector<OwnershipChange>>,
 }
+
+/// When a consumer reported that it got or lost partitions, its host, and its report.
+type OwnershipChange = (SimTime, HostId, Arc<Fact>);
 
 #[derive(Clone, Debug)]
 struct RebalanceEvent {
@@ -40,12 +44,32 @@ impl GroupNotes {
         match (&event.kind, event.host) {
             (TraceKind::Sent { packet, message }, _) => self.sent(event, packet, message),
             (TraceKind::Fact(fact), Some(host)) => {
-                if let Some(group) = group_of(fact) {
+                if let Fact::PartitionsAssigned { group, .. }
+                | Fact::PartitionsRevoked { group, .. }
+                | Fact::PartitionsLost { group, .. }
+                | Fact::ShareAssigned { group, .. } = fact
+                {
+                    let changes = self.ownership.entry(group.clone()).or_default();
+                    if changes.len() == NOTES {
+                        changes.pop_front();
+                    }
+                    changes.push_back((event.at, host, Arc::new(fact.clone())));
+                } else if let Some(group) = group_of(fact) {
                     self.keep(group.clone(), event, RebalanceEventKind::Fact(host, Arc::new(fact.clone())));
                 }
             }
             _ => {}
         }
+    }
+
+    /// Returns when a group's consumers got and lost partitions, oldest first.
+    pub(crate) fn ownership(&self, group: &str) -> impl Iterator<Item = &OwnershipChange> {
+        self.ownership.get(group).into_iter().flatten()
+    }
+
+    /// Whether [`Self::ownership`] still has every change after `at`.
+    pub(crate) fn knows_ownership_since(&self, group: &str, at: SimTime) -> bool {
+        self.ownership.get(group).is_none_or(|all| all.len() < NOTES || all.iter().any(|change| change.0 <= at))
     }
 
     fn sent(&mut self, event: &TraceEvent, packet: &Packet, message: &Message) {

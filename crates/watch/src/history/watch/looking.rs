@@ -2,10 +2,12 @@
 
 use super::{Moment, Seeking, Watch};
 use crate::base::{HostId, SimTime};
+use crate::observe::TraceDigest;
 use crate::queries::{
     browse, catalogue, check_line, check_value, dissect, instances, record_view, setting_in_force, settings,
 };
 use crate::script::{Line, Statement};
+use crate::sim::World;
 use crate::why::About;
 use terrarium_model::inspector::RecordView;
 use terrarium_model::link::{Answer, Question};
@@ -29,6 +31,18 @@ impl Watch {
             },
             _ => self.answer_from(&self.moment(), question),
         }
+    }
+
+    /// Returns the digest of the whole history.
+    pub(crate) fn whole_digest(&self) -> &TraceDigest {
+        self.tip.as_ref().map_or(self.observer.annals(), |tip| &tip.annals)
+    }
+
+    /// Returns the current world and its earlier snapshots, newest first.
+    pub(crate) fn past_worlds(&self) -> impl Iterator<Item = &World> {
+        std::iter::successors(Some(self.session.world()), |later| {
+            self.ladder.last(|moment| moment.session.world().now() < later.now()).map(|moment| moment.session.world())
+        })
     }
 
     fn answer_from(&self, moment: &Moment, question: &Question) -> Answer {

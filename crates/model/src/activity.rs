@@ -1,0 +1,129 @@
+//! What the user has done in a session, what came of it, and what to ask next.
+
+use crate::base::{SimTime, Sort};
+use crate::compare::WhatIf;
+use crate::forms::Owner;
+use crate::scene::{Scene, is_system_topic};
+use crate::stage::Selection;
+use crate::timeline::{Chronicle, Mark, MarkDetail, MarkKind};
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+/// Starts the line of a what-if that leaves a command out, as in `without crash broker 2`. [`WhatIf`] and a branch's fork
+/// are released and stored, so they can't get a field for it. No script command starts with this word.
+pub const WITHOUT: &str = "without ";
+
+/// The most ready questions that leave out one of the user's actions.
+const OMISSIONS: usize = 3;
+
+/// The worker's report on the open branch. Backticks mark names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Activity {
+    /// Oldest first, including those after the playhead.
+    pub actions: Vec<UserAction>,
+    /// Who took over from the last leader that the user crashed.
+    pub takeover: Option<Answer>,
+    /// Who stopped reading for the last consumer that the user added to a group.
+    pub rebalance: Option<Answer>,
+    /// The headline about that consumer, until it has its partitions.
+    pub joining: Option<String>,
+    /// Whether `acks=1` was safe in the whole run.
+    pub acks: Option<Answer>,
+}
+
+/// A command from the user that changed the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UserAction {
+    pub at: SimTime,
+    pub line: String,
+    /// For example, "You crashed broker 2".
+    pub label: String,
+    /// For example, "What if broker 2 hadn’t crashed?"
+    pub question: String,
+    pub is_fault: bool,
+}
+
+/// The answer to a suggestion's question.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Answer {
+    /// The earliest moment at which to show it.
+    pub since: SimTime,
+    pub text: String,
+}
+
+/// Returns the what-ifs to offer at `now`, each with its question.
+pub fn ready_questions(
+    actions: &[UserAction],
+    scene: &Scene,
+    chronicle: &Chronicle,
+    now: SimTime,
+) -> Vec<(String, WhatIf)> {
+    let mut ranked: Vec<&UserAction> = actions.iter().collect();
+    ranked.order_by_key(|action| Reverse((action.is_fault, action.at)));
+    let mut questions = Vec::new();
+    for action in ranked.into_iter().take(OMISSIONS) {
+        questions.push((action.question.clone(), WhatIf::command(action.at, &format!("{WITHOUT}{}", action.line))));
+    }
+    let partitions = || scene.partitions.iter().filter(|(tp, _)| !is_system_topic(&tp.topic));
+    let leader = partitions().filter_map(|(_, view)| view.leader).find(|id| scene.broker_process(*id).is_up());
+    if let Some(id) = leader {
+        questions
+            .push((format!("What if broker {id} crashed now?"), WhatIf::command(now, &format!("crash broker {id}"))));
+    }
+    if let Some((name, producer)) = scene.producers.iter().min_by_key(|(_, producer)| producer.acks == -1) {
+        let acks = if producer.acks == -1 { "1" } else { "all" };
+        let what = acks_what_if(name, acks, scene, chronicle, now);
+        questions.push((format!("What if `{name}` had used `acks={acks}`?"), what));
+    }
+    // This setting matters only when a replica fails.
+    let stricter = partitions().find_map(|(tp, view)| {
+        let wanted = scene.topics.get(&tp.topic)?.min_isr + 1;
+        let at = before_first_fault(chronicle, chronicle.leaderships(tp).first()?.at)?;
+        (wanted as usize <= view.replicas.len()).then_some((&tp.topic, wanted, at))
+    });
+    if let Some((topic, wanted, at)) = stricter {
+        let what = WhatIf::setting(at, Owner::Topic(topic.clone()), "min.insync.replicas", &wanted.to_string());
+        questions.push((format!("What if `{topic}` had `min.insync.replicas={wanted}`?"), what));
+    }
+    questions
+}
+
+/// Changes a producer's `acks` before the first fault since it started, or five seconds ago if there was none. After a
+/// fault, it may be unable to finish its writes and restart.
+pub fn acks_what_if(producer: &Arc<str>, acks: &str, scene: &Scene, chronicle: &Chronicle, now: SimTime) -> WhatIf {
+    let host = scene.producers.get(producer).and_then(|view| scene.hosts.get(&view.host));
+    let started = host.map_or(SimTime::ZERO, |host| host.since);
+    let recently = SimTime(now.0.saturating_sub(5_000_000).max(started.0 + 1));
+    let at = before_first_fault(chronicle, started).unwrap_or(recently);
+    WhatIf::setting(at, Owner::Producer(producer.clone()), "acks", acks)
+}
+
+/// Returns the moment a second before the first fault after `start`, or halfway there if that's later.
+fn before_first_fault(chronicle: &Chronicle, start: SimTime) -> Option<SimTime> {
+    let mut marks = chronicle.marks().iter();
+    let fault = marks.find(|mark| mark.at > start && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash))?;
+    Some(SimTime(fault.at.0.saturating_sub(1_000_000).max(start.0.midpoint(fault.at.0))))
+}
+
+/// Returns the event that answers **Why?** about a caption's subject: its last change, or a later fault in one of its
+/// brokers or members that the cluster hasn't noticed yet.
+pub fn event_to_explain<'a>(
+    subject: &Selection,
+    scene: &Scene,
+    chronicle: &'a Chronicle,
+    now: SimTime,
+) -> Option<&'a Mark> {
+    let partition = subject.partition().and_then(|tp| scene.partitions.get(tp));
+    let hits = |mark: &Mark, id: i32| {
+        matches!(mark.detail, MarkDetail::Fault { broker, .. } if broker == Some(id))
+            || chronicle.processes(id).iter().any(|change| change.at == mark.at)
+    };
+    let commands = chronicle.marks().iter().filter(|mark| mark.at <= now && mark.kind.is_command());
+    let mut faults = commands.filter(|mark| mark.kind != MarkKind::Command);
+    let on_broker = faults.rfind(|mark| partition.is_some_and(|view| view.replicas.iter().any(|id| hits(mark, *id))));
+    let group = if let Selection::Group(id) = subject { scene.groups.get(id) } else { None };
+    let members = group.into_iter().flat_map(|view| &view.members).map(|member| member.client.to_string());
+    let named = members.chain([subject.name(scene)]).filter_map(|name| chronicle.last_about(&name, now.0 as f64));
+    named.chain(on_broker).max_by_key(|mark| mark.id)
+}

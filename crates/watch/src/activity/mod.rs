@@ -1,0 +1,72 @@
+//! Reports the user's actions and their results. It all comes from the history, so it follows a rewind, undo, or reload.
+
+mod answers;
+
+use crate::base::SimTime;
+use crate::branches::Track;
+use crate::narrate::{command_kind, node_name};
+use crate::script::{Fault, Line, LocatedNode, Statement};
+use crate::session::{Session, TypedCommand};
+use crate::sim::Command;
+use crate::why::{command_words, fault_words};
+use terrarium_model::activity::{Activity, UserAction};
+use terrarium_model::detour::CANCEL_SCRIPT;
+use terrarium_model::timeline::MarkKind;
+
+/// How many of the latest commands are reported. Each report parses them again.
+const COMMANDS: usize = 100;
+
+/// The most characters of a command that a label quotes.
+const QUOTED: usize = 60;
+
+/// Reports on a branch as it was at `now`.
+pub fn activity(track: &Track, now: SimTime) -> Activity {
+    let (session, mut activity) = (track.watch.whole(), Activity::default());
+    let mut newcomer = None;
+    for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(COMMANDS)) {
+        let (None, Ok(line)) = (&typed.refused, Line::parse(&typed.line)) else { continue };
+        activity.actions.extend(action(session, nth, typed, &line.kind));
+        if let Statement::Change(Command::Consumer { name, config, .. }) = line.kind
+            && let Some(group) = config.group_id.filter(|_| typed.at <= now)
+        {
+            newcomer = Some((name, group, typed.at));
+        }
+    }
+    let crashes = activity.actions.iter().filter(|it| it.at <= now && command_kind(&it.line) == MarkKind::Crash);
+    activity.takeover = crashes.rev().find_map(|crash| answers::takeover(track, crash.at, now));
+    if let Some((name, group, at)) = newcomer {
+        (activity.rebalance, activity.joining) = answers::rebalance(track, &name, &group, at, now);
+    }
+    Activity { acks: answers::acks(track), ..activity }
+}
+
+/// Describes the `nth` typed command, unless it only looked at the cluster.
+fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &Statement) -> Option<UserAction> {
+    let name = |node: &LocatedNode| node_name(node, session, nth);
+    let only_looks = typed.line.split_whitespace().any(|word| matches!(word, "--describe" | "--list" | "--help"));
+    let words = match statement {
+        Statement::Fault(fault) => Some(fault_words(fault, &name)),
+        Statement::Change(Command::Connect(_)) => None,
+        Statement::Change(command) => command_words(command),
+        Statement::Tool(_) | Statement::Shell(_) if !only_looks && typed.line != CANCEL_SCRIPT => None,
+        Statement::At { .. } | Statement::Several(_) | Statement::RestartGroup { .. } | Statement::Roll(_) => None,
+        _ => return None,
+    };
+    let start: String = typed.line.chars().take_while(|c| !matches!(c, '\n' | '`')).take(QUOTED).collect();
+    let quoted = if start == typed.line { start } else { format!("{start}…") };
+    let question = match (statement, &words) {
+        (Statement::Fault(Fault::Crash(node)), _) => format!("What if {} hadn’t crashed?", name(node)),
+        (Statement::Change(Command::Consumer { name, .. } | Command::Producer { name, .. }), _) => {
+            format!("What if you hadn’t added `{name}`?")
+        }
+        (_, Some(words)) => format!("What if you hadn’t {words}?"),
+        (_, None) => format!("What if you hadn’t run `{quoted}`?"),
+    };
+    Some(UserAction {
+        at: typed.at,
+        line: typed.line.clone(),
+        label: format!("You {}", words.unwrap_or_else(|| format!("ran {quoted}"))),
+        question,
+        is_fault: matches!(command_kind(&typed.line), MarkKind::Crash | MarkKind::Fault),
+    })
+}

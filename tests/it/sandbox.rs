@@ -1,0 +1,217 @@
+//! Tests what leads a beginner through the sandbox: answers, ready questions, filters, and the gallery.
+
+use crate::branches::{assert_loads_whole, compare, go, loss, play, second, start, what_if};
+use kafka_terrarium::base::{SimTime, TopicPartition};
+use kafka_terrarium::view::{Branches, Goal, WhatIf};
+use terrarium_base::reports::{FaultMarker, Series};
+use terrarium_model::activity::{Activity, event_to_explain, ready_questions};
+use terrarium_model::filter::Filter;
+use terrarium_model::metrics::{Axes, Chart};
+use terrarium_model::scenarios::{BuiltIn, SCENARIOS, Scenario, search, version_line};
+use terrarium_model::stage::Selection;
+use terrarium_watch::activity::activity;
+use terrarium_watch::queries::lag_history;
+
+/// Starts a cluster in which each broker leads one partition, and plays it to 20 s. `flags` are for the consumers.
+fn shop(flags: &str) -> Branches {
+    let mut branches = start(&format!(
+        "cluster --brokers 3 --controllers 1 --network datacenter --set offsets.topic.num.partitions=1
+kafka-topics.sh --create --topic orders --replica-assignment 2:3:1,3:1:2,1:2:3
+producer shop --topic orders --rate 6/s --keys uniform:7
+consumer a --topic orders --group billing {flags}
+consumer b --topic orders --group billing {flags}
+"
+    ));
+    play(&mut branches, second(20));
+    branches
+}
+
+fn run(branches: &mut Branches, line: &str, until: u64) {
+    branches.command(line, false).expect(line);
+    play(branches, second(until));
+}
+
+fn report(branches: &Branches) -> Activity {
+    activity(branches.open(), branches.open().watch.position().at)
+}
+
+fn questions(branches: &Branches) -> Vec<(String, WhatIf)> {
+    let track = branches.open();
+    ready_questions(&report(branches).actions, track.watch.scene(), &track.chronicle, track.watch.position().at)
+}
+
+#[test]
+fn a_crash_says_who_took_over_and_when() {
+    let mut branches = shop("");
+    run(&mut branches, "crash leader(orders-0)", 35);
+    let (track, tp) = (branches.open(), TopicPartition::new("orders", 0));
+    let elected = track.chronicle.leaderships(&tp).iter().find(|it| it.leader == Some(3)).unwrap().at;
+    let delay = terrarium_model::text::long(elected.since(second(20)));
+    let answer = |at| activity(track, second(at)).takeover.map(|it| it.text);
+    assert_eq!(answer(19), None);
+    assert_eq!(answer(22).unwrap(), "Broker 2 crashed, and no new leader has been elected for `orders-0` yet.");
+    let reason = "The controller first waited for `broker.session.timeout.ms`.";
+    assert_eq!(answer(35).unwrap(), format!("Broker 3 took over `orders-0`, {delay} after broker 2 crashed. {reason}"));
+
+    let subject = Selection::Partition(tp);
+    let why = |at| event_to_explain(&subject, track.watch.scene(), &track.chronicle, at).unwrap().at;
+    assert_eq!([why(second(22)), why(elected)], [second(20), elected]);
+}
+
+#[test]
+fn no_broker_takes_over_a_single_replica() {
+    let mut branches =
+        start("cluster --brokers 2 --controllers 1\nkafka-topics.sh --create --topic t --replica-assignment 1");
+    run(&mut branches, "crash broker 1", 25);
+    assert!(report(&branches).takeover.unwrap().text.starts_with("No broker could take over `t-0`"));
+    run(&mut branches, "start broker 1", 35);
+    assert_eq!(report(&branches).takeover.unwrap().text, "No other broker took over `t-0` before broker 1 came back.");
+}
+
+#[test]
+fn who_stops_reading_depends_on_the_protocol() {
+    let cooperative =
+        "--command-property partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor";
+    for (flags, expected) in [
+        ("", "`a` and `b` stopped reading for up to "),
+        (cooperative, "` stopped reading only `orders-"),
+        ("--command-property group.protocol=consumer", "` stopped reading only `orders-"),
+    ] {
+        let mut branches = shop(flags);
+        run(&mut branches, &format!("consumer c --topic orders --group billing {flags}"), 20);
+        assert_eq!(report(&branches).joining.unwrap(), "`c` is *joining* group `billing`.");
+        play(&mut branches, second(40));
+        let Activity { rebalance, joining, .. } = report(&branches);
+        let (text, own) = (rebalance.unwrap().text, &branches.open().watch.scene().consumers["c"].assigned[0]);
+        assert!(text.contains(expected) && text.ends_with(&format!("`c` got `{own}`.")), "{flags}: {text}");
+        assert_eq!(joining, None);
+        run(&mut branches, "close a", 55);
+        assert_eq!(report(&branches).rebalance.unwrap().text, text, "a later rebalance doesn't change the answer");
+        run(&mut branches, &format!("consumer d --topic orders --group other {flags}"), 70);
+        assert_eq!(report(&branches).rebalance.unwrap().text, "No consumer had to stop. `d` got 3 partitions.");
+    }
+}
+
+#[test]
+fn the_answer_about_acks_counts_the_lost_records() {
+    let branches = start(Scenario::named("leader-cut-off").unwrap().script);
+    let lost = branches.open().watch.whole().world().lost();
+    let expected = format!(
+        "No. With `acks=1`, `hasty` lost {lost} acknowledged records that only the old leader had. With `acks=all`, \
+         `careful` lost none."
+    );
+    assert_eq!(report(&branches).acks.unwrap().text, expected);
+}
+
+#[test]
+fn leaving_a_crash_out_gives_the_history_without_it() {
+    let (mut branches, mut untouched) = (shop(""), shop(""));
+    for line in ["send shop value=before", "crash broker 2", "send shop value=after"] {
+        run(&mut branches, line, 20);
+    }
+    play(&mut branches, second(45));
+    run(&mut untouched, "send shop value=before", 20);
+    run(&mut untouched, "send shop value=after", 45);
+    let (question, what) = questions(&branches).remove(0);
+    assert_eq!(question, "What if broker 2 hadn’t crashed?");
+    assert_eq!(what_if(&mut branches, &what), None);
+    let hash = |it: &Branches| it.open().watch.whole().world().trace_hash();
+    assert_eq!(hash(&branches), hash(&untouched));
+    assert_eq!(branches.undoable().redo, None);
+    assert_loads_whole(&branches, &branches.to_save());
+    let comparison = compare(&branches).1.comparison;
+    assert_eq!(comparison.sides.map(|side| side.change), ["crash broker 2", "without crash broker 2"]);
+    let sentence = comparison.sentence;
+    assert!(sentence.contains(" with `crash broker 2` and ") && sentence.ends_with(" without it."), "{sentence}");
+    assert!(what_if(&mut branches, &what).unwrap().starts_with("cannot leave out `crash broker 2`"));
+}
+
+#[test]
+fn every_ready_question_runs() {
+    let scenario = |name| start(Scenario::named(name).unwrap().script);
+    for (mut branches, count) in [(loss(), 6), (scenario("first"), 2), (scenario("unclean-election"), 3)] {
+        let all = questions(&branches);
+        assert_eq!(all.len(), count, "{all:?}");
+        for (question, what) in all {
+            assert_eq!(what_if(&mut branches, &what), None, "{question}");
+            go(&mut branches, Goal::Branch(0));
+        }
+        assert_loads_whole(&branches, &branches.to_save());
+    }
+}
+
+#[test]
+fn only_commands_that_change_the_cluster_are_actions() {
+    let mut branches = shop("");
+    run(&mut branches, "kafka-topics.sh --describe", 21);
+    run(&mut branches, "crash leader(orders-0)", 22);
+    run(&mut branches, "crash leader(orders-1)", 23);
+    run(&mut branches, "status", 23);
+    branches.command("crash broker 9", false).unwrap_err();
+    go(&mut branches, Goal::Time(second(10)));
+    let actions: Vec<_> = report(&branches).actions.into_iter().map(|it| (it.at, it.label)).collect();
+    assert_eq!(actions, [(second(21), "You crashed broker 2".into()), (second(22), "You crashed broker 3".into())]);
+}
+
+#[test]
+fn lag_history_matches_the_scene_at_each_time() {
+    let (mut branches, partitions) = (shop(""), [TopicPartition::new("orders", 0)]);
+    play(&mut branches, second(60));
+    let tp = &partitions[0];
+    let samples = lag_history(&branches.open().watch, "billing", &partitions).merged(tp, &[]);
+    assert!(samples.len() > 4 && samples[0].at < 25e6, "{samples:?}");
+    for sample in samples {
+        go(&mut branches, Goal::Time(SimTime(sample.at as u64)));
+        let scene = branches.open().watch.scene();
+        let shown = (scene.leader_replica(tp).unwrap().1.hw, scene.groups["billing"].committed(tp).unwrap());
+        assert_eq!((sample.end, sample.committed), shown);
+    }
+}
+
+#[test]
+fn filters_find_partitions_and_errors() {
+    let mut branches = shop("");
+    run(&mut branches, "consumer c --topic orders --group billing", 21);
+    let (scene, sent) = (branches.open().watch.scene(), branches.open().watch.recent().sent);
+    let names = |text| Filter::new(text).partitions(scene).iter().map(|(tp, _)| tp.to_string()).collect::<Vec<_>>();
+    assert_eq!(names(""), ["orders-0", "orders-1", "orders-2", "__consumer_offsets-0"]);
+    assert_eq!(names(" Orders-1"), ["orders-1"]);
+    let found = sent.iter().filter(|packet| Filter::new("member_id").matches_message(packet, scene));
+    let found: Vec<_> = found.map(|packet| format!("{} {}", packet.api, packet.summary())).collect();
+    assert_eq!(found, ["JoinGroup MEMBER_ID_REQUIRED"]);
+}
+
+#[test]
+fn crowded_fault_markers_share_a_label() {
+    let mut metrics = shop("").open().watch.whole().world().metrics();
+    let everywhere: Vec<u64> = (0..20).collect();
+    for (times, label) in [(&[2, 3, 4][..], "crash broker 1 +2"), (&[19], "crash broker 1"), (&everywhere, "20 faults")]
+    {
+        let marker = |at: &u64| FaultMarker { at: second(*at), until: None, command: "crash broker 1".into() };
+        metrics.faults = times.iter().map(marker).collect();
+        let chart = Chart { axes: Axes::of(Series::Lag, &[&metrics]), run: Some(&metrics), all: &[], color: "key-0" };
+        assert!(chart.svg(240.0, 96.0).contains(&format!(">{label}<")), "{label}");
+    }
+}
+
+#[test]
+fn the_gallery_search_needs_every_word() {
+    let names = |query| search(query).iter().map(|it| it.name).collect::<Vec<_>>();
+    assert_eq!(names("Replaced LEADER doesn’t acks=1"), ["leader-cut-off"]);
+    assert_eq!((names(" ").len(), names("leader giraffe").len()), (SCENARIOS.len(), 0));
+}
+
+#[test]
+fn an_earlier_text_is_still_its_scenario() {
+    let (old, title) = (include_str!("../released/leader-cut-off.terra"), "A leader that nobody told");
+    assert_eq!([Scenario::of(old), Scenario::titled(title)], [Scenario::named("leader-cut-off"); 2]);
+    assert_eq!(BuiltIn::of(old), Some(BuiltIn { title, is_story: true }));
+    assert_eq!(BuiltIn::of(&format!("{old}crash broker 2\n")), None, "an edited script is the user's own");
+}
+
+#[test]
+fn every_scenario_version_is_listed() {
+    let listed = include_str!("../../crates/model/src/scenario_versions.txt");
+    let missing: String = SCENARIOS.iter().map(version_line).filter(|line| !listed.contains(line)).collect();
+    assert!(missing.is_empty(), "add these lines to crates/model/src/scenario_versions.txt:\n{missing}");
+}
