@@ -20,6 +20,7 @@ pub(crate) mod playback;
 mod programs;
 pub(crate) mod prompt;
 pub(crate) mod queries;
+mod reports;
 mod steps;
 pub(crate) mod switching;
 
@@ -30,7 +31,7 @@ pub(crate) use parsing::use_parsed;
 use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 pub(crate) use steps::is_inside;
-use terrarium_model::link::{Notice, Opened, ToPage, ToWorker};
+use terrarium_model::link::{Notice, Opened, Parsed, ToPage, ToWorker};
 use terrarium_model::playback::Player;
 use terrarium_model::scenarios::Scenario;
 
@@ -63,6 +64,7 @@ pub(crate) struct Session {
     teaches: Option<lessons::LessonState>,
     metadata: metadata::SessionMetadata,
     queries: queries::Answers,
+    reports: reports::Reports,
     branching: branches::Branching,
     breakpoints: breakpoints::Breakpoints,
     copies: copies::Copies,
@@ -135,6 +137,7 @@ impl Session {
             tab: None,
             metadata: metadata::SessionMetadata::default(),
             queries: queries::Answers::default(),
+            reports: reports::Reports::default(),
             branching: branches::Branching::default(),
             breakpoints: breakpoints::Breakpoints::default(),
             explorer: exploring::Explorer::default(),
@@ -221,6 +224,8 @@ impl Session {
             ToPage::Alive | ToPage::Measured(_) => {}
             ToPage::Downloading { permille } => self.downloaded(permille),
             ToPage::Vocabulary(vocabulary) => self.set_vocabulary(*vocabulary),
+            ToPage::Parsed(Parsed::Activity(activity)) => self.on_activity(activity),
+            ToPage::Parsed(Parsed::Lag(history)) => self.on_lag_history(history),
             ToPage::Parsed(parsed) => self.parsed(parsed),
             ToPage::LessonDetails(details) => self.set_lesson_details(details),
             ToPage::Ready => self.ready(),
@@ -303,6 +308,7 @@ impl Session {
         self.prompt.begin();
         self.breakpoints.begin();
         self.queries.begin();
+        self.reports.begin();
         self.programs.begin();
         self.switch.take().into_iter().for_each(|switch| self.commands.leave_session(switch.last_line));
         self.stepping.clear();

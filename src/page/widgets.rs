@@ -4,6 +4,7 @@ pub(crate) mod cluster;
 pub(crate) mod compare;
 pub(crate) mod detour;
 pub(crate) mod dialog;
+mod filter;
 pub(crate) mod links;
 pub(crate) mod notices;
 pub(crate) mod panels;

@@ -9,6 +9,7 @@ mod damage;
 pub(crate) mod export;
 pub(crate) mod guarantees;
 pub(crate) mod lesson;
+mod long_press;
 pub(crate) mod menu;
 pub(crate) mod playbar;
 pub(crate) mod screen;
@@ -36,10 +37,14 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
             .map(|direction| Action::from(direction.map_or(SelectAction::Menu(None), SelectAction::Toward)))
     });
     let at = |event: &MouseEvent| (f64::from(event.offset_x()), f64::from(event.offset_y()));
+    let (hold, sender) = (cluster.canvas.long_press.clone(), cluster.sender.clone());
+    let (release, ontouchend) = (hold.cancel(), hold.suppress_click());
     // Select on pointer down, before a moving message gets away. The menu waits for the click, which would otherwise
     // land on it.
     let press = cluster.sender.batch_callback(move |event: PointerEvent| {
         let (x, y) = at(&event);
+        let sender = sender.clone();
+        hold.start(&event, move || sender.send_message(SelectAction::Menu(Some((x, y)))));
         (event.button() == 0).then(|| SelectAction::Press { x, y }.into())
     });
     let has_actions = cluster.opens_actions();
@@ -67,6 +72,7 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
             <div class="scroll" onwheel={wheel}>
                 <canvas ref={cluster.canvas.node.clone()} class={has_actions.then_some("has-actions")} tabindex="0" role="listbox" aria-label={label(cluster)}
                     aria-activedescendant={active} onkeydown={keys} onpointerdown={press} onclick={click} oncontextmenu={menu}
+                    onpointerup={release.clone()} onpointercancel={release} {ontouchend}
                     onpointermove={point.clone()} onpointerout={point}>{ options }</canvas>
             </div>
             if cluster.has_panels() || cluster.canvas.zoom > 0 { { zoom::buttons(cluster) } }

@@ -63,6 +63,7 @@ pub(crate) fn center(cluster: &Cluster) -> Html {
                 { branches::bar(cluster) }
                 { caption::caption(cluster, status(cluster)) }
                 { stage::stage(cluster) }
+                { suggestions::answers(cluster) }
                 if cluster.route.view == View::Sandbox && cluster.is_sandbox { { suggestions::greeting(cluster) } }
                 { tools::hint(cluster) }
                 if cluster.has_drawer() || cluster.route.embed { { guarantees::strip(cluster) } }

@@ -76,6 +76,15 @@ impl Cluster {
         }
     }
 
+    /// Opens the inspector for a link in the drawer. The list with the link stays open if there's room.
+    pub(super) fn show_inspector(&mut self) {
+        if self.has_room_for_inspector() {
+            self.panels.inspector = true;
+        } else {
+            self.open_tab(Tab::Inspector);
+        }
+    }
+
     /// Opens the drawer at a tab.
     pub(crate) fn open_tab(&mut self, tab: Tab) {
         if self.has_panels() {

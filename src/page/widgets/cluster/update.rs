@@ -63,6 +63,7 @@ impl Cluster {
                 let sender = self.sender.clone();
                 self.speech.hear(&self.session, move || sender.send_message(Action::Refresh));
                 self.ask_again();
+                self.remember_loss();
             }
             Action::Opened => {
                 self.canvas.forget();
@@ -170,6 +171,7 @@ impl Cluster {
             SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) if !self.can_act() => return,
             // A click on the background clears the selection, unless an open panel is using it.
             SelectAction::Press { .. } if !is_in_use => self.choice.deselect(),
+            SelectAction::Inspect(_) | SelectAction::Visit(..) => self.show_inspector(),
             SelectAction::Record(Some(_)) if !self.panels.inspector => self.set_panel(Panel::Inspector, true),
             _ => {}
         }

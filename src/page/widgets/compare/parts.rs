@@ -116,7 +116,7 @@ fn lane(ctx: &Context<Compare>, pair: &PairPlayer, n: usize, width: f64) -> Html
     let (from, to) = (if n == 0 { 0.0 } else { it.place(it.fork.0 as f64) }, it.place(it.sides[n].end.0 as f64));
     html! {
         <div class={classes!("one-lane", (n == 1).then_some("forked"))}>
-            <b>{ &it.sides[n].name }</b>
+            <b title={it.sides[n].name.clone()}>{ &it.sides[n].name }</b>
             <i style={wide(from, to)}></i>
             <div class="written" aria-hidden="true">
                 { for lane.writes.iter().map(|x| html! { <i style={at(*x)}></i> }) }{ for lane.outages.iter().map(outage) }

@@ -1,9 +1,10 @@
-//! The "Import Compose or config" dialog. It opens a Compose or properties file as a cluster, and lists what will go wrong
-//! with it.
+//! The "Import a cluster" dialog. It opens a Compose file, a properties file, or `--describe` output as a cluster, and
+//! lists what will go wrong with it.
 //!
 //! The text is stored outside the component, because the dialog unmounts while the cluster opens, and because the user
 //! may come back to fix a line.
 
+use crate::base::SortedSet;
 use crate::base::syntax::FileKind;
 use crate::browser::files;
 use crate::session::Session;
@@ -123,7 +124,13 @@ fn import(props: &Props) -> Html {
     let chosen = Callback::from(move |event: Event| {
         files::chosen(&event).into_iter().for_each(|chosen| file.emit(chosen.into()));
     });
-    let numbers: String = (1..=brought.text.split('\n').count()).map(|line| format!("{line}\n")).collect();
+    let faulty: SortedSet<u32> = match &judged {
+        Some(Ok(report)) => report.warnings.iter().flat_map(|it| it.also.iter().copied().chain([it.line])).collect(),
+        Some(Err((line, _))) => [*line].into_iter().collect(),
+        None => SortedSet::new(),
+    };
+    let numbers = line_numbers(&brought.text, &faulty);
+    let is_invalid = matches!(judged, Some(Err(_)));
     let scrolled = {
         let gutter = gutter.clone();
         Callback::from(move |event: Event| {
@@ -139,11 +146,14 @@ fn import(props: &Props) -> Html {
                  output of kafka-topics.sh --describe, and optionally of kafka-consumer-groups.sh --describe. \
                  Client properties are checked \
                  against the open cluster. Nothing leaves this browser." }</p> },
-                Some(Err(why)) => html! { <p class="bad" role="alert">{ why }</p> },
+                Some(Err((line, message))) => html! {
+                    <p class="bad" role="alert">{ line_button(format!("Line {line}"), *line, &field) }{ format!(": {message}.") }</p>
+                },
                 Some(Ok(report)) => findings(report, is_open, &field),
             } }
             <div class="numbered">
-                <textarea ref={field.clone()} class={classes!(judged.is_none().then_some("first"))} aria-label="File contents" spellcheck="false" wrap="off" value={brought.text} oninput={typed} onscroll={scrolled} />
+                <textarea ref={field.clone()} class={classes!(judged.is_none().then_some("first"))} aria-label="File contents"
+                    aria-invalid={is_invalid.then_some("true")} spellcheck="false" wrap="off" value={brought.text} oninput={typed} onscroll={scrolled} />
                 <div ref={gutter} aria-hidden="true">{ numbers }</div>
             </div>
         </div>
@@ -167,7 +177,21 @@ fn import(props: &Props) -> Html {
             <button class={classes!("btn", "line", judged.is_some().then_some("first"))} onclick={main} disabled={to_open_is_stale}>{ label }</button>
         </>
     };
-    dialog::frame("Import Compose or config", props.close.clone(), body, buttons)
+    dialog::frame("Import a cluster", props.close.clone(), body, buttons)
+}
+
+/// Renders a text's line numbers, and marks the `faulty` ones.
+fn line_numbers(text: &str, faulty: &SortedSet<u32>) -> Html {
+    let (mut parts, mut plain) = (Vec::new(), String::new());
+    for line in 1..=text.split('\n').count() as u32 {
+        if faulty.contains(&line) {
+            parts.push(html! { <>{ std::mem::take(&mut plain) }<mark>{ line }</mark></> });
+        } else {
+            plain += &line.to_string();
+        }
+        plain.push('\n');
+    }
+    html! { <>{ for parts }{ plain }</> }
 }
 
 fn findings(report: &ConfigReport, is_open: bool, field: &NodeRef) -> Html {

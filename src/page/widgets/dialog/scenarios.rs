@@ -3,9 +3,10 @@
 use crate::browser::files;
 use crate::widgets::cluster::{Action, Opening, Sender};
 use crate::widgets::dialog;
+use crate::widgets::filter::FilterField;
 use std::cell::RefCell;
 use terrarium_model::route::Dialog;
-use terrarium_model::scenarios::{SCENARIOS, Scenario};
+use terrarium_model::scenarios::{SCENARIOS, Scenario, search};
 use yew::prelude::*;
 
 thread_local! {
@@ -31,7 +32,25 @@ fn picture(sender: &Sender, name: &str) -> Html {
     html! { <div class="thumbnail" aria-hidden="true">{ svg.unwrap_or_default() }</div> }
 }
 
-pub(crate) fn dialog(sender: &Sender) -> Html {
+#[derive(Properties)]
+struct Props {
+    sender: Sender,
+}
+
+impl PartialEq for Props {
+    /// The thumbnails may have arrived whenever the page is refreshed.
+    fn eq(&self, _: &Self) -> bool {
+        false
+    }
+}
+
+#[function_component(Gallery)]
+fn gallery(Props { sender }: &Props) -> Html {
+    let query = use_state(String::new);
+    let setter = query.setter();
+    let change = Callback::from(move |text| setter.set(text));
+    let field = FilterField { label: "Search scenarios", placeholder: "Search scenarios", text: &query, change };
+    let found = search(&query);
     let one = |scenario: &'static Scenario| {
         let begin = sender.callback(move |_| Opening::Scenario(scenario));
         let is_first = scenario.name == SCENARIOS[0].name;
@@ -42,19 +61,29 @@ pub(crate) fn dialog(sender: &Sender) -> Html {
             </button>
         }
     };
-    let group = |all: &'static [Scenario]| {
+    let group = |all: &[&'static Scenario]| {
         html! {
             <>
                 if let Some(title) = all[0].group { <h3>{ title }</h3> }
-                <div class="scenarios">{ for all.iter().map(one) }</div>
+                <div class="scenarios">{ for all.iter().copied().map(one) }</div>
             </>
         }
     };
+    html! {
+        <div class="gallery">
+            { field.view(Html::default()) }
+            if found.is_empty() { { field.no_match("scenarios", "Try fewer words, or a Kafka term such as leader.") } }
+            { for found.chunk_by(|a, b| a.group == b.group).map(group) }
+        </div>
+    }
+}
+
+pub(crate) fn dialog(sender: &Sender) -> Html {
     let body = html! {
         <>
             { dialog::clusters_switch(sender, &Dialog::NewCluster) }
             <p class="q">{ "Your choice replaces the current session. Undo brings it back." }</p>
-            { for SCENARIOS.chunk_by(|a, b| a.group == b.group).map(group) }
+            <Gallery sender={sender.clone()} />
         </>
     };
     let shut = sender.callback(|_: MouseEvent| Action::Close);
@@ -63,7 +92,7 @@ pub(crate) fn dialog(sender: &Sender) -> Html {
     let buttons = html! {
         <>
             <button class="btn line" onclick={script} title="Run a .terra file or a script that you paste">{ "Open a script" }</button>
-            <button class="btn line" onclick={bring} title="Open a docker-compose.yml or server.properties file">{ "Import Compose or config" }</button>
+            <button class="btn line" onclick={bring} title="Open a Compose file, a properties file, or the output of --describe">{ "Import a cluster" }</button>
             <button class="btn line" onclick={shut}>{ "Cancel" }</button>
         </>
     };

@@ -1,10 +1,12 @@
-//! The "What if…?" form, where the user picks a setting, a fault, or a command, and when it takes effect.
+//! The "What if…?" dialog: ready questions, and a form for a setting, a fault, or a command at any moment.
 
 use super::compose::value;
 use crate::base::SimTime;
 use crate::session::Session;
 use crate::widgets::dialog;
+use crate::widgets::text::plain_prose;
 use std::rc::Rc;
+use terrarium_model::activity::ready_questions;
 use terrarium_model::compare::{WhatIf, WhatIfChoices};
 use terrarium_model::forms::Owner;
 use terrarium_model::link::Question;
@@ -44,6 +46,8 @@ pub(crate) enum Edit {
     Command(String),
     Seconds(String),
     Submit,
+    /// Runs a ready question.
+    Ask(String, WhatIf),
 }
 
 #[derive(Default)]
@@ -58,6 +62,8 @@ pub(crate) struct Form {
     seconds: String,
     /// Whether the form has been submitted since its last edit.
     submitted: bool,
+    /// The ready question that was clicked since the last edit.
+    asked: Option<String>,
 }
 
 impl Component for Form {
@@ -75,6 +81,7 @@ impl Component for Form {
     fn update(&mut self, ctx: &Context<Self>, edit: Edit) -> bool {
         let session = &ctx.props().session;
         self.submitted = matches!(edit, Edit::Submit);
+        self.asked = None;
         let asks = matches!(edit, Edit::Owner(_) | Edit::Name(_) | Edit::Seconds(_));
         match edit {
             Edit::Kind(kind) => self.kind = kind,
@@ -89,6 +96,10 @@ impl Component for Form {
             Edit::Fault(line) => self.fault = line,
             Edit::Command(line) => self.command = line,
             Edit::Seconds(seconds) => self.seconds = seconds,
+            Edit::Ask(question, what) => {
+                self.asked = Some(question);
+                session.what_if(what);
+            }
             Edit::Submit => self.what().into_iter().for_each(|what| session.what_if(what)),
         }
         if let Some(at) = self.at().filter(|_| asks) {
@@ -123,6 +134,8 @@ impl Component for Form {
             <form class="what-if" id="what-if" {onsubmit}>
                 <p>{ "Change one thing. All later commands run again in a new branch, and you’ll see both side by \
                  side." }</p>
+                { self.questions(ctx) }
+                <h3>{ "Ask your own question" }</h3>
                 <div class="seg" role="group" aria-label="What to change">{ for kinds.map(kind) }</div>
                 <div>{ change }</div>
                 <div>{ self.moment(ctx) }</div>
@@ -148,6 +161,30 @@ impl Component for Form {
 }
 
 impl Form {
+    /// Renders the questions that take one click.
+    fn questions(&self, ctx: &Context<Self>) -> Html {
+        let session = &ctx.props().session;
+        let (activity, is_running) = (session.activity(), session.computes_what_if());
+        let all =
+            session.with(|it| ready_questions(&activity.actions, it.scene(), it.chronicle(), SimTime(it.now() as u64)));
+        let button = |(question, what): (String, WhatIf)| {
+            let is_asked = is_running && self.asked.as_ref() == Some(&question);
+            let note = if is_asked { "Running…".into() } else { format!("at {:.1} s", what.at.0 as f64 / 1e6) };
+            let text = plain_prose(&question);
+            let onclick =
+                ctx.link().batch_callback(move |_| (!is_running).then(|| Edit::Ask(question.clone(), what.clone())));
+            // A button that became `disabled` would lose the focus.
+            html! { <button type="button" aria-disabled={is_running.then_some("true")} {onclick}><span>{ text }</span>{ " " }<small>{ note }</small></button> }
+        };
+        let error = session.branches().refused.filter(|_| self.asked.is_some() && !is_running);
+        html! {
+            <div class="ready-questions first" role="group" aria-label="Questions" tabindex="-1">
+                { for all.into_iter().flatten().map(button) }
+                if let Some(error) = error { <p class="wrong" role="alert">{ error }</p> }
+            </div>
+        }
+    }
+
     fn owner(&self) -> Owner {
         self.choices.owners.get(self.owner).map_or(Owner::Brokers, |(_, owner, _)| owner.clone())
     }
@@ -208,8 +245,7 @@ fn seconds(at: SimTime) -> String {
 
 fn input(ctx: &Context<Form>, label: &'static str, text: &str, hint: &str, edit: fn(String) -> Edit) -> Html {
     let oninput = ctx.link().callback(move |event: InputEvent| edit(value(event.target())));
-    let class = classes!("mono", (label == "New value").then_some("first"));
-    html! { <label>{ label }<input {class} autocomplete="off" spellcheck="false" value={text.to_owned()} placeholder={hint.to_owned()} {oninput} /></label> }
+    html! { <label>{ label }<input class="mono" autocomplete="off" spellcheck="false" value={text.to_owned()} placeholder={hint.to_owned()} {oninput} /></label> }
 }
 
 /// Renders a dropdown of `(label, value)` pairs.

@@ -29,7 +29,7 @@ fn all(sender: &Sender, scene: &Scene) -> Html {
 }
 
 fn process(sender: &Sender, scene: &Scene, host: u32, report: &ProcessReport) -> Html {
-    let see = sender.callback(move |_| SelectAction::This(Selection::Client(host)));
+    let see = sender.callback(move |_| SelectAction::Inspect(Selection::Client(host)));
     let task = |task: &TaskReport| {
         html! {
             <tr><td class="mono">{ &task.label }</td><td class={class(task.health)}>{ &task.state }</td><td>{ &task.detail }</td></tr>

@@ -7,6 +7,7 @@ use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::stage::choice::SelectAction;
 use crate::widgets::terms::marked;
+use terrarium_model::activity::event_to_explain;
 use terrarium_model::forms::Owner;
 use terrarium_model::inspector::{Cause, Link, Sheet, Table, Why, sheet};
 use terrarium_model::playback::Player;
@@ -23,7 +24,10 @@ pub(crate) fn details(cluster: &Cluster) -> Html {
     let look = |player: &Player| {
         let scene = player.scene();
         let packets = player.flights().iter().chain(player.messages());
-        let last = player.chronicle().last_about(&selected.name(scene), player.now()).cloned();
+        let last = match cluster.choice.asks_why {
+            true => event_to_explain(&selected, scene, player.chronicle(), SimTime(player.now() as u64)).cloned(),
+            false => player.chronicle().last_about(&selected.name(scene), player.now()).cloned(),
+        };
         let sheet = sheet(&selected, scene, player.now(), packets);
         (sheet, offers(&selected, scene), records(&cluster.sender, scene, &selected), last)
     };
@@ -35,11 +39,16 @@ pub(crate) fn details(cluster: &Cluster) -> Html {
         Selection::Packet(id) => Some(*id),
         _ => last.as_ref().map(|mark| mark.id),
     };
+    let (change, causes) = (last.map(|mark| changed(&cluster.sender, &mark)), asked.map(|id| why(cluster, id)));
     html! {
         <>
-            { self::shown(&sheet) }
-            { last.map(|mark| changed(&cluster.sender, &mark)) }
-            { asked.map(|id| why(cluster, id)) }
+            { title(&sheet) }
+            if cluster.choice.asks_why {
+                { causes }{ change }
+                <section class="sec"><h3>{ "Current state" }</h3>{ state(&sheet) }</section>
+            } else {
+                { state(&sheet) }{ change }{ causes }
+            }
             { records }
             { message(cluster, &selected) }
             { configure(cluster, &selected) }
@@ -209,19 +218,24 @@ fn record(cluster: &Cluster, (tp, offset): &(TopicPartition, i64)) -> Html {
     }
 }
 
-fn shown(sheet: &Sheet) -> Html {
+fn title(sheet: &Sheet) -> Html {
+    html! {
+        <h2 class="ttl">
+            if let Some(p) = sheet.chip { <span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span> }
+            <span>{ &sheet.title }</span>
+            if let Some((state, tone)) = &sheet.state {
+                <span class={classes!("state", class(*tone))}>{ state }</span>
+            }
+        </h2>
+    }
+}
+
+fn state(sheet: &Sheet) -> Html {
     let row = |(name, value, tone): &(&'static str, String, Tone)| {
         html! { <><dt>{ marked(name) }</dt><dd class={class(*tone)}>{ value }</dd></> }
     };
     html! {
         <>
-            <h2 class="ttl">
-                if let Some(p) = sheet.chip { <span class={format!("part p{}", p.rem_euclid(8))}>{ format!("P{p}") }</span> }
-                <span>{ &sheet.title }</span>
-                if let Some((state, tone)) = &sheet.state {
-                    <span class={classes!("state", class(*tone))}>{ state }</span>
-                }
-            </h2>
             <p class="lead">{ marked(&sheet.lead) }</p>
             <dl class="kv">{ for sheet.rows.iter().map(row) }</dl>
             { for sheet.tables.iter().map(table) }

@@ -11,7 +11,7 @@ use crate::widgets::terms::{marked, named};
 use std::sync::Arc;
 use terrarium_model::forms::member_line;
 use terrarium_model::inspector::{Note, Round, share_records};
-use terrarium_model::metrics::{Drain, LagSample, Stretch};
+use terrarium_model::metrics::{Drain, LagSample};
 use terrarium_model::playback::Player;
 use terrarium_model::route::Dialog;
 use terrarium_model::scene::{AssignmentStatus, GroupState, GroupView, Scene};
@@ -65,7 +65,7 @@ pub(crate) fn groups(cluster: &Cluster) -> Html {
         Some(html! {
             <>
                 { head(cluster, scene, &group, view) }
-                { charts(player, &group, view) }
+                { charts(cluster, player, &group, view) }
                 { members(&cluster.sender, scene, view) }
                 { lags(player, &group, view) }
                 { for share_records(view, player.now(), &|_, _| true).as_ref().map(super::details::table) }
@@ -138,7 +138,7 @@ fn drain(drain: Drain) -> String {
     }
 }
 
-fn charts(player: &Player, group: &str, view: &GroupView) -> Html {
+fn charts(cluster: &Cluster, player: &Player, group: &str, view: &GroupView) -> Html {
     let scene = player.scene();
     let mut all: Vec<(TopicPartition, i64)> =
         view.committed.iter().map(|(tp, at)| (tp.clone(), scene.lag_of(view, tp, *at).unwrap_or(0))).collect();
@@ -149,26 +149,28 @@ fn charts(player: &Player, group: &str, view: &GroupView) -> Html {
         let words = if view.is_share() { "fetched any records" } else { "committed any offsets" };
         return html! { <p class="q">{ format!("The group hasn’t {words} yet.") }</p> };
     }
+    let history =
+        cluster.session.lag_history(group, all.iter().map(|(tp, _)| tp.clone()).collect()).unwrap_or_default();
     let one = |(tp, lag): &(TopicPartition, i64)| {
         let class = format!("part p{}", tp.partition.rem_euclid(8));
         html! {
             <figure key={tp.to_string()}>
                 <figcaption><span {class}>{ format!("P{}", tp.partition) }</span>{ format!(" {} lag {lag}", tp.topic) }</figcaption>
-                { chart(&player.gauges().lags().history(group, tp), player.now(), player.end()) }
+                { chart(&history.merged(tp, player.gauges().lags().of(group, tp)), player.now(), player.end()) }
             </figure>
         }
     };
     html! {
         <>
             <div class="charts">{ for all.iter().map(one) }</div>
-            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { named("share group", "finished") } else { named("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip leaves a gap." }</p>
+            <p class="q"><span class="hwline"></span>{ " " }{ marked("high watermark") }{ " " }<span class="coline"></span>{ " " }{ if view.is_share() { named("share group", "finished") } else { named("committed offset", "committed") } }{ ". The band between them is the lag, in records. Time that you skip has fewer samples." }</p>
         </>
     }
 }
 
-/// Draws two step lines and the band between them for each sampled stretch, up to the current moment.
-fn chart(history: &[Stretch<'_, LagSample>], now: f64, end: f64) -> Html {
-    let shown = || history.iter().flat_map(|stretch| stretch.samples).filter(|sample| sample.at <= now);
+/// Draws two step lines and the band between them, up to the current moment.
+fn chart(history: &[LagSample], now: f64, end: f64) -> Html {
+    let shown = || history.iter().filter(|sample| sample.at <= now);
     let (Some(first), Some(last)) = (shown().next(), shown().next_back()) else {
         return html! { <p class="q">{ "No data yet." }</p> };
     };
@@ -177,15 +179,10 @@ fn chart(history: &[Stretch<'_, LagSample>], now: f64, end: f64) -> Html {
     let span = (end.max(last.at) - first.at).max(1.0);
     let x = |at: f64| 34.0 + (at - first.at) / span * (WIDTH - 38.0);
     let y = |value: i64| HEIGHT - 16.0 - (value - low) as f64 / (high - low) as f64 * (HEIGHT - 24.0);
-    let (mut ends, mut committed, mut band) = (String::new(), String::new(), String::new());
-    for stretch in history.iter().filter(|stretch| stretch.samples[0].at <= now) {
-        let (samples, right) = (stretch.samples.iter().filter(|sample| sample.at <= now), x(stretch.until.min(now)));
-        let upper = steps(samples.clone().map(|s| (x(s.at), y(s.end))), right);
-        committed += &steps(samples.clone().map(|s| (x(s.at), y(s.committed))), right);
-        let back: String = samples.rev().map(|s| format!("V{:.1}H{:.1}", y(s.committed), x(s.at))).collect();
-        band += &format!("{upper}{back}Z");
-        ends += &upper;
-    }
+    let ends = steps(shown().map(|s| (x(s.at), y(s.end))), x(now));
+    let committed = steps(shown().map(|s| (x(s.at), y(s.committed))), x(now));
+    let back: String = shown().rev().map(|s| format!("V{:.1}H{:.1}", y(s.committed), x(s.at))).collect();
+    let band = format!("{ends}{back}Z");
     let label = |value: i64, y: f64| html! { <text x="30" y={format!("{y:.1}")} text-anchor="end">{ value }</text> };
     let time = |at: f64, x: f64, anchor: &'static str| {
         html! { <text x={format!("{x:.1}")} y={HEIGHT.to_string()} text-anchor={anchor}>{ format!("{:.0} s", at / 1e6) }</text> }
@@ -210,7 +207,7 @@ fn members(sender: &Sender, scene: &Scene, view: &GroupView) -> Html {
         let name = known.map_or_else(|| member.client.clone(), |(name, _)| name.clone());
         let see = known.map(|(_, consumer)| {
             let host = consumer.host;
-            sender.callback(move |_| SelectAction::This(Selection::Client(host)))
+            sender.callback(move |_| SelectAction::Inspect(Selection::Client(host)))
         });
         let holdings = match known {
             Some((_, consumer)) => scene.holdings(consumer),

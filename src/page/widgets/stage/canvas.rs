@@ -81,6 +81,7 @@ pub(crate) struct Canvas {
     pub(crate) zoom: usize,
     /// The stage as a list for screen readers.
     pub(crate) listing: RefCell<Listing>,
+    pub(crate) long_press: super::long_press::LongPress,
 }
 
 impl Canvas {

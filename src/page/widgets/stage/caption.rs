@@ -9,6 +9,7 @@ use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
 use terrarium_model::scene::{Scene, Tone, Wait};
+use terrarium_model::stage::Selection;
 use yew::prelude::*;
 
 /// The caption before the prediction, in a lesson that asks for a cause.
@@ -62,6 +63,13 @@ pub(crate) fn current(cluster: &Cluster) -> Narration {
             (Some(headline), None) => return Narration { headline, ..Narration::default() },
             (None, _) => {}
         }
+    }
+    // The group's own captions start only when its coordinator hears from the new consumer.
+    let is_vague = live.weight == CaptionWeight::State && matches!(live.about, Some(Selection::Group(_)));
+    if (is_vague || live.weight == CaptionWeight::Calm)
+        && let Some(headline) = cluster.session.activity().joining.clone()
+    {
+        return Narration { headline, class: "tone-warn", ..Narration::default() };
     }
     let class = match live.weight {
         CaptionWeight::Loss => "tone-bad",
@@ -137,9 +145,9 @@ fn why(cluster: &Cluster) -> Html {
     let Some(about) = caption.about.clone().filter(|_| caption.weight > CaptionWeight::Calm) else {
         return Html::default();
     };
-    let see = cluster
-        .sender
-        .batch_callback(move |_| vec![SelectAction::This(about.clone()).into(), Action::Panel(Panel::Inspector, true)]);
+    let see = cluster.sender.batch_callback(move |_| {
+        vec![SelectAction::Explain(about.clone()).into(), Action::Panel(Panel::Inspector, true)]
+    });
     html! { <button class="btn line" onclick={see} title="What led to it">{ "Why?" }</button> }
 }
 

@@ -16,6 +16,14 @@ use terrarium_model::stage::{NavDirection, Rect, Selection, Tool, tool_offer};
 pub(crate) enum SelectAction {
     /// Select this.
     This(Selection),
+    /// Select this, and show it in the inspector.
+    Inspect(Selection),
+    /// Select this, and make the inspector start with its causes.
+    Explain(Selection),
+    /// Set the text that filters the Tables tab.
+    FilterTables(String),
+    /// Set the text that filters the Messages tab.
+    FilterMessages(String),
     /// Move the selection in a direction.
     Toward(NavDirection),
     /// Select what's at a position on the stage. On a record, this opens its tooltip instead of a menu.
@@ -49,6 +57,10 @@ pub(crate) struct Choice {
     pub(crate) record: Option<(TopicPartition, i64)>,
     /// The group chosen in the Groups tab.
     pub(crate) group: Option<Arc<str>>,
+    pub(crate) tables_filter: String,
+    pub(crate) messages_filter: String,
+    /// Whether the user selected this by asking why.
+    pub(crate) asks_why: bool,
     pub(crate) menu: Option<Menu>,
     /// The tool that's waiting for the other end of a link, and the host at the first end.
     pub(crate) armed: Option<(Tool, u32)>,
@@ -62,7 +74,13 @@ pub(crate) struct Choice {
 impl Choice {
     pub(crate) fn update(&mut self, action: SelectAction, session: &Session, canvas: &Canvas) {
         match action {
-            SelectAction::This(selection) => self.choose(selection, session),
+            SelectAction::This(selection) | SelectAction::Inspect(selection) => self.choose(selection, session),
+            SelectAction::Explain(selection) => {
+                self.choose(selection, session);
+                self.asks_why = true;
+            }
+            SelectAction::FilterTables(text) => self.tables_filter = text,
+            SelectAction::FilterMessages(text) => self.messages_filter = text,
             SelectAction::Toward(toward) => {
                 let Some(from) = self.selected(session) else { return };
                 if let Some(to) = from.moved_in(toward, &canvas.screen.rows()) {
@@ -160,6 +178,7 @@ impl Choice {
     /// Selects something. If a tool is waiting for the other end of a link, this applies the tool.
     fn choose(&mut self, selection: Selection, session: &Session) {
         (self.hint, self.record) = (None, None);
+        self.asks_why = false;
         if let Selection::Packet(id) = selection {
             session.dissect(id);
         }

@@ -6,6 +6,7 @@ use crate::browser::icons::icon;
 use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::Cluster;
 use crate::widgets::rail::tools_button;
+use terrarium_model::activity::UserAction;
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::tour::Tour;
@@ -14,6 +15,11 @@ use yew::prelude::*;
 
 /// How many positions the scrubber has in each of its segments.
 const NOTCHES: f64 = 1_000.0;
+
+/// The width of an action's mark, and roughly that of the play bar's other controls, in CSS pixels.
+const MARK_WIDTH: f64 = 24.0;
+
+const CONTROLS_WIDTH: f64 = 760.0;
 
 /// The play bar, with `more` at its right end.
 pub(crate) fn playbar(cluster: &Cluster, more: Html) -> Html {
@@ -52,8 +58,7 @@ pub(crate) fn scrubber(cluster: &Cluster) -> Html {
     let (tour, now) = (cluster.session.tour(), cluster.session.playhead());
     let edges = edges(cluster, tour.as_ref());
     let count = edges.len() - 1;
-    let filled = |pair: &[f64]| if now >= pair[1] { 1.0 } else { ((now - pair[0]) / (pair[1] - pair[0])).max(0.0) };
-    let mut parts: Vec<f64> = edges.windows(2).map(filled).collect();
+    let mut parts: Vec<f64> = edges.windows(2).map(|segment| filled(segment, now)).collect();
     if tour.as_ref().is_some_and(|tour| now <= tour.end().0 as f64 && count > tour.steps.len()) {
         parts[count - 1] = 0.0;
     }
@@ -64,6 +69,7 @@ pub(crate) fn scrubber(cluster: &Cluster) -> Html {
     };
     let step = tour.as_ref().zip(cluster.session.current_step());
     let step = step.map(|(tour, n)| format!("Step {} of {}, ", n + 1, tour.steps.len())).unwrap_or_default();
+    let marks = action_marks(cluster, &edges, now);
     let oninput = cluster.sender.callback(move |event: InputEvent| {
         let position = event.target_unchecked_into::<HtmlInputElement>().value_as_number() / NOTCHES;
         let n = (position as usize).min(count - 1);
@@ -76,10 +82,42 @@ pub(crate) fn scrubber(cluster: &Cluster) -> Html {
                 <input type="range" min="0" max={format!("{:.0}", count as f64 * NOTCHES)} value={format!("{:.0}", position * NOTCHES)}
                     {oninput} aria-label="Time" aria-valuetext={format!("{step}{:.2} seconds", now / 1e6)} />
                 <u style={format!("left: {:.2}%", position / count as f64 * 100.0)}></u>
+                { marks }
             </div>
             if let Some(tour) = &tour { { step_buttons(cluster, tour, now) } }
         </>
     }
+}
+
+/// Marks the user's actions on the scrubber. Actions that are too close share a mark, which goes to each one in turn.
+fn action_marks(cluster: &Cluster, edges: &[f64], now: f64) -> Html {
+    let activity = cluster.session.activity();
+    let width = (cluster.canvas.width - CONTROLS_WIDTH).max(cluster.canvas.width / 3.0);
+    let mut groups: Vec<(f64, Vec<&UserAction>)> = Vec::new();
+    for action in &activity.actions {
+        let parts = edges.windows(2).map(|segment| filled(segment, action.at.0 as f64));
+        let x = parts.sum::<f64>() / (edges.len() - 1) as f64;
+        match groups.last_mut().filter(|(start, _)| (x - *start) * width < MARK_WIDTH) {
+            Some((_, group)) => group.push(action),
+            None => groups.push((x, vec![action])),
+        }
+    }
+    let mark = |(x, group): &(f64, Vec<&UserAction>)| {
+        let UserAction { at, label, .. } = group.iter().find(|action| action.at.0 as f64 > now).unwrap_or(&group[0]);
+        let more = if group.len() > 1 { format!(" (1 of {} actions here)", group.len()) } else { String::new() };
+        let (at, title) = (*at, format!("{label} at {:.2} s{more}", at.0 as f64 / 1e6));
+        let class = classes!("action-mark", group.iter().any(|action| action.is_fault).then_some("is-fault"));
+        html! {
+            <button {class} style={format!("left: {:.2}%", x * 100.0)} aria-label={title.clone()} {title}
+                onclick={cluster.sender.callback(move |_| PlaybackAction::Seek(at))}></button>
+        }
+    };
+    groups.iter().map(mark).collect()
+}
+
+/// Returns the fraction of a segment that's before `at`.
+fn filled(segment: &[f64], at: f64) -> f64 {
+    if at >= segment[1] { 1.0 } else { ((at - segment[0]) / (segment[1] - segment[0])).max(0.0) }
 }
 
 /// The times at which the scrubber's segments start and end. Every step is equally wide, however long it takes.

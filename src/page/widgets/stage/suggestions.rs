@@ -1,22 +1,40 @@
 //! One-click experiments, for a first visit and for a teacher who is presenting.
 
-use crate::base::{SimTime, TopicPartition};
+use crate::base::{SimTime, Sort, TopicPartition};
 use crate::browser::icons::icon;
+use crate::browser::tab_storage;
 use crate::store::preferences::Preference;
 use crate::widgets::cluster::{Action, Cluster, Sender};
 use crate::widgets::detour::{Detour, Start};
 use crate::widgets::panels::bottom;
 use crate::widgets::shell::ShellAction;
+use crate::widgets::text::plain_prose;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
 use std::sync::Arc;
-use terrarium_model::compare::WhatIf;
-use terrarium_model::forms::{Addition, Draft, Owner, member_line};
+use terrarium_model::activity::{Answer, acks_what_if};
+use terrarium_model::forms::{Addition, Draft, member_line};
 use terrarium_model::picture::Detail;
-use terrarium_model::playback::Player;
-use terrarium_model::route::Tab;
+use terrarium_model::route::{Tab, View};
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::scene::{Scene, is_system_topic};
-use terrarium_model::timeline::MarkKind;
 use yew::prelude::*;
+
+const TAKEOVER: &str = "Who takes over?";
+const REBALANCE: &str = "Who stops reading?";
+const ACKS: &str = "Is acks=1 safe?";
+
+/// The tab storage key of the [`LossQuestion`].
+const LOSS: &str = "terrarium-loss-question";
+
+/// Carries the answer about `acks=1` from its detour back to the session that asked.
+#[derive(Serialize, Deserialize)]
+struct LossQuestion {
+    /// The seed of the session that asked. It's text because a JavaScript number can't hold every seed.
+    seed: String,
+    asked: SimTime,
+    answer: Option<String>,
+}
 
 /// Something to try.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,8 +59,13 @@ impl Cluster {
         let (line, obstacle) = match suggestion {
             Suggestion::Dismiss => return self.shell.send(ShellAction::Preference(Preference::Suggestions(false))),
             Suggestion::Acks(producer, acks) => {
-                let at = self.session.with(|player| before_first_fault(player, &producer)).unwrap_or_default();
-                return self.session.what_if(WhatIf::setting(at, Owner::Producer(producer), "acks", acks));
+                let now = SimTime(self.session.playhead() as u64);
+                if let Some(what) =
+                    self.session.with(|it| acks_what_if(&producer, acks, it.scene(), it.chronicle(), now))
+                {
+                    self.session.what_if(what);
+                }
+                return;
             }
             Suggestion::LoseRecord => return self.show_loss(),
             Suggestion::CrashLeader => (
@@ -63,12 +86,30 @@ impl Cluster {
 
     /// Plays the scenario in which an acknowledged record is lost, as a detour.
     fn show_loss(&self) {
-        let scenario = Scenario::named("leader-cut-off").expect("the gallery has this scenario");
+        let scenario = loss_scenario();
+        let asked = SimTime(self.session.playhead() as u64);
+        tab_storage::set(LOSS, &LossQuestion { seed: self.session.seed().to_string(), asked, answer: None });
         let start = Start::Run { script: scenario.script.into(), seed: scenario.seed(), at: None };
         let description = format!("The scenario “{}”, in a separate cluster.", scenario.title());
         let detour = Detour::new(&self.route, scenario.title().into(), description, self.back_label(), start);
         detour.pending.set(vec![Action::Play(!self.preferences.still)]);
         self.shell.send(ShellAction::Detour(detour));
+    }
+
+    /// Returns the answer about `acks=1`, if this cluster is the detour that shows it.
+    fn loss_answer(&self) -> Option<Answer> {
+        (self.route.detour && self.session.title() == loss_scenario().title())
+            .then(|| self.session.activity().acks.clone())?
+    }
+
+    /// Stores that answer for the sandbox.
+    pub(crate) fn remember_loss(&self) {
+        if let Some(Answer { text, .. }) = self.loss_answer()
+            && let Some(question) = tab_storage::get::<LossQuestion>(LOSS).filter(|it| it.answer.is_none())
+        {
+            let answer = Some(format!("{text} That was in a separate cluster."));
+            tab_storage::set(LOSS, &LossQuestion { answer, ..question });
+        }
     }
 
     /// Runs a command, and plays unless the user prefers reduced motion.
@@ -78,6 +119,10 @@ impl Cluster {
             self.session.play(true);
         }
     }
+}
+
+fn loss_scenario() -> &'static Scenario {
+    Scenario::named("leader-cut-off").expect("the gallery has this scenario")
 }
 
 fn crash_line(scene: &Scene, selected: Option<&TopicPartition>) -> Option<String> {
@@ -93,16 +138,6 @@ pub(crate) fn consumer_line(scene: &Scene, group: Option<&str>) -> Option<String
     member_line(scene, group, read.map(|tp| &*tp.topic))
 }
 
-/// When a producer's new setting should take effect: a second before the first fault since it started, or five seconds
-/// ago if there was none. After a fault, it may be unable to finish its writes and restart.
-fn before_first_fault(player: &Player, producer: &str) -> SimTime {
-    let scene = player.scene();
-    let host = scene.producers.get(producer).and_then(|view| scene.hosts.get(&view.host));
-    let mut marks = player.chronicle().marks().iter().filter(|mark| host.is_none_or(|host| mark.at > host.since));
-    let fault = marks.find(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
-    SimTime(fault.map_or((player.now() as u64).saturating_sub(5_000_000), |mark| mark.at.0.saturating_sub(1_000_000)))
-}
-
 /// The `acks` question to ask about a producer, and its label.
 pub(crate) fn acks_question(scene: &Scene, producer: &Arc<str>) -> Option<(Suggestion, String)> {
     let acks = if scene.producers.get(producer)?.acks == 1 { "all" } else { "1" };
@@ -113,17 +148,46 @@ fn click(sender: &Sender, suggestion: Suggestion) -> Callback<MouseEvent> {
     sender.callback(move |_| Action::Suggest(suggestion.clone()))
 }
 
-/// The suggestions that greet a first visit.
-pub(crate) fn greeting(cluster: &Cluster) -> Html {
+fn has_suggestions(cluster: &Cluster) -> bool {
     let has_topic =
         cluster.session.with(|player| player.tour().is_none() && !player.scene().topics.is_empty()) == Some(true);
     let is_busy = cluster.has_drawer() || cluster.panels.toolbox || cluster.panels.inspector;
-    if !cluster.preferences.suggestions
-        || cluster.preferences.detail == Detail::Expert
-        || cluster.route.embed
-        || is_busy
-        || !has_topic
-    {
+    let is_beginner = cluster.preferences.suggestions && cluster.preferences.detail != Detail::Expert;
+    is_beginner && has_topic && !is_busy && !cluster.route.embed
+}
+
+/// The answers to the suggestions' questions, newest first.
+pub(crate) fn answers(cluster: &Cluster) -> Html {
+    let mut answers = Vec::new();
+    if cluster.is_sandbox && cluster.route.view == View::Sandbox && has_suggestions(cluster) {
+        let activity = cluster.session.activity();
+        let loss = tab_storage::get::<LossQuestion>(LOSS).filter(|it| it.seed == cluster.session.seed().to_string());
+        answers.extend(loss.and_then(|it| Some((ACKS, Answer { since: it.asked, text: it.answer? }))));
+        answers.extend(activity.rebalance.clone().map(|answer| (REBALANCE, answer)));
+        answers.extend(activity.takeover.clone().map(|answer| (TAKEOVER, answer)));
+    } else if let Some(mut answer) = cluster.loss_answer() {
+        if cluster.session.playhead() < answer.since.0 as f64 {
+            answer.text = "Watch what happens to the records from the producer that uses it.".into();
+        }
+        answers.push((ACKS, answer));
+    }
+    answers.order_by_key(|(_, answer)| Reverse(answer.since));
+    let row = |(question, answer): &(&'static str, Answer)| {
+        html! { <p key={*question}><b>{ *question }</b>{ " " }{ plain_prose(&answer.text) }</p> }
+    };
+    let live = if cluster.preferences.muted { "off" } else { "polite" };
+    html! {
+        if !answers.is_empty() {
+            <div class="try-answers">
+                <section aria-label="Answers" aria-live={live} tabindex="0">{ for answers.iter().map(row) }</section>
+            </div>
+        }
+    }
+}
+
+/// The suggestions that greet a first visit.
+pub(crate) fn greeting(cluster: &Cluster) -> Html {
+    if !has_suggestions(cluster) {
         return Html::default();
     }
     let one = |suggestion, name, label: &'static str, question: &'static str| {
@@ -132,9 +196,9 @@ pub(crate) fn greeting(cluster: &Cluster) -> Html {
     html! {
         <section class="try-this" aria-label="Try this">
             <h2>{ "Try this" }</h2>
-            { one(Suggestion::CrashLeader, "crash", "Crash a leader", "Who takes over?") }
-            { one(Suggestion::AddConsumer, "consumer", "Add a consumer", "Who stops reading?") }
-            { one(Suggestion::LoseRecord, "lost", "Lose a record", "Is acks=1 safe?") }
+            { one(Suggestion::CrashLeader, "crash", "Crash a leader", TAKEOVER) }
+            { one(Suggestion::AddConsumer, "consumer", "Add a consumer", REBALANCE) }
+            { one(Suggestion::LoseRecord, "lost", "Lose a record", ACKS) }
             <button class="tbtn" onclick={click(&cluster.sender, Suggestion::Dismiss)} aria-label="Hide suggestions">{ icon("x", 14) }</button>
         </section>
     }

@@ -1,0 +1,87 @@
+//! The worker's reports on the open branch. Reading a report that's out of date requests a new one.
+
+use super::lifecycle::now_ms;
+use super::{Event, Phase, Session};
+use crate::base::{SimTime, TopicPartition};
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use terrarium_model::activity::Activity;
+use terrarium_model::detour::Request;
+use terrarium_model::metrics::LagHistory;
+use terrarium_model::playback::{Player, Position};
+
+/// How often each report is requested during playback, in milliseconds.
+const ACTIVITY_MS: f64 = 400.0;
+
+const LAG_MS: f64 = 3_000.0;
+
+/// Changes when a report is out of date.
+#[derive(Clone, Copy, PartialEq)]
+enum Version {
+    Playing { interval: u64 },
+    Paused { branch: u32, position: Position, tip: Option<Position> },
+}
+
+#[derive(Default)]
+pub(super) struct Reports {
+    activity: RefCell<Rc<Activity>>,
+    activity_version: Cell<Option<Version>>,
+    lag: RefCell<Rc<LagHistory>>,
+    lag_version: Cell<Option<(Version, String)>>,
+}
+
+impl Reports {
+    /// Drops the reports on the previous session.
+    pub(super) fn begin(&self) {
+        self.activity.take();
+        self.activity_version.take();
+        self.lag.take();
+        self.lag_version.take();
+    }
+}
+
+impl Session {
+    /// Returns the user's actions and their results. A lesson has none.
+    pub(crate) fn activity(&self) -> Rc<Activity> {
+        let version = self.report_version(ACTIVITY_MS).filter(|_| !self.is_for_lessons());
+        if self.reports.activity_version.replace(version) != version && version.is_some() {
+            self.request_report(&Request::Activity(SimTime(self.with(Player::now).unwrap_or(0.0) as u64)));
+        }
+        self.reports.activity.borrow().clone()
+    }
+
+    /// Returns a group's lag over time, once it has arrived.
+    pub(crate) fn lag_history(&self, group: &str, partitions: Vec<TopicPartition>) -> Option<Rc<LagHistory>> {
+        let version = Some((self.report_version(LAG_MS)?, group.to_owned()));
+        if self.reports.lag_version.replace(version.clone()) != version {
+            self.request_report(&Request::Lag(group.to_owned(), partitions));
+        }
+        Some(self.reports.lag.borrow().clone()).filter(|history| &*history.group == group)
+    }
+
+    pub(super) fn on_activity(&self, activity: Activity) {
+        if **self.reports.activity.borrow() != activity {
+            self.reports.activity.replace(Rc::new(activity));
+            self.emit(&Event::Changed);
+        }
+    }
+
+    pub(super) fn on_lag_history(&self, history: LagHistory) {
+        self.reports.lag.replace(Rc::new(history));
+        self.emit(&Event::Changed);
+    }
+
+    fn report_version(&self, interval_ms: f64) -> Option<Version> {
+        let version = self.with(|player| match player.playing() {
+            true => Version::Playing { interval: (now_ms() / interval_ms) as u64 },
+            false => Version::Paused { branch: self.branches().open, position: player.position(), tip: player.tip() },
+        });
+        version.filter(|_| self.phase() == Phase::Open)
+    }
+
+    fn request_report(&self, request: &Request) {
+        if let Some(host) = self.host.borrow().as_ref() {
+            host.send(request);
+        }
+    }
+}

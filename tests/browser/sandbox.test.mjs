@@ -1,0 +1,132 @@
+// Tests what leads a beginner through the sandbox: answers, ready questions, marks, filters, and the gallery.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { becomes, fullTier, withPage } from "./harness.mjs";
+import { opened, paused, state, until, useTool } from "./terrarium.mjs";
+
+const beginner = { detail: null, reducedMotion: "reduce", viewport: { width: 1280, height: 720 }, path: "?sandbox&seed=1" };
+const button = (page, name) => page.getByRole("button", { name });
+const tab = (page, name) => page.getByRole("tab", { name }).click();
+const advance = (page, seconds) => page.evaluate((span) => window.terrarium.advance(span), seconds);
+const command = (page, line) => page.evaluate((text) => window.terrarium.command(text), line);
+const answer = (page, text) => page.getByRole("region", { name: "Answers" }).getByText(text).waitFor();
+
+test("a crash gets its answer, its causes, a mark, and a what-if without it", () =>
+  withPage(async (page) => {
+    await opened(page);
+    const { time, scene } = await paused(page);
+    const leaderIn = ({ partitions }) => partitions.find(({ name }) => name === "orders-0").leader;
+    const old = leaderIn(scene);
+    await button(page, /^Crash a leader/).click();
+    await answer(page, `Broker ${old} crashed, and no new leader`);
+    await advance(page, 14);
+    await answer(page, `Broker ${leaderIn((await state(page)).scene)} took over orders-0`);
+
+    await button(page, "Why?").click();
+    await becomes(() => page.locator(".insp h3").first().textContent(), "What led to it");
+    assert.match(await page.locator(".insp .causes li").first().textContent(), new RegExp(`You crashed broker ${old}`));
+    await button(page, `You crashed broker ${old} at`).click();
+    await becomes(async () => (await state(page)).time, time);
+
+    await useTool(page, "What if");
+    await button(page, `What if broker ${old} hadn’t crashed?`).click();
+    const heading = page.getByRole("heading", { name: new RegExp(`with crash broker ${old} and .* without it`) });
+    const sentence = await heading.textContent();
+    await page.reload();
+    assert.equal(await heading.textContent(), sentence);
+  }, beginner));
+
+fullTier("the answers about a new consumer and acks=1 stay in the sandbox", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await button(page, /^Add a consumer/).click();
+    await page.getByRole("region", { name: "Caption" }).getByText("bill-3 is joining group billing.").waitFor();
+    await advance(page, 5);
+    await button(page, /^Lose a record/).click();
+    await answer(page, "Watch what happens");
+    await page.getByRole("slider", { name: "Time" }).fill("7000");
+    await answer(page, /hasty lost \d+ acknowledged records/);
+    await button(page, "Back to the sandbox").click();
+    await answer(page, "careful lost none. That was in a separate cluster.");
+    await answer(page, /bill-1 and bill-2 stopped reading for up to .* bill-3 got orders-2\./);
+  }, beginner));
+
+test("tables and messages have filters, and their links open the inspector", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await advance(page, 8);
+    await command(page, "consumer late --topic orders --group billing");
+    await advance(page, 0.6);
+    await button(page, "Timeline").click();
+    await tab(page, "Tables");
+    const rows = () => page.locator(".panel tbody th").allTextContents();
+    await becomes(async () => (await rows())[0], "orders-0");
+    await page.getByLabel("Filter tables").fill("billing");
+    await becomes(rows, ["bill-1", "bill-2", "late"]);
+    await page.getByLabel("Filter tables").fill("ordres");
+    await page.getByText("No rows contain “ordres”").waitFor();
+    await button(page, "Clear the filter").click();
+    await becomes(async () => (await rows())[0], "orders-0");
+
+    await tab(page, "Messages");
+    await page.getByLabel("Filter messages").fill("member_id");
+    await page.getByRole("row", { name: "MEMBER_ID_REQUIRED" }).getByRole("button").click();
+    await page.getByRole("heading", { name: "JoinGroup response" }).waitFor();
+    assert.equal(await page.locator(".panel tbody tr").count(), 1);
+
+    await tab(page, "Terminal");
+    await page.locator(".tm").waitFor();
+    assert.ok(await page.getByRole("tablist").evaluate((it) => it.scrollWidth <= it.clientWidth), "every tab fits");
+
+    // After a reload, the page has played none of the history.
+    await tab(page, "Groups");
+    await page.evaluate(() => window.terrarium.save());
+    await page.reload();
+    await opened(page);
+    await becomes(async () => {
+      const [from, to] = (await page.locator(".lagchart").first().locator("text").allTextContents()).slice(2).map(parseFloat);
+      return to - from >= 4;
+    }, true);
+  }, beginner));
+
+fullTier("the gallery has a search, keeps every replaced session, and marks an import's faulty lines", () =>
+  withPage(async (page) => {
+    await opened(page);
+    for (const [query, brokers] of [["one-broker", 1], ["three-brokers", 3]]) {
+      await command(page, "crash broker 1");
+      await useTool(page, "Clusters");
+      await page.getByLabel("Search scenarios").fill("giraffe");
+      await page.getByText("No scenarios contain “giraffe”").waitFor();
+      await page.getByLabel("Search scenarios").fill(query);
+      await page.locator(".scenario").click();
+      await until(page, `(it) => it?.scene.brokers.length === ${brokers}`);
+    }
+    await page.evaluate(() => window.terrarium.save());
+    await page.locator(".session-name").click();
+    await page.getByText("2 sessions saved").waitFor();
+    await page.keyboard.press("Escape");
+
+    await useTool(page, "Clusters");
+    await button(page, "Import a cluster").click();
+    const marked = () => page.locator(".numbered mark").allTextContents();
+    await page.getByLabel("File contents").fill("services:\n  kafka:\n    image: a: b\n");
+    await becomes(marked, ["3"]);
+    await page.getByLabel("File contents").fill("acks=all\nlinger.sm=5\nretries=5\nbatch.sise=1\nbootstrap.servers=a:9092,b:9092\n");
+    await becomes(marked, ["2", "4"]);
+  }, beginner));
+
+fullTier("a long press opens the actions at the Expert level without a contextmenu event", () =>
+  withPage(async (page) => {
+    await opened(page);
+    const canvas = page.locator("canvas[role=listbox]");
+    const box = await canvas.boundingBox();
+    const finger = { pointerType: "touch", isPrimary: true, clientX: box.x + box.width / 2, clientY: box.y + box.height / 2 };
+    await canvas.evaluate((it, init) => {
+      for (const type of ["pointerdown", "pointerup"]) it.dispatchEvent(new PointerEvent(type, { ...init, bubbles: true }));
+    }, finger);
+    await page.waitForTimeout(700);
+    assert.equal(await page.locator(".menu").count(), 0, "a tap only selects");
+    await canvas.dispatchEvent("pointerdown", finger);
+    await page.locator(".menu").waitFor();
+  }, { ...beginner, detail: "Expert" }));
