@@ -113,7 +113,7 @@ fullTier("the gallery has a search, keeps every replaced session, and marks an i
     await page.getByLabel("File contents").fill("services:\n  kafka:\n    image: a: b\n");
     await becomes(marked, ["3"]);
     await page.getByLabel("File contents").fill("acks=all\nlinger.sm=5\nretries=5\nbatch.sise=1\nbootstrap.servers=a:9092,b:9092\n");
-    await becomes(marked, ["2", "4"]);
+    await becomes(marked, ["2", "4", "5"]);
   }, beginner));
 
 fullTier("a long press opens the actions at the Expert level without a contextmenu event", () =>

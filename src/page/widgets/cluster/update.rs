@@ -171,6 +171,7 @@ impl Cluster {
             SelectAction::Menu(_) | SelectAction::Click(_) | SelectAction::Tool(_) if !self.can_act() => return,
             // A click on the background clears the selection, unless an open panel is using it.
             SelectAction::Press { .. } if !is_in_use => self.choice.deselect(),
+            SelectAction::Explain(_) if !self.has_room_for_inspector() => self.panels.tall = true,
             SelectAction::Inspect(_) | SelectAction::Visit(..) => self.show_inspector(),
             SelectAction::Record(Some(_)) if !self.panels.inspector => self.set_panel(Panel::Inspector, true),
             _ => {}
