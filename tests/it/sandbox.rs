@@ -93,6 +93,16 @@ fn who_stops_reading_depends_on_the_protocol() {
 }
 
 #[test]
+fn share_consumers_stop_no_one_and_assigned_consumers_never_join() {
+    let mut branches = shop("--share");
+    run(&mut branches, "consumer manual --assign orders-0 --group other", 21);
+    assert_eq!((report(&branches).rebalance, report(&branches).joining), (None, None));
+    run(&mut branches, "consumer c --topic orders --group billing --share", 35);
+    let text = report(&branches).rebalance.unwrap().text;
+    assert!(text.starts_with("No consumer had to stop. `c` got `orders-"), "{text}");
+}
+
+#[test]
 fn the_answer_about_acks_counts_the_lost_records() {
     let branches = start(Scenario::named("leader-cut-off").unwrap().script);
     let lost = branches.open().watch.whole().world().lost();

@@ -125,7 +125,7 @@ fn pauses(track: &Track, name: &str, group: &str, at: SimTime, now: SimTime) -> 
                 for since in owned.iter().filter_map(|tp| unowned.remove(&tp)) {
                     longest = longest.max(time.since(since));
                 }
-                has_partitions |= !owned.is_empty() && scene.host_name(host.0).to_string() == name;
+                has_partitions |= !owned.is_empty() && &*scene.host_name(host.0) == name;
             }
             _ => {}
         }

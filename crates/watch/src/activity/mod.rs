@@ -4,6 +4,7 @@ mod answers;
 
 use crate::base::SimTime;
 use crate::branches::Track;
+use crate::client::Reads;
 use crate::narrate::{command_kind, node_name};
 use crate::script::{Fault, Line, LocatedNode, Statement};
 use crate::session::{Session, TypedCommand};
@@ -26,7 +27,8 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
     for (nth, typed) in session.log().iter().enumerate().skip(session.log().len().saturating_sub(COMMANDS)) {
         let (None, Ok(line)) = (&typed.refused, Line::parse(&typed.line)) else { continue };
         activity.actions.extend(action(session, nth, typed, &line.kind));
-        if let Statement::Change(Command::Consumer { name, config, .. }) = line.kind
+        if let Statement::Change(Command::Consumer { name, config, reads }) = line.kind
+            && !matches!(reads, Reads::All(_) | Reads::Partitions(_))
             && let Some(group) = config.group_id.filter(|_| typed.at <= now)
         {
             newcomer = Some((name, group, typed.at));
