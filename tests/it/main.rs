@@ -21,6 +21,7 @@ mod promises;
 mod recordings;
 mod registry;
 mod released;
+mod sandbox;
 mod script;
 mod session;
 mod streams;
