@@ -141,12 +141,12 @@ fullTier("after a crash, a lesson resumes at its step, and the next lesson gets 
 test("an experiment that crashes the worker or the pool says so, and another one can run", () =>
   withPage(async (page) => {
     const run = page.getByRole("button", { name: /^Run \d+ simulation/ });
-    await button(page, "View script").click();
+    await button(page, "Script").click();
     const editor = page.locator("#results textarea");
     await editor.fill(`${await editor.inputValue()}\n# poisoned\n`);
     await button(page, "Use this script").click();
     await editor.waitFor({ state: "detached" });
-    await button(page, "Copy link").click();
+    await button(page, "Share").click();
     await page.getByText("Copied a link").waitFor();
     const link = await page.evaluate(() => navigator.clipboard.readText());
     await poison(page);
@@ -156,10 +156,12 @@ test("an experiment that crashes the worker or the pool says so, and another one
     await page.getByRole("heading", { name: "Cannot open this experiment" }).waitFor();
     assert.equal(new URL(page.url()).hash, "");
     await page.locator(".questions button").first().click();
-    await run.waitFor();
+    await button(page, "Use your own numbers").click();
+    await page.getByText(CRASHED).waitFor({ state: "detached" });
 
     await workerWith(page, `(${exhaustMemory})()`);
     await run.click();
     await page.getByText(`${CRASHED} It was running “`).waitFor();
     assert.ok(await run.isEnabled());
+    assert.ok(await page.locator(".outcome .variants td b").first().isVisible(), "the earlier results stay");
   }, { ...options, path: "?experiments", permissions: ["clipboard-read", "clipboard-write"] }));

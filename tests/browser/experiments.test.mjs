@@ -4,30 +4,41 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
+import { deflateRawSync } from "node:zlib";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { begun, state } from "./terrarium.mjs";
+import { begun, goTo, state, until, useTool } from "./terrarium.mjs";
 
-const home = { path: "?course", viewport: { width: 1440, height: 900 }, permissions: ["clipboard-read", "clipboard-write"] };
+const home = { path: "?experiments", viewport: { width: 1440, height: 900 }, permissions: ["clipboard-read", "clipboard-write"] };
 const button = (page, name) => page.getByRole("button", { name }).first();
 const field = (page, name) => page.getByRole("textbox", { name, exact: true });
 const bullets = (page) => page.getByRole("list", { name: "Finding" }).getByRole("listitem");
 const finished = (page) => bullets(page).first().waitFor({ timeout: 240_000 });
+const ownNumbers = (page) => button(page, "Use your own numbers").click();
+const oneSeed = (page) => page.getByRole("group", { name: "Seeds" }).getByRole("button", { name: "1", exact: true }).click();
+const hasValue = (page, name, value) => becomes(() => field(page, name).inputValue(), value);
+
+async function choose(page, title) {
+  await page.locator(".questions").getByText(title, { exact: true }).click();
+  await page.locator(".questions [aria-pressed=true]").getByText(title, { exact: true }).waitFor();
+}
 
 async function downloaded(page, name) {
-  const [download] = await Promise.all([page.waitForEvent("download"), button(page, name).click()]);
+  const [download] = await Promise.all([page.waitForEvent("download"), useTool(page, "Export", name)]);
   return readFile(await download.path());
 }
 
 /** Shrinks the rolling deploy to two short runs. */
 async function smallDeploy(page) {
   await button(page, "Run an experiment").click();
+  await ownNumbers(page);
   await field(page, "Consumers").fill("2");
+  await page.getByText("The faded results are for 6 consumers.").waitFor();
   await field(page, "Partitions").fill("4");
   await field(page, "Traffic").fill("5");
   await button(page, "Cooperative").click();
   await button(page, "KIP-848").click();
   await page.getByLabel("Second setting to vary").selectOption("");
-  await page.getByRole("group", { name: "Seeds" }).getByRole("button", { name: "1", exact: true }).click();
+  await oneSeed(page);
   await button(page, "Run 2 simulations").click();
   await finished(page);
 }
@@ -35,7 +46,7 @@ async function smallDeploy(page) {
 test("an experiment gives the command line's numbers, and its runs open on the stage", () =>
   withPage(async (page) => {
     await smallDeploy(page);
-    await button(page, "Copy link").click();
+    await useTool(page, "Share");
     await page.getByText("Copied a link").waitFor();
     const link = await page.evaluate(() => navigator.clipboard.readText());
     const native = JSON.parse(execFileSync(process.env.TERRARIUM_BIN, ["experiment", link, "--json"]));
@@ -49,37 +60,110 @@ test("an experiment gives the command line's numbers, and its runs open on the s
     await page.locator(".plots figure div").first().hover();
     await becomes(() => page.locator(".plots figcaption b", { hasText: " at " }).count(), 4);
     await button(page, "Watch this run").click();
-    await page.locator(".scen", { hasText: "Rolling deploy: Eager" }).waitFor({ timeout: 120_000 });
+    await page.locator(".detour", { hasText: "Rolling deploy: Eager" }).waitFor({ timeout: 120_000 });
+    await until(page, (it) => it.time > 20);
     await becomes(async () => Math.round((await state(page)).time), 24);
     assert.equal((await state(page)).playing, false);
 
-    await button(page, "Back to results").click();
-    assert.deepEqual(await bullets(page).allInnerTexts(), native.bullets, "the results outlive the view");
+    await button(page, "Back to the results").click();
+    await becomes(() => bullets(page).allInnerTexts(), native.bullets);
+
+    await button(page, "Questions").click();
+    await choose(page, "Broker roll");
+    await page.goBack();
+    await ownNumbers(page);
+    await page.reload();
+    await hasValue(page, "Consumers", "2");
+    await becomes(() => bullets(page).allInnerTexts(), native.bullets);
+    await button(page, "Reset to defaults").click();
+    await page.getByText("These results are for 6 consumers, 24 partitions, and 100 records per second.").waitFor();
+    await button(page, "Undo").click();
+    await becomes(() => bullets(page).allInnerTexts(), native.bullets);
+
     await field(page, "Consumers").fill("101");
-    await page.getByText("expected a number from 1 to 100").waitFor();
+    await field(page, "Traffic").fill("fast");
+    await field(page, "Restart time").fill("77");
+    await page.getByText("All assumptions").click();
+    await page.getByText("It’s down for 77 s").waitFor();
+    await page.getByText("expected a number from 1 to 100.").waitFor();
     assert.ok(await button(page, /^Run \d/).isDisabled());
-    assert.deepEqual(await page.locator("form label.wrong").allInnerTexts().then((all) => all.map((it) => it.trim())), ["Consumers"]);
+    assert.deepEqual(await page.locator("label.wrong [aria-invalid]").evaluateAll((all) => all.map((it) => it.title)), ["Consumers", "Traffic"]);
     await page.locator(".outcome.stale").waitFor();
     assert.equal(await bullets(page).count(), 0, "a finding about other numbers is hidden");
-  }, home));
+  }, { ...home, path: "?course" }));
 
 test("a run can be stopped, and a real cluster's numbers fill in the form", () =>
   withPage(async (page) => {
-    await button(page, "Experiments").click();
-    await button(page, "Zone outage").click();
+    await goTo(page, "Experiments");
+    await choose(page, "Zone outage");
+    await ownNumbers(page);
+    await field(page, "Brokers").fill("9");
     await button(page, "Import from a real cluster").click();
     const partition = (n) => `\tTopic: a\tPartition: ${n}\tLeader: 1\tReplicas: 1,2,${n + 3}\tIsr: 1,2,${n + 3}`;
     await field(page, "Your cluster").fill(["Topic: a\tPartitionCount: 2\tReplicationFactor: 3\tConfigs: ", partition(0), partition(1)].join("\n"));
     await button(page, "Use these numbers").click();
     await becomes(() => Promise.all(["Brokers", "Partitions"].map((name) => field(page, name).inputValue())), ["4", "2"]);
     await page.getByText("topic a, this experiment uses brokers = 4, partitions = 2, replication factor = 3").waitFor();
+    await button(page, "Undo").click();
+    await hasValue(page, "Brokers", "9");
+    await button(page, "Switch back").click();
     const workers = page.workers().length;
     await button(page, "Run 9 simulations").click();
-    await page.getByRole("heading", { name: /^Finished [1-8] of 9/ }).waitFor({ timeout: 120_000 });
-    await button(page, "Stop and keep results").click();
-    await page.getByText(/^Stopped after [1-8] of 9 simulations/).waitFor();
+    await page.getByRole("heading", { name: /^Running simulation [2-9] of 9 with 4 brokers and 2 partitions/ }).waitFor({ timeout: 120_000 });
+    await button(page, "Stop").click();
+    const stopped = await page.getByText(/^Stopped after [1-8] of 9 simulations/).innerText();
     await becomes(() => page.workers().length <= workers, true);
+    await page.reload();
+    await page.getByText(stopped).waitFor();
+    await button(page, /^Run \d/).click();
+    assert.match(await page.getByRole("heading", { name: /^Running/ }).innerText(), /simulation [2-9] of 9/);
+  }, { ...home, path: "?course" }));
+
+test("a late response doesn't change the question, and missing default results can be run", () =>
+  withPage(async (page) => {
+    const held = [];
+    await page.route("**/results/broker-roll.txt", (route) => held.push(route));
+    await page.route("**/results/producer-durability.txt", (route) => route.fulfill({ body: "<h1>Sign in to the network</h1>" }));
+    await finished(page);
+    await choose(page, "Broker roll");
+    await page.getByRole("heading", { name: "Loading the results…" }).waitFor();
+    assert.equal(await page.locator("#results :is(table, .btn)").count(), 0, "nothing of the last question is left to read or run");
+    await choose(page, "Producer durability");
+    await Promise.all([page.waitForResponse("**/broker-roll.txt"), held[0].continue()]);
+    await page.getByRole("heading", { name: "Cannot load the default results" }).waitFor();
+    await button(page, "Run 12 simulations").click();
+    await page.getByRole("heading", { name: /^Running simulation \d+ of 12/ }).waitFor();
+    await page.getByRole("rowheader", { name: "acks=all" }).waitFor();
   }, home));
+
+fullTier("a link keeps the user's numbers, and replacing an earlier link or typed text can be undone", () =>
+  withPage(async (page) => {
+    const follow = (script) => page.evaluate((hash) => (location.hash = hash), `#experiment=1${deflateRawSync(script).toString("base64url")}`);
+    const script = (question) => `param length 1\nexperiment --seeds 1\n> # Tiny\n> ${question}\ncluster --brokers 1\nrun \${length}s\n`;
+    const heading = (name) => page.getByRole("heading", { name }).waitFor();
+    await ownNumbers(page);
+    await field(page, "Brokers").fill("5");
+    await follow(script("First?"));
+    await heading("First?");
+    await finished(page);
+    await follow("nonsense");
+    await heading("Cannot open this experiment");
+    await follow(script("Second?"));
+    await heading("Second?");
+    await button(page, "Undo").click();
+    await heading("First?");
+    await useTool(page, "Script");
+    await field(page, "Script").fill("# unfinished");
+    await page.reload();
+    await button(page, "Cancel").click();
+    await heading("First?");
+    await finished(page);
+    await button(page, "Undo").click();
+    await hasValue(page, "Script", "# unfinished");
+    await choose(page, "Broker roll");
+    await ownNumbers(page);
+    await hasValue(page, "Brokers", "5");
+  }, { ...home, path: "?experiments=broker-roll" }));
 
 test("the Metrics tab charts time that was never on screen", () =>
   withPage(
@@ -93,7 +177,9 @@ test("the Metrics tab charts time that was never on screen", () =>
       await page.mouse.move(0, 0);
       await becomes(() => chart.locator("figcaption b").innerText(), "4");
       await button(page, "Compare runs").click();
-      await becomes(() => field(page, "Partitions").inputValue(), "4");
+      await hasValue(page, "Partitions", "4");
+      await page.getByText("The faded results are for 24 partitions.").waitFor();
+      assert.equal(await bullets(page).count(), 0, "the default finding isn't about this cluster");
     },
     { viewport: home.viewport },
   ));
@@ -108,20 +194,20 @@ const ADVICE = {
   "Scale out with a share group": /overloaded.*Share group: Of the rest, added consumers = 9 has the shortest/,
 };
 
-for (const [question, advice] of Object.entries(ADVICE)) {
-  fullTier(`${question} runs with its defaults, and fits a phone`, () =>
-    withPage(
-      async (page) => {
-        await button(page, "Run an experiment").click();
-        await button(page, question).click();
-        await page.locator(".questions [aria-pressed=true]", { hasText: question }).waitFor();
-        await button(page, /^Run \d/).click();
+test("every question shows its default results without the engine, and fits a laptop and a phone", () =>
+  withPage(async (page) => {
+    await page.route("**/engine_bg.wasm", () => {});
+    await page.reload();
+    for (const width of [1440, 390]) {
+      await page.setViewportSize({ width, height: 664 });
+      for (const [question, advice] of Object.entries(ADVICE)) {
+        await choose(page, question);
         await finished(page);
         assert.match((await bullets(page).allInnerTexts()).join(" "), advice);
         assert.ok((await page.getByRole("img", { name: "Winner" }).count()) > 0);
-        assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
-      },
-      { ...home, viewport: { width: 390, height: 664 } },
-    ),
-  );
-}
+        assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width);
+      }
+      const overflowing = (all) => all.filter((it) => it.scrollWidth > it.clientWidth).map((it) => it.textContent);
+      assert.deepEqual(await page.locator(".questions button").evaluateAll(overflowing), []);
+    }
+  }, home));

@@ -54,6 +54,8 @@ test("after the first load, the page opens offline with its session", options, (
       }
       await page.evaluate(() => window.terrarium.advance(1));
       assert.ok((await state(page)).steps > before.steps);
+      await page.goto(new URL("?experiments=zone-outage", page.url()).href);
+      await page.getByText("These results are for 6 brokers").waitFor();
     },
     // The browser may request these at any time, bypassing the service worker.
     { allow: [/ERR_INTERNET_DISCONNECTED \(\S*(webmanifest|icon\S*|sw\.js)/] },

@@ -28,6 +28,9 @@ async function fromAStick(query, check) {
   }
 }
 
+test("an experiment opens with its default results", () =>
+  fromAStick("?experiments=zone-outage", (page) => page.getByText("These results are for 6 brokers").waitFor()));
+
 test("the sandbox runs, and its session survives a reload", () =>
   fromAStick("?sandbox", async (page) => {
     await opened(page);

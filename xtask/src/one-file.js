@@ -18,7 +18,7 @@
   };
   const compile = async (id) => WebAssembly.compile(await unpack(id).arrayBuffer());
   try {
-    // The page fetches only lesson files and thumbnails.
+    // The page fetches only text files, such as lessons and thumbnails.
     const lessons = (await unpack("lessons").text()).split("\0");
     window.fetch = async (name) => {
       const at = lessons.indexOf(name);

@@ -5,7 +5,7 @@
 
 use crate::bindgen::{BindgenTarget, Job};
 use crate::html::{self, Tag};
-use crate::pack::{Kind, Site, compiled};
+use crate::pack::{Kind, RESULTS, Site, compiled};
 use crate::project::{ENGINE_BIN, PAGE_BIN, Project};
 use crate::steps::step;
 use anyhow::{Context, Result};
@@ -71,8 +71,12 @@ fn assemble(html: &str, site: &Site, [page_script, engine_script]: [&str; 2]) ->
     let lessons = site.iter().filter(|(name, _)| name.starts_with("www/lessons/") || *name == "www/thumbnails.json");
     // The page for teachers downloads its own files.
     let teach = site.iter().filter(|(name, _)| name.starts_with("www/teach/"));
-    let lessons: Vec<u8> =
-        lessons.chain(teach).flat_map(|(name, text)| [name.as_bytes(), b"\0", text, b"\0"].concat()).collect();
+    let results = site.iter().filter(|(name, _)| name.starts_with(RESULTS));
+    let lessons: Vec<u8> = lessons
+        .chain(teach)
+        .chain(results)
+        .flat_map(|(name, text)| [name.as_bytes(), b"\0", text, b"\0"].concat())
+        .collect();
     let parts = format!(
         "<div id=\"icons\" hidden>{}</div>\n<script type=\"text/plain\" id=\"lessons\">{}</script>\n{}\n{}\n<script type=\"text/plain\" id=\"engine-script\">{}</script>\n\
          <script>{}</script>\n<script>\n{START}</script>\n</body>",

@@ -20,6 +20,9 @@ pub type Site = BTreeMap<String, Vec<u8>>;
 /// Files that are compiled into the wasm, so they don't need to be served.
 const COMPILED_IN: [&str; 2] = ["www/lessons/retired.txt", "www/scenarios/"];
 
+/// The default results of the built-in experiments. The page downloads each file when its question opens.
+pub const RESULTS: &str = "www/results/";
+
 /// Where cargo's messages go.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Cargo {

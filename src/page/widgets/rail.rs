@@ -39,6 +39,11 @@ impl Tool {
         Self { icon, label, description, effect, pressed: None, is_enabled: true, menu: Vec::new() }
     }
 
+    /// A button that opens a menu of other tools.
+    pub(crate) fn menu(icon: &'static str, label: &'static str, description: &'static str, menu: Vec<Self>) -> Self {
+        Self { menu, ..Self::new(icon, label, description, Callback::noop()) }
+    }
+
     pub(crate) fn pressed(self, pressed: bool) -> Self {
         Self { pressed: Some(pressed), ..self }
     }
@@ -58,14 +63,14 @@ impl Tool {
             ),
             Self::new("plug", "Live", "Connect your own app, in any language.", shell.go(View::Live(String::new()))),
         ];
-        Self { menu, ..Self::new("code", "Your app", "Code lab and Live", Callback::noop()) }
+        Self::menu("code", "Your app", "Code lab and Live", menu)
     }
 
     fn detail(shell: &Shell, current: Detail) -> Self {
         let level = |(detail, label, description)| {
             Self::new("check", label, description, shell.prefer(Preference::Detail(detail))).pressed(detail == current)
         };
-        Self { menu: LEVELS.map(level).into(), ..Self::new("layers", DETAIL, "Level of detail", Callback::noop()) }
+        Self::menu("layers", DETAIL, "Level of detail", LEVELS.map(level).into())
     }
 
     /// Renders the button. `close` closes the menu that it's in.
@@ -92,7 +97,9 @@ impl Tool {
 #[derive(PartialEq, Properties)]
 pub(crate) struct Props {
     pub(crate) shell: Shell,
-    pub(crate) detail: Detail,
+    /// The level of detail, if the view has a stage.
+    #[prop_or_default]
+    pub(crate) detail: Option<Detail>,
     /// The sheet's heading.
     #[prop_or_else(|| "Tools".into())]
     pub(crate) heading: Html,
@@ -146,7 +153,7 @@ pub(crate) fn rail(props: &Props) -> Html {
                     </header>
                 }
                 { for props.tools.iter().map(entry) }
-                { entry(&Tool::detail(&props.shell, props.detail)) }
+                { props.detail.map(|detail| entry(&Tool::detail(&props.shell, detail))) }
                 if !props.footer.is_empty() { <footer>{ for props.footer.iter().map(entry) }</footer> }
             </aside>
         </>

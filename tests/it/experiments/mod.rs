@@ -2,7 +2,9 @@
 
 mod advice;
 mod commands;
+mod defaults;
 mod findings;
+mod form;
 mod metrics;
 mod real_kafka;
 

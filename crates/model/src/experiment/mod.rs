@@ -3,12 +3,16 @@
 //! The page and the CLI both report from [`Results`], so they show the same numbers and the same finding.
 
 mod finding;
+mod form;
 mod numbers;
 mod poster;
+mod stored;
 mod verdict;
 mod wording;
 
+pub use form::{Field, FormCheck, differing_numbers, main_numbers};
 pub use numbers::ClusterNumbers;
+pub use stored::{QUESTION_TEXTS, default_results_path};
 
 use crate::base::reports::{
     Diagnosis, Experiment, Measure, NEVER, Parameter, Problem, RunMetrics, RunResult, SIMULATED, Series,

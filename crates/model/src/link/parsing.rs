@@ -1,7 +1,7 @@
 //! Text that the page asks the worker to parse, because only the engine has the parsers.
 
 use crate::base::reports::{Diagnosis, Experiment};
-use crate::experiment::ClusterNumbers;
+use crate::experiment::{ClusterNumbers, FormCheck};
 use serde::{Deserialize, Serialize};
 
 /// Text to parse. The result doesn't depend on the open session.
@@ -23,6 +23,8 @@ pub enum Parse {
     Experiment(String),
     /// The output of `kafka-topics.sh --describe`, to fill in an experiment's form.
     Cluster(String),
+    /// An experiment whose fields the user has edited.
+    ExperimentForm(Box<Experiment>),
 }
 
 /// The result of the [`Parse`] variant with the same name.
@@ -42,6 +44,7 @@ pub enum Parsed {
     Cluster(Result<ClusterNumbers, String>),
     /// What went wrong in a run. It comes just before [`super::ToPage::Measured`], which is released and can't hold it.
     Diagnosis(Diagnosis),
+    ExperimentForm(Box<FormCheck>),
 }
 
 /// What a config file describes.

@@ -4,6 +4,7 @@ mod browse;
 mod catalogue;
 mod client_configs;
 mod dissect;
+mod experiment_form;
 mod parsing;
 mod programs;
 mod rebalances;

@@ -1,5 +1,6 @@
 //! Parses text on the page's behalf.
 
+use super::experiment_form;
 use crate::cluster::config_defs;
 use crate::import::describe::{self, MainTopic, Shape};
 use crate::import::{FileKind, Imported, Report, Warning, check_client};
@@ -20,6 +21,7 @@ pub fn parse(request: &Parse) -> Parsed {
         Parse::Lesson(bytes) => Parsed::Lesson(lesson_of_file(bytes)),
         Parse::TopicConfigs(text) => Parsed::TopicConfigs(topic_configs(text)),
         Parse::Cluster(text) => Parsed::Cluster(cluster_numbers(text)),
+        Parse::ExperimentForm(draft) => Parsed::ExperimentForm(Box::new(experiment_form::check(draft))),
         Parse::Experiment(text) => {
             let planned = experiment::plan(experiment::question(text).unwrap_or(text));
             Parsed::Experiment(planned.map(Box::new).map_err(|error| (error.line, error.message)))

@@ -1,152 +1,125 @@
-//! The experiment's form: the question, the user's numbers, what to vary, and the seeds.
+//! The form: the user's numbers, the settings to vary, and the seeds.
 
-use super::{Editor, ExperimentAction, Experiments, button, pool, send};
-use crate::base::reports::{Experiment, Parameter, QUESTIONS};
+use super::controls::{button, duration, input, run_button, select, toggle};
+use super::editing::Edit;
+use super::workspace::{Editor, Workspace};
+use super::{Action, pool};
+use crate::base::reports::{Experiment, Parameter};
 use crate::browser::icons::icon;
-use crate::widgets::dialog::compose::value;
-use terrarium_model::route::View;
-use terrarium_model::text::{capital, count};
+use terrarium_model::experiment::Field;
+use terrarium_model::text::capital;
 use yew::prelude::*;
 
-pub(super) fn form(state: &Experiments, ctx: &Context<Experiments>) -> Html {
-    let question = |(name, title): (&'static str, &'static str)| {
-        let onclick = ctx.props().shell.go(View::Experiments(name.into()));
-        let is_open = state.draft.as_ref().map_or(state.name == name, |draft| draft.title == title);
-        html! { <button type="button" aria-pressed={is_open.to_string()} {onclick}>{ title }</button> }
-    };
-    let onsubmit = send(ctx).reform(|event: SubmitEvent| {
-        event.prevent_default();
-        ExperimentAction::Run
-    });
+/// A field with a longer label than this takes both columns.
+const SHORT_LABEL: usize = 22;
+
+pub(super) fn form(workspace: &Workspace, draft: &Experiment, send: &Callback<Action>) -> Html {
+    let back = html! { <>{ icon("left", 14) }{ "Questions" }</> };
+    let has_hidden_error = (draft.parameters.iter().enumerate())
+        .any(|(nth, parameter)| parameter.is_extra && is_invalid(workspace, Field::Parameter(nth)));
     html! {
-        <form {onsubmit} aria-label="Experiment">
+        <form onsubmit={|event: SubmitEvent| event.prevent_default()} aria-label="Experiment">
             <div class="scrolls">
-                <h2>{ "Question" }</h2>
-                <div class="pairs questions">{ for QUESTIONS.map(question) }</div>
-                if let Some(draft) = &state.draft { { settings(state, draft, ctx) } }
+                <p class="trail">
+                    { button(send, "to-questions", back, Action::ShowForm(false)) }{ "·" }<b>{ &draft.title }</b>
+                </p>
+                <header>
+                    <h2>{ "Your numbers" }</h2>
+                    if workspace.original().is_some() { { button(send, "link", "Reset to defaults", Action::Reset) } }
+                </header>
+                { fields(workspace, draft, false, send) }
+                <div class="more-settings">
+                    <details>
+                        <summary class={has_hidden_error.then_some("wrong")}>{ "More settings" }</summary>
+                        { fields(workspace, draft, true, send) }
+                    </details>
+                    { button(send, "link", "Import from a real cluster", Action::Editor(Some(Editor::Cluster))) }
+                </div>
+                <h2>{ "Settings to vary" }</h2>
+                { for (0..=draft.vary.len().min(1)).map(|nth| varied(workspace, draft, nth, send)) }
+                <h2>{ "Seeds " }<small>{ "Runs per variant" }</small></h2>
+                { seeds(workspace, draft, send) }
             </div>
-            if let Some(draft) = &state.draft { { controls(state, draft, ctx) } }
+            <footer><div aria-live="polite">{ notes(workspace) }</div>{ run_button(workspace, send) }</footer>
         </form>
     }
 }
 
-fn settings(state: &Experiments, draft: &Experiment, ctx: &Context<Experiments>) -> Html {
-    let invalid_line = state.checked.as_ref().and_then(|(_, checked)| Some(checked.as_ref().err()?.0));
-    let fields = |is_extra: bool| -> Html {
-        let is_shown = |it: &Parameter| it.is_extra == is_extra && draft.vary.iter().all(|(name, _)| *name != it.name);
-        let field = |(nth, it): (usize, &Parameter)| {
-            let edit = send(ctx).reform(move |value| ExperimentAction::Set(nth, value));
-            let control = match it.choices.is_empty() {
-                true => input(&it.label, &it.value, &it.unit, &edit),
-                false => select(&it.label, &it.choices, &it.value, &edit),
-            };
-            let is_invalid = invalid_line == Some(it.place.0 + 1);
-            let class = classes!((it.label.len() > 22).then_some("wide"), is_invalid.then_some("wrong"));
-            html! { <label key={it.name.clone()} {class}>{ &it.label }{ control }</label> }
+fn is_invalid(workspace: &Workspace, field: Field) -> bool {
+    workspace.errors().iter().any(|(invalid, _)| *invalid == field)
+}
+
+fn fields(workspace: &Workspace, draft: &Experiment, is_extra: bool, send: &Callback<Action>) -> Html {
+    let field = |(nth, parameter): (usize, &Parameter)| {
+        let Parameter { name, label, value, unit, choices, .. } = parameter;
+        let is_invalid = is_invalid(workspace, Field::Parameter(nth));
+        // A varied parameter's own value has to be valid too, so its field stays until it is.
+        if parameter.is_extra != is_extra || !is_invalid && draft.vary.iter().any(|(varied, _)| varied == name) {
+            return None;
+        }
+        let edit = send.reform(move |value| Action::Edit(Edit::Set(nth, value)));
+        let control = match choices.is_empty() {
+            true => input(label, value, unit, is_invalid, &edit),
+            false => select(label, choices, value, &edit),
         };
-        draft.parameters.iter().enumerate().filter(|(_, it)| is_shown(it)).map(field).collect()
+        let default = workspace.original().and_then(|original| original.parameter(name));
+        let class = classes!(
+            (label.len() > SHORT_LABEL).then_some("wide"),
+            default.is_some_and(|default| default.value != *value).then_some("edited"),
+            is_invalid.then_some("wrong"),
+        );
+        Some(html! { <label key={name.clone()} {class}>{ label }{ control }</label> })
     };
-    html! {
-        <>
-            <h2>{ "Your numbers" }</h2>
-            <div class="pairs">{ fields(false) }</div>
-            <details><summary>{ "More settings" }</summary><div class="pairs">{ fields(true) }</div></details>
-            { button(ctx, "link", None, "Import from a real cluster".into(), Box::new(|| ExperimentAction::Edit(Some(Editor::Cluster)))) }
-            <h2>{ "What to vary" }</h2>
-            { for (0..=draft.vary.len().min(1)).map(|nth| varied(draft, nth, ctx)) }
-        </>
-    }
+    html! { <div class="pairs">{ for draft.parameters.iter().enumerate().filter_map(field) }</div> }
 }
 
 /// Renders the first or the second varied parameter.
-fn varied(draft: &Experiment, nth: usize, ctx: &Context<Experiments>) -> Html {
+fn varied(workspace: &Workspace, draft: &Experiment, nth: usize, send: &Callback<Action>) -> Html {
     let (label, nothing) = [("First setting to vary", "Nothing"), ("Second setting to vary", "No second setting")][nth];
+    let is_invalid = is_invalid(workspace, Field::Varied(nth));
     let is_free = |it: &&Parameter| draft.vary.get(1 - nth).is_none_or(|(name, _)| *name != it.name);
     let names = draft.parameters.iter().filter(is_free).map(|it| (it.name.clone(), it.label.clone()));
     let names: Vec<_> = [(String::new(), nothing.to_owned())].into_iter().chain(names).collect();
     let (name, values) = draft.vary.get(nth).cloned().unwrap_or_default();
     let values = match draft.parameter(&name) {
         None => Html::default(),
-        Some(it) if it.choices.is_empty() => {
-            let edit = send(ctx).reform(move |list| ExperimentAction::Values(nth, list));
-            input(&format!("Values of {}, separated by commas", it.label), &values.join(","), &it.unit, &edit)
+        Some(Parameter { label, unit, choices, .. }) if choices.is_empty() => {
+            let edit = send.reform(move |list| Action::Edit(Edit::Values(nth, list)));
+            input(&format!("Values of {label}, separated by commas"), &values.join(","), unit, is_invalid, &edit)
         }
-        Some(it) => {
+        Some(Parameter { choices, .. }) => {
             let is_on = |choice: &str| values.iter().any(|value| value.trim() == choice);
             let chip = |(choice, label): &(String, String)| {
                 let toggled =
-                    it.choices.iter().map(|(other, _)| &**other).filter(|other| is_on(other) != (other == choice));
-                let list = toggled.collect::<Vec<_>>().join(",");
-                button(
-                    ctx,
-                    "chip",
-                    Some(is_on(choice)),
-                    label.into(),
-                    Box::new(move || ExperimentAction::Values(nth, list.clone())),
-                )
+                    choices.iter().map(|(other, _)| &**other).filter(|other| is_on(other) != (other == choice));
+                let edit = Edit::Values(nth, toggled.collect::<Vec<_>>().join(","));
+                toggle(send, "chip", is_on(choice), label, Action::Edit(edit))
             };
-            it.choices.iter().map(chip).collect()
+            choices.iter().map(chip).collect()
         }
     };
-    let choose = send(ctx).reform(move |name| ExperimentAction::Vary(nth, name));
-    html! { <div class="varied">{ select(label, &names, &name, &choose) }{ values }</div> }
+    let choose = send.reform(move |name| Action::Edit(Edit::Vary(nth, name)));
+    let class = classes!("varied", is_invalid.then_some("wrong"));
+    html! { <div {class}>{ select(label, &names, &name, &choose) }{ values }</div> }
 }
 
-/// Varies another parameter, starting with all of its choices, or with its value and twice that.
-pub(super) fn vary(draft: &mut Experiment, nth: usize, name: &str) {
-    let values = draft.parameter(name).map(|it| match it.value.parse::<u32>() {
-        _ if !it.choices.is_empty() => it.choices.iter().map(|(choice, _)| choice.clone()).collect(),
-        Ok(number) => vec![it.value.clone(), format!(" {}", (2 * u64::from(number)).max(1))],
-        Err(_) => vec![it.value.clone()],
-    });
-    draft.vary.splice(nth..draft.vary.len().min(nth + 1), values.map(|values| (name.to_owned(), values)));
-}
-
-fn controls(state: &Experiments, draft: &Experiment, ctx: &Context<Experiments>) -> Html {
-    let seeds =
-        |n: u32| button(ctx, "", Some(n == draft.seeds), n.into(), Box::new(move || ExperimentAction::Seeds(n)));
+fn seeds(workspace: &Workspace, draft: &Experiment, send: &Callback<Action>) -> Html {
+    let choice = |seeds: u32| toggle(send, "", seeds == draft.seeds, seeds, Action::Edit(Edit::Seeds(seeds)));
     let mut counts = vec![1, 3, 5, 20, 50];
-    counts.extend(Some(draft.seeds).filter(|it| !counts.contains(it)));
-    let (runs, note) = match &state.checked {
-        Some((_, Ok(it))) => (it.runs(), Ok(format!("Takes about {}.", duration(pool::seconds(it))))),
-        Some((_, Err((_, message)))) => (draft.runs(), Err(format!("{}.", capital(message).replace('`', "\"")))),
-        None => (draft.runs(), Ok(String::new())),
+    counts.extend(Some(draft.seeds).filter(|seeds| !counts.contains(seeds)));
+    let class = classes!("seg", is_invalid(workspace, Field::Seeds).then_some("wrong"));
+    html! { <div {class} role="group" aria-label="Seeds">{ for counts.into_iter().map(choice) }</div> }
+}
+
+/// Renders every error, or else how long a run takes.
+fn notes(workspace: &Workspace) -> Html {
+    let error = |(_, message): &(Field, String)| {
+        html! { <p class="wrong">{ format!("{}.", capital(message).replace('`', "\"")) }</p> }
     };
-    html! {
-        <footer>
-            <div class="seeds"><h2>{ "Seeds" }<small>{ "Runs per variant" }</small></h2>
-                <div class="seg" role="group" aria-label="Seeds">{ for counts.into_iter().map(seeds) }</div></div>
-            if state.pool.is_some() {
-                { button(ctx, "btn big line", None, "Stop and keep results".into(), Box::new(|| ExperimentAction::Stop)) }
-            } else {
-                <button class="btn big primary" disabled={note.is_err()}>{ icon("play", 14) }{ format!("Run {}", count(runs as i64, "simulation")) }</button>
-            }
-            <p class={if note.is_err() { "wrong" } else { "q" }} aria-live="polite">{ note.unwrap_or_else(|message| message) }</p>
-        </footer>
+    match (workspace.errors(), workspace.described()) {
+        ([], Some(experiment)) if workspace.pool.is_none() => {
+            html! { <p class="q">{ format!("Takes about {}.", duration(pool::seconds(experiment))) }</p> }
+        }
+        (errors, _) => errors.iter().map(error).collect(),
     }
-}
-
-/// Formats an estimate.
-pub(super) fn duration(seconds: u64) -> String {
-    match seconds {
-        ..100 => count(seconds.next_multiple_of(5) as i64, "second"),
-        _ => count(seconds.div_ceil(60) as i64, "minute"),
-    }
-}
-
-fn input(label: &str, text: &str, unit: &str, edit: &Callback<String>) -> Html {
-    let oninput = edit.reform(|event: InputEvent| value(event.target()));
-    html! {
-        <span class="field"><input aria-label={label.to_owned()} title={label.to_owned()} autocomplete="off" value={text.to_owned()} {oninput} /><i>{ unit }</i></span>
-    }
-}
-
-/// Renders a dropdown of `(value, label)` pairs.
-fn select(label: &str, all: &[(String, String)], chosen: &str, edit: &Callback<String>) -> Html {
-    let onchange = edit.reform(|event: Event| value(event.target()));
-    // Browsers ignore `selected` on an option that the user has picked before, so the key forces a new element.
-    let option = |(value, label): &(String, String)| {
-        html! { <option key={format!("{value} {}", value == chosen)} selected={value == chosen} value={value.clone()}>{ label }</option> }
-    };
-    html! { <select class="field" aria-label={label.to_owned()} {onchange}>{ for all.iter().map(option) }</select> }
 }

@@ -1,6 +1,5 @@
 //! Runs an experiment's simulations in one worker per core. Dropping the pool cancels them.
 
-use super::ExperimentAction;
 use crate::base::reports::{Diagnosis, Experiment};
 use crate::session::host::Host;
 use js_sys::{Date, Reflect};
@@ -17,7 +16,10 @@ const SLOWDOWN: u64 = 2;
 pub(super) struct Pool {
     /// Each worker, the run that it's working on, and that run's diagnosis, which arrives just before its result.
     workers: Vec<(Host, Option<usize>, Diagnosis)>,
-    next: usize,
+    /// The runs that no worker has taken yet.
+    queue: std::vec::IntoIter<usize>,
+    /// How many runs had finished before this pool started.
+    skipped: usize,
     started_ms: f64,
 }
 
@@ -34,21 +36,19 @@ pub(super) fn seconds(experiment: &Experiment) -> u64 {
 }
 
 impl Pool {
-    /// Returns `None` if the browser can't start a worker.
-    pub(super) fn start(runs: usize, send: &Callback<ExperimentAction>) -> Option<Self> {
+    /// Starts the runs that have no result yet. Returns `None` if the browser can't start a worker.
+    pub(super) fn start(results: &Results, send: &Callback<(usize, ToPage)>) -> Option<Self> {
         let start = |worker: usize| {
             let send = send.clone();
-            Some((
-                Host::start(move |message| send.emit(ExperimentAction::Heard(worker, message)), false).ok()?,
-                None,
-                Diagnosis::default(),
-            ))
+            Some((Host::start(move |message| send.emit((worker, message)), false).ok()?, None, Diagnosis::default()))
         };
-        Some(Self { workers: (0..workers(runs)).map(start).collect::<Option<_>>()?, next: 0, started_ms: Date::now() })
+        let queue: Vec<_> = (0..results.runs.len()).filter(|nth| results.runs[*nth].is_none()).collect();
+        let workers = (0..workers(queue.len())).map(start).collect::<Option<_>>()?;
+        Some(Self { workers, queue: queue.into_iter(), skipped: results.finished(), started_ms: Date::now() })
     }
 
     /// Stores a worker's result, and gives it the next run.
-    pub(super) fn hear(&mut self, worker: usize, message: ToPage, results: &mut Results) -> Result<(), String> {
+    pub(super) fn on_message(&mut self, worker: usize, message: ToPage, results: &mut Results) -> Result<(), String> {
         let Some((host, running, diagnosis)) = self.workers.get_mut(worker) else { return Ok(()) };
         match (message, *running) {
             (ToPage::Ready, None) => {}
@@ -69,20 +69,19 @@ impl Pool {
             (ToPage::Failed { message }, None) => return Err(message),
             _ => return Ok(()),
         }
-        *running = Some(self.next).filter(|next| *next < results.runs.len());
-        if running.is_some() {
-            let (variant, seed) = results.experiment.run(self.next);
+        *running = self.queue.next();
+        if let Some(nth) = *running {
+            let (variant, seed) = results.experiment.run(nth);
             host.ask(&ToWorker::Measure { script: results.experiment.variant_script(variant), seed });
-            self.next += 1;
         }
         Ok(())
     }
 
     /// Estimates the remaining time, based on the finished runs once there are enough of them.
     pub(super) fn seconds_left(&self, results: &Results) -> u64 {
-        let (done, all) = (results.finished(), results.runs.len());
+        let (done, all) = (results.finished() - self.skipped, results.runs.len() - self.skipped);
         match done < self.workers.len() {
-            true => seconds(&results.experiment),
+            true => (seconds(&results.experiment) * all as u64).div_ceil(results.runs.len() as u64),
             false => 1 + ((Date::now() - self.started_ms) / 1e3 * (all - done) as f64 / done as f64) as u64,
         }
     }

@@ -1,0 +1,65 @@
+//! An experiment's form: the engine's check of its fields, and how to say which numbers a result is for.
+
+use super::wording::{in_sentence, listed};
+use crate::base::reports::{Experiment, Parameter};
+use crate::text::count;
+use serde::{Deserialize, Serialize};
+
+/// How many parameters a summary names, besides the ones that the user changed.
+const MAIN_PARAMETERS: usize = 3;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Field {
+    /// The value of the parameter at this index.
+    Parameter(usize),
+    /// The values of the first or second varied parameter.
+    Varied(usize),
+    Seeds,
+    /// The script behind the form.
+    Script,
+}
+
+/// The engine's response about a form.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FormCheck {
+    /// The experiment to run. If there are errors, it has as many of the form's values as could be read.
+    pub experiment: Experiment,
+    pub errors: Vec<(Field, String)>,
+}
+
+/// Names an experiment's main numbers, and any others that differ from `defaults`.
+pub fn main_numbers(experiment: &Experiment, defaults: &Experiment) -> Option<String> {
+    let named = fixed(experiment).enumerate().filter(|(nth, it)| *nth < MAIN_PARAMETERS || differs(it, defaults));
+    list(&named.map(|(_, parameter)| phrase(parameter)).collect::<Vec<_>>())
+}
+
+/// Names an experiment's numbers that differ from those of `other`.
+pub fn differing_numbers(experiment: &Experiment, other: &Experiment) -> Option<String> {
+    let mut phrases: Vec<_> = fixed(experiment).filter(|it| differs(it, other)).map(phrase).collect();
+    if experiment.seeds != other.seeds {
+        phrases.push(count(experiment.seeds.into(), "seed"));
+    }
+    list(&phrases)
+}
+
+fn fixed(experiment: &Experiment) -> impl Iterator<Item = &Parameter> {
+    experiment.parameters.iter().filter(|it| experiment.vary.iter().all(|(name, _)| *name != it.name))
+}
+
+fn differs(parameter: &Parameter, other: &Experiment) -> bool {
+    !fixed(other).any(|it| it.name == parameter.name && it.value == parameter.value)
+}
+
+fn list(phrases: &[String]) -> Option<String> {
+    (!phrases.is_empty()).then(|| listed(phrases, "and"))
+}
+
+fn phrase(parameter: &Parameter) -> String {
+    let (label, value) = (in_sentence(&parameter.label), parameter.shown(&parameter.value));
+    let is_count = ["brokers", "consumers", "partitions", "zones"].contains(&label.rsplit(' ').next().unwrap_or(""));
+    match (parameter.value.parse::<u32>(), &*parameter.unit) {
+        (Ok(number), "") if is_count => count(number.into(), label.trim_end_matches('s')),
+        (Ok(2..), "records/s") => value.replace("/s", " per second"),
+        _ => format!("{label} = {value}"),
+    }
+}

@@ -1,0 +1,55 @@
+//! Finds every invalid field in an experiment's form.
+//!
+//! The parser stops at its first error, which can be far from the field that caused it. So this starts from the script
+//! behind the form, and adds the form's values one at a time.
+
+use crate::base::reports::Experiment;
+use terrarium_model::experiment::{Field, FormCheck};
+use terrarium_sim::explore::experiment::{plan, read};
+
+pub(super) fn check(draft: &Experiment) -> FormCheck {
+    if let Ok(experiment) = plan(&draft.written()) {
+        return FormCheck { experiment, errors: Vec::new() };
+    }
+    let original = match read(&draft.script) {
+        Ok(original) => original,
+        Err(error) => return FormCheck { experiment: draft.clone(), errors: vec![(Field::Script, error.message)] },
+    };
+    let changed = (0..draft.parameters.len()).filter(|nth| original.parameters.get(*nth) != draft.parameters.get(*nth));
+    let mut rejected: Vec<Field> =
+        changed.map(Field::Parameter).chain((0..draft.vary.len()).map(Field::Varied)).chain([Field::Seeds]).collect();
+    let mut valid = original.clone();
+    // One value can make another one valid, so repeat until nothing more is accepted.
+    loop {
+        let (tried, mut errors) = (rejected.clone(), Vec::new());
+        for field in &tried {
+            let others: Vec<Field> = rejected.iter().copied().filter(|other| other != field).collect();
+            match plan(&without(draft, &others, &original).written()) {
+                Ok(experiment) => {
+                    valid = experiment;
+                    rejected = others;
+                }
+                Err(error) => errors.push((*field, error.message)),
+            }
+        }
+        if rejected == tried {
+            return FormCheck { experiment: read(&draft.written()).unwrap_or(valid), errors };
+        }
+    }
+}
+
+/// Returns the draft without the user's values for these fields, which are in the form's order.
+fn without(draft: &Experiment, fields: &[Field], original: &Experiment) -> Experiment {
+    let mut draft = draft.clone();
+    for field in fields.iter().rev() {
+        match *field {
+            Field::Parameter(nth) => draft.parameters[nth].clone_from(&original.parameters[nth]),
+            Field::Varied(nth) => {
+                draft.vary.remove(nth);
+            }
+            Field::Seeds => draft.seeds = 1,
+            Field::Script => {}
+        }
+    }
+    draft
+}

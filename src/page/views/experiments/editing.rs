@@ -1,0 +1,146 @@
+//! Changes to the form. Any change that replaces what the user entered offers an undo.
+
+use super::engine::Request;
+use super::opening::spaced;
+use super::workspace::{Editor, Form, History};
+use super::{Action, Experiments, LINKED};
+use crate::base::reports::Experiment;
+use crate::widgets::shell::Shell;
+use terrarium_model::experiment::ClusterNumbers;
+use terrarium_model::link::Parse;
+
+#[derive(Clone)]
+pub(super) enum Edit {
+    /// Set the parameter at this index.
+    Set(usize, String),
+    /// Choose the first or second parameter to vary, or none if the name is empty.
+    Vary(usize, String),
+    /// Set the comma-separated values of the first or second varied parameter.
+    Values(usize, String),
+    Seeds(u32),
+}
+
+/// What an undo puts back in one workspace.
+#[derive(Clone)]
+pub(super) struct Snapshot {
+    question: usize,
+    form: Form,
+    history: Option<History>,
+}
+
+impl Experiments {
+    pub(super) fn edit(&mut self, edit: Edit) {
+        let Some(draft) = self.current_mut().draft_mut() else { return };
+        match edit {
+            Edit::Set(nth, value) => draft.parameters[nth].value = value,
+            Edit::Vary(nth, name) => vary(draft, nth, &name),
+            Edit::Values(nth, list) => draft.vary[nth].1 = list.split(',').map(str::to_owned).collect(),
+            Edit::Seeds(seeds) => draft.seeds = seeds,
+        }
+        self.current_mut().form.is_edited = true;
+        self.on_form_change(self.place.question);
+    }
+
+    fn on_form_change(&mut self, question: usize) {
+        self.workspaces[question].run_error = None;
+        self.check(question);
+    }
+
+    pub(super) fn reset(&mut self, shell: &Shell) {
+        let question = self.place.question;
+        self.offer_undo("The form has its defaults again.".into(), vec![self.snapshot(question, false)], shell);
+        self.stop(question);
+        let form = &mut self.current_mut().form;
+        *form = Form { linked: form.linked.take(), ..Form::default() };
+        self.on_form_change(question);
+    }
+
+    pub(super) fn set_editor(&mut self, editor: Option<Editor>, shell: &Shell) {
+        let script = self.current().script().unwrap_or_default();
+        self.focus = Some(if editor.is_some() { "#results textarea" } else { "#results h1" });
+        match &self.current().form.editor {
+            Some((open, _)) if Some(*open) == editor => return,
+            Some((_, text)) if !text.is_empty() && *text != script => {
+                let snapshot = self.snapshot(self.place.question, false);
+                self.offer_undo("Closed the editor without using your text.".into(), vec![snapshot], shell);
+            }
+            _ => {}
+        }
+        let workspace = self.current_mut();
+        workspace.form.editor = editor.map(|it| (it, if it == Editor::Script { script } else { String::new() }));
+        workspace.editor_error = None;
+    }
+
+    pub(super) fn apply_text(&mut self) {
+        let Some((editor, text)) = self.current().form.editor.clone() else { return };
+        let input = match editor {
+            Editor::Script => Parse::Experiment(text.clone()),
+            Editor::Cluster => Parse::Cluster(text.clone()),
+        };
+        self.parse(self.place.question, Request::Editor(text), input);
+    }
+
+    pub(super) fn use_script(&mut self, question: usize, experiment: Experiment, shell: &Shell) {
+        self.workspaces[question].form.editor = None;
+        self.offer_undo("The form now uses your script.".into(), vec![self.snapshot(question, false)], shell);
+        let workspace = &mut self.workspaces[question];
+        workspace.form.draft = Some(spaced(experiment));
+        workspace.form.is_edited = true;
+        workspace.checked = None;
+        self.place.is_form_open = true;
+        self.focus = Some("#results h1");
+        self.on_form_change(question);
+    }
+
+    /// Fills in a cluster's numbers for this question, and for each built-in one that the user hasn't edited.
+    pub(super) fn import(&mut self, question: usize, numbers: &ClusterNumbers, shell: &Shell) {
+        let mut snapshots = Vec::new();
+        for other in 0..=LINKED {
+            if other == question || other != LINKED && !self.workspaces[other].form.is_edited {
+                snapshots.push(self.snapshot(other, false));
+                self.workspaces[other].form.cluster = Some(numbers.clone());
+                self.workspaces[other].fill_in_cluster();
+                self.on_form_change(other);
+            }
+        }
+        self.place.link = None;
+        self.place.is_form_open = true;
+        self.offer_undo("Filled in your cluster’s numbers.".into(), snapshots, shell);
+    }
+
+    pub(super) fn snapshot(&self, question: usize, with_history: bool) -> Snapshot {
+        let workspace = &self.workspaces[question];
+        Snapshot { question, form: workspace.form.clone(), history: with_history.then(|| workspace.history.clone()) }
+    }
+
+    pub(super) fn offer_undo(&self, text: String, snapshots: Vec<Snapshot>, shell: &Shell) {
+        shell.notify(text, "Undo", self.send.reform(move |()| Action::Restore(snapshots.clone())));
+    }
+
+    pub(super) fn restore(&mut self, snapshots: Vec<Snapshot>, shell: &Shell) {
+        // The user may have typed more since the snapshots were taken.
+        let replaced: Vec<_> = snapshots.iter().map(|it| self.snapshot(it.question, it.history.is_some())).collect();
+        let redo = self.send.reform(move |()| Action::Restore(replaced.clone()));
+        shell.notify("Restored what you had before.".into(), "Switch back", redo);
+        for Snapshot { question, form, history } in snapshots {
+            self.workspaces[question].form = form;
+            self.workspaces[question].checked = None;
+            if let Some(history) = history {
+                self.stop(question);
+                self.workspaces[question].history = history;
+                self.save_history(question);
+            }
+            self.on_form_change(question);
+        }
+    }
+}
+
+/// Varies another parameter, starting with all of its choices, or with its value and twice that.
+fn vary(draft: &mut Experiment, nth: usize, name: &str) {
+    let values = draft.parameter(name).map(|it| match it.value.parse::<u32>() {
+        _ if !it.choices.is_empty() => it.choices.iter().map(|(choice, _)| choice.clone()).collect(),
+        Ok(number) => vec![it.value.clone(), format!(" {}", (2 * u64::from(number)).max(1))],
+        Err(_) => vec![it.value.clone()],
+    });
+    draft.vary.splice(nth..draft.vary.len().min(nth + 1), values.map(|values| (name.to_owned(), values)));
+}

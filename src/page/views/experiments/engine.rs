@@ -1,0 +1,150 @@
+//! The view's requests to the engine: reading text, checking the form, and running the simulations.
+
+use super::opening::Link;
+use super::outcome::Outcome;
+use super::pool::Pool;
+use super::{Action, Experiments, LINKED};
+use crate::session::{Phase, Session, SessionOptions};
+use crate::widgets::shell::Shell;
+use std::rc::Rc;
+use terrarium_model::experiment::{FormCheck, Results};
+use terrarium_model::link::{Parse, Parsed, ToPage};
+use terrarium_model::scenarios::Scenario;
+
+/// What the parser was asked to read. A response about text that has changed since is ignored.
+#[derive(Clone)]
+pub(super) enum Request {
+    /// A built-in question whose stored results are missing.
+    BuiltIn,
+    Link(String),
+    Editor(String),
+    Form(String),
+}
+
+impl Experiments {
+    /// Returns the session whose worker parses scripts, and creates it if necessary.
+    pub(super) fn parser(&mut self) -> &Session {
+        self.parser.get_or_insert_with(|| {
+            let options =
+                SessionOptions { scenario: Scenario::named("empty"), alone: true, is_aside: true, seed: None };
+            let (session, send) = (Session::new(false, options), self.send.clone());
+            session.listen(move |_| send.emit(Action::ParserChanged));
+            session
+        })
+    }
+
+    pub(super) fn parse(&mut self, question: usize, request: Request, input: Parse) {
+        let send = self.send.clone();
+        self.parser().parse(input, move |parsed| send.emit(Action::Parsed(question, request, parsed)));
+    }
+
+    pub(super) fn on_parsed(&mut self, question: usize, request: Request, parsed: Parsed, shell: &Shell) {
+        let workspace = &mut self.workspaces[question];
+        match (request, parsed) {
+            (Request::BuiltIn, Parsed::Experiment(Ok(experiment))) => self.set_built_in(question, *experiment),
+            (Request::Link(script), Parsed::Experiment(parsed)) if matches!(&self.place.link, Some(Link::Pending(pending)) if *pending == script) => {
+                match parsed {
+                    Ok(experiment) => self.open_link(*experiment, shell),
+                    Err((line, message)) => self.place.link = Some(Link::Failed(format!("Line {line}: {message}."))),
+                }
+            }
+            (Request::Editor(text), parsed) if workspace.form.editor.as_ref().is_some_and(|(_, now)| *now == text) => {
+                match parsed {
+                    Parsed::Experiment(Ok(experiment)) => self.use_script(question, *experiment, shell),
+                    Parsed::Experiment(Err((line, message))) => {
+                        workspace.editor_error = Some(format!("Line {line}: {message}"))
+                    }
+                    Parsed::Cluster(Ok(numbers)) => {
+                        workspace.form.editor = None;
+                        self.import(question, &numbers, shell);
+                    }
+                    Parsed::Cluster(Err(message)) => workspace.editor_error = Some(message),
+                    _ => {}
+                }
+            }
+            (Request::Form(script), Parsed::ExperimentForm(check)) if workspace.script().as_ref() == Some(&script) => {
+                workspace.checked = Some((script, *check));
+                self.start_if_wanted(question);
+            }
+            _ => {}
+        }
+    }
+
+    /// Handles the parser's crash or recovery, and returns whether there was one.
+    pub(super) fn on_parser_change(&mut self) -> bool {
+        match self.parser.as_ref().map(|parser| parser.phase()) {
+            Some(Phase::Failed(message)) => {
+                // The next request gets a new worker. The pending ones aren't repeated, because one may be the cause.
+                self.parser = None;
+                self.failure = Some(message);
+                for workspace in &mut self.workspaces {
+                    workspace.wants_run = false;
+                }
+                if let Some(link @ Link::Pending(_)) = &mut self.place.link {
+                    *link = Link::Failed("The simulator stopped before it had read this experiment.".into());
+                }
+                true
+            }
+            Some(Phase::Open) => self.failure.take().is_some(),
+            _ => false,
+        }
+    }
+
+    /// Checks the form if it has changed. The defaults don't need the engine.
+    pub(super) fn check(&mut self, question: usize) {
+        let workspace = &mut self.workspaces[question];
+        let Some(draft) = workspace.cleaned_draft() else { return };
+        if workspace.form.draft.is_none() {
+            workspace.checked = Some((draft.written(), FormCheck { experiment: draft, errors: Vec::new() }));
+        } else if workspace.current_check().is_none() {
+            return self.parse(question, Request::Form(draft.written()), Parse::ExperimentForm(Box::new(draft)));
+        }
+        self.start_if_wanted(question);
+    }
+
+    pub(super) fn run(&mut self, question: usize) {
+        let workspace = &mut self.workspaces[question];
+        workspace.wants_run = workspace.pool.is_none();
+        self.check(question);
+    }
+
+    fn start_if_wanted(&mut self, question: usize) {
+        let workspace = &mut self.workspaces[question];
+        let wants_run = std::mem::take(&mut workspace.wants_run);
+        let Some(check) = workspace.current_check().filter(|check| wants_run && check.errors.is_empty()) else {
+            return;
+        };
+        let results = match Outcome::of(workspace) {
+            Some(stopped) if stopped.can_continue() => stopped.results.clone(),
+            shown => {
+                let results = Rc::new(Results::new(check.experiment.clone()));
+                workspace.history.previous = shown.map(|shown| shown.results.clone());
+                results
+            }
+        };
+        // One pool already uses every core.
+        (0..=LINKED).for_each(|other| self.stop(other));
+        let on_message = self.send.reform(move |(worker, message)| Action::Worker(question, worker, Box::new(message)));
+        let workspace = &mut self.workspaces[question];
+        workspace.pool = Pool::start(&results, &on_message);
+        workspace.run_error = workspace.pool.is_none().then(|| "Cannot start a web worker in this browser.".into());
+        workspace.history.latest = Some(results);
+    }
+
+    pub(super) fn on_worker_message(&mut self, question: usize, worker: usize, message: ToPage) {
+        let workspace = &mut self.workspaces[question];
+        let (Some(pool), Some(results)) = (&mut workspace.pool, &mut workspace.history.latest) else { return };
+        workspace.run_error = pool.on_message(worker, message, Rc::make_mut(results)).err();
+        if workspace.run_error.is_some() || results.finished() == results.runs.len() {
+            self.stop(question);
+        }
+    }
+
+    /// Ends a workspace's run, and keeps the simulations that have finished.
+    pub(super) fn stop(&mut self, question: usize) {
+        self.workspaces[question].wants_run = false;
+        if self.workspaces[question].pool.take().is_some() {
+            self.save_history(question);
+        }
+    }
+}

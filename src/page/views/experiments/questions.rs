@@ -1,0 +1,40 @@
+//! The list of questions.
+
+use super::opening::name_of;
+use super::{Experiments, LINKED};
+use crate::base::reports::QUESTIONS;
+use crate::widgets::shell::Shell;
+use terrarium_model::experiment::QUESTION_TEXTS;
+use terrarium_model::route::View;
+use yew::prelude::*;
+
+pub(super) fn questions(view: &Experiments, shell: &Shell) -> Html {
+    let entry = |question: usize, title: &str, text: &str| {
+        let workspace = &view.workspaces[question];
+        let is_open = question == view.place.question && view.opening_link().is_none();
+        let note = match () {
+            () if workspace.pool.is_some() => Some("Running"),
+            () if question == LINKED => Some("From a link"),
+            () => (workspace.form.is_edited || workspace.form.cluster.is_some()).then_some("Your numbers"),
+        };
+        let onclick = shell.go(View::Experiments(name_of(question).into()));
+        html! {
+            <li>
+                <button aria-pressed={is_open.to_string()} {onclick}>
+                    <b>{ title }</b>
+                    if let Some(note) = note { <small>{ note }</small> }
+                    <span>{ text }</span>
+                </button>
+            </li>
+        }
+    };
+    html! {
+        <nav class="scrolls" aria-label="Questions">
+            <h2>{ "Questions" }</h2>
+            <ul class="questions">
+                { view.workspaces[LINKED].draft().map(|draft| entry(LINKED, &draft.title, &draft.question)) }
+                { for (0..LINKED).map(|question| entry(question, QUESTIONS[question].1, QUESTION_TEXTS[question])) }
+            </ul>
+        </nav>
+    }
+}

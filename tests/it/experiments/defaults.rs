@@ -1,0 +1,58 @@
+//! Recomputes the default results that the page shows, which are stored in `www/results`.
+#![expect(clippy::disallowed_methods, reason = "the results are files, and an environment variable regenerates them")]
+
+use kafka_terrarium::base::Rng;
+use kafka_terrarium::base::reports::QUESTIONS;
+use kafka_terrarium::explore::experiment::{plan, question};
+use std::fs;
+use std::path::Path;
+use terrarium_model::experiment::{QUESTION_TEXTS, Results, default_results_path};
+use terrarium_sim::explore::experiment::run;
+
+fn compute(script: &str) -> Results {
+    let mut results = Results::new(plan(script).unwrap());
+    for nth in 0..results.runs.len() {
+        let (variant, seed) = results.experiment.run(nth);
+        results.runs[nth] = Some(run(&results.experiment.variant_script(variant), seed).unwrap());
+    }
+    results
+}
+
+#[test]
+fn the_stored_results_are_current() {
+    for (name, _) in QUESTIONS {
+        let results = compute(question(name).unwrap());
+        assert_eq!(results.failures(), [""; 0]);
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("www").join(default_results_path(name));
+        if std::env::var_os("UPDATE_GOLDEN").is_some() {
+            fs::write(&file, results.pack() + "\n").unwrap();
+        }
+        let stored = fs::read_to_string(&file).ok().and_then(|text| Results::unpack(&text));
+        assert!(
+            stored.as_ref() == Some(&results),
+            "the results of {name} changed: run this test with UPDATE_GOLDEN=1\nstored: {:#?}\nnow: {:#?}",
+            stored.as_ref().map(Results::plain_finding),
+            results.plain_finding()
+        );
+    }
+}
+
+#[test]
+fn the_page_lists_the_questions_that_the_scripts_ask() {
+    assert_eq!(QUESTIONS.map(|(name, _)| plan(question(name).unwrap()).unwrap().question), QUESTION_TEXTS);
+}
+
+#[test]
+fn damaged_results_are_never_read_as_other_numbers() {
+    let results = compute(super::SMALL);
+    let text = results.pack();
+    assert_eq!(Results::unpack(&text).as_ref(), Some(&results));
+    for seed in 0..300 {
+        let mut rng = Rng::stream(seed, "stored results");
+        let (mut damaged, at) = (text.clone(), rng.below(text.len() as u64) as usize);
+        damaged.replace_range(at..=at, ["", "A", "_", "zz", "é"][rng.below(5) as usize]);
+        for text in [&damaged, &text[..at]] {
+            assert!(Results::unpack(text).is_none_or(|read| read == results), "seed {seed}");
+        }
+    }
+}
