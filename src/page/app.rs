@@ -116,7 +116,8 @@ impl Component for App {
                 } }
                 // A cluster has its own cards, with live values.
                 if !screen.has_cluster() && !route.detour { <TermCards letters={self.preferences.letters} /> }
-                { self.toast.as_ref().map(|it| toast(it, ctx.link().callback(|()| Msg::Dismiss))) }
+                // The number of children must not change, or Yew would mount the views again.
+                if let Some(notice) = &self.toast { { toast(notice, ctx.link().callback(|()| Msg::Dismiss)) } }
             </div>
         }
     }

@@ -205,7 +205,7 @@ const stage = (page) =>
     }
     if (document.querySelector(".live-view")) return { heading: document.querySelector("h1")?.textContent };
     // The form outlives its view, so it can differ from a fresh load.
-    if (document.querySelector(".experiments")) return document.querySelector("form footer") ? { experiments: true } : null;
+    if (document.querySelector(".experiments")) return document.querySelector("#results[aria-busy=false]") ? { experiments: true } : null;
     if (document.querySelector("terrarium-teach:empty")) return null;
     if (document.querySelector(".course, .handout, .join")) return { heading: document.querySelector("h1")?.textContent };
     const canvases = all(".its-cluster canvas").map(fingerprint).filter((it) => it !== "empty");

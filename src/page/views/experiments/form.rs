@@ -36,7 +36,8 @@ pub(super) fn form(workspace: &Workspace, draft: &Experiment, send: &Callback<Ac
                     { button(send, "link", "Import from a real cluster", Action::Editor(Some(Editor::Cluster))) }
                 </div>
                 <h2>{ "Settings to vary" }</h2>
-                { for (0..=draft.vary.len().min(1)).map(|nth| varied(workspace, draft, nth, send)) }
+                { varied(workspace, draft, 0, send) }
+                if !draft.vary.is_empty() { { varied(workspace, draft, 1, send) } }
                 <h2>{ "Seeds " }<small>{ "Runs per variant" }</small></h2>
                 { seeds(workspace, draft, send) }
             </div>
@@ -100,7 +101,7 @@ fn varied(workspace: &Workspace, draft: &Experiment, nth: usize, send: &Callback
     };
     let choose = send.reform(move |name| Action::Edit(Edit::Vary(nth, name)));
     let class = classes!("varied", is_invalid.then_some("wrong"));
-    html! { <div {class}>{ select(label, &names, &name, &choose) }{ values }</div> }
+    html! { <div {class}>{ select(label, &names, &name, &choose) }<>{ values }</></div> }
 }
 
 fn seeds(workspace: &Workspace, draft: &Experiment, send: &Callback<Action>) -> Html {

@@ -103,8 +103,8 @@ fn answer(view: &Experiments, window_width: f64) -> Html {
             if workspace.is_unsaved {
                 <p class="status">{ "This browser can’t store your results. Export them before you reload." }</p>
             }
-            { outcome.as_ref().map(|outcome| results(view, outcome, window_width)) }
-            { workspace.described().map(|experiment| assumptions(workspace, experiment)) }
+            if let Some(outcome) = &outcome { { results(view, outcome, window_width) } }
+            if let Some(experiment) = workspace.described() { { assumptions(workspace, experiment) } }
         </>
     }
 }
