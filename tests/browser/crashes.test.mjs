@@ -155,7 +155,8 @@ test("an experiment that crashes the worker or the pool says so, and another one
     await page.getByText(CRASHED).waitFor();
     await page.getByRole("heading", { name: "Cannot open this experiment" }).waitFor();
     assert.equal(new URL(page.url()).hash, "");
-    await page.locator(".questions button").first().click();
+    // The first question still has the poisoned script.
+    await page.locator(".questions button", { hasText: "Zone outage" }).click();
     await button(page, "Use your own numbers").click();
     await page.getByText(CRASHED).waitFor({ state: "detached" });
 

@@ -14,7 +14,6 @@ const field = (page, name) => page.getByRole("textbox", { name, exact: true });
 const bullets = (page) => page.getByRole("list", { name: "Finding" }).getByRole("listitem");
 const finished = (page) => bullets(page).first().waitFor({ timeout: 240_000 });
 const ownNumbers = (page) => button(page, "Use your own numbers").click();
-const oneSeed = (page) => page.getByRole("group", { name: "Seeds" }).getByRole("button", { name: "1", exact: true }).click();
 const hasValue = (page, name, value) => becomes(() => field(page, name).inputValue(), value);
 
 async function choose(page, title) {
@@ -38,7 +37,7 @@ async function smallDeploy(page) {
   await button(page, "Cooperative").click();
   await button(page, "KIP-848").click();
   await page.getByLabel("Second setting to vary").selectOption("");
-  await oneSeed(page);
+  await page.getByRole("group", { name: "Seeds" }).getByRole("button", { name: "1", exact: true }).click();
   await button(page, "Run 2 simulations").click();
   await finished(page);
 }
@@ -61,7 +60,7 @@ test("an experiment gives the command line's numbers, and its runs open on the s
     await becomes(() => page.locator(".plots figcaption b", { hasText: " at " }).count(), 4);
     await button(page, "Watch this run").click();
     await page.locator(".detour", { hasText: "Rolling deploy: Eager" }).waitFor({ timeout: 120_000 });
-    await until(page, (it) => it.time > 20);
+    await until(page, (it) => it?.time > 20);
     await becomes(async () => Math.round((await state(page)).time), 24);
     assert.equal((await state(page)).playing, false);
 
@@ -109,7 +108,7 @@ test("a run can be stopped, and a real cluster's numbers fill in the form", () =
     await button(page, "Switch back").click();
     const workers = page.workers().length;
     await button(page, "Run 9 simulations").click();
-    await page.getByRole("heading", { name: /^Running simulation [2-9] of 9 with 4 brokers and 2 partitions/ }).waitFor({ timeout: 120_000 });
+    await page.getByRole("heading", { name: /^Running simulation [2-9] of 9 with 4 brokers, 2 partitions, and min.insync.replicas = 1/ }).waitFor({ timeout: 120_000 });
     await button(page, "Stop").click();
     const stopped = await page.getByText(/^Stopped after [1-8] of 9 simulations/).innerText();
     await becomes(() => page.workers().length <= workers, true);
