@@ -102,7 +102,7 @@ const MOVES = [
   ["branches", button("Branches"), { via: "branch" }],
   ["new", css(".tools button", "New…")],
   ["configs", css(".insp .wide[aria-haspopup=dialog]"), { via: "Timeline" }],
-  ["import", button("Import Compose or config"), { via: "new cluster" }],
+  ["import", button("Import a cluster"), { via: "new cluster" }],
   ["export", button("Export as code"), { via: "sessions" }],
   ["script", button("Open a script"), { via: "new cluster" }],
   ["close dialog", css(".dialog .acts button", /^(Close|Cancel)$/)],
@@ -236,7 +236,7 @@ const stage = (page) =>
     }
     if (document.querySelector(".live-view")) return { heading: document.querySelector("h1")?.textContent };
     // The form outlives its view, so it can differ from a fresh load.
-    if (document.querySelector(".experiments")) return document.querySelector("form footer") ? { experiments: true } : null;
+    if (document.querySelector(".experiments")) return document.querySelector("#results[aria-busy=false]") ? { experiments: true } : null;
     if (document.querySelector("terrarium-teach:empty")) return null;
     if (document.querySelector(".course, .handout, .join")) return { heading: document.querySelector("h1")?.textContent };
     const canvases = all(".its-cluster canvas").map(fingerprint).filter((it) => it !== "empty");

@@ -165,7 +165,7 @@ pub(crate) fn banner(
     onclick: Callback<MouseEvent>,
 ) -> Html {
     html! {
-        <section class="detour" aria-label={kind}>
+        <section class="detour" aria-label="Detour">
             <p role="status"><b>{ kind }</b>{ " " }<span>{ description }</span></p>
             { buttons }
             <button class="btn primary" {onclick} aria-keyshortcuts="Escape">

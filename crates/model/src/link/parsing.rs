@@ -2,7 +2,7 @@
 
 use crate::activity::Activity;
 use crate::base::reports::{Diagnosis, Experiment};
-use crate::experiment::ClusterNumbers;
+use crate::experiment::{ClusterNumbers, FormCheck};
 use crate::metrics::LagHistory;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +25,8 @@ pub enum Parse {
     Experiment(String),
     /// The output of `kafka-topics.sh --describe`, to fill in an experiment's form.
     Cluster(String),
+    /// An experiment whose fields the user has edited.
+    ExperimentForm(Box<Experiment>),
 }
 
 /// The result of the [`Parse`] variant with the same name.
@@ -48,6 +50,7 @@ pub enum Parsed {
     Activity(Activity),
     /// The response to `Request::Lag`.
     Lag(LagHistory),
+    ExperimentForm(Box<FormCheck>),
 }
 
 /// What a config file describes.
