@@ -27,11 +27,14 @@ use crate::widgets::dialog;
 use crate::widgets::shell::{Shell, ShellAction, Toast, ViewProps};
 use crate::widgets::terms::{self, TermCards};
 use gloo::events::EventListener;
+use gloo::timers::callback::Timeout;
 use gloo::utils::window;
 use routing::{Router, Screen};
 use terrarium_model::route::{Dialog, Route};
 use topbar::TopBar;
 use yew::prelude::*;
+
+const TOAST_MS: u32 = 20_000;
 
 pub(super) enum Msg {
     Shell(ShellAction),
@@ -44,13 +47,14 @@ pub(super) enum Msg {
     Dialog(Option<Dialog>),
     /// Start (`true`) or exit presenter mode.
     Present(bool),
-    Dismiss,
 }
 
 pub(super) struct App {
     router: Router,
     preferences: Preferences,
     toast: Option<Toast>,
+    /// Hides a notice that isn't an error, because it covers part of the view.
+    toast_timer: Option<Timeout>,
     shell: Shell,
     focus: dialog::Focus,
     _listeners: Vec<EventListener>,
@@ -66,13 +70,13 @@ impl Component for App {
         listeners.extend(files::listeners(&shell));
         listeners.extend(embedding::listener(router.route().embed, &shell, ctx.link().callback(Msg::Present)));
         let (preferences, focus) = (Preferences::new(), dialog::Focus::default());
-        let mut app = Self { router, preferences, toast: None, shell, focus, _listeners: listeners };
+        let mut app = Self { router, preferences, toast: None, toast_timer: None, shell, focus, _listeners: listeners };
         app.follow_fragment();
         app.router.is_landing = true;
         app
     }
 
-    fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
+    fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         let before = self.router.route().clone();
         match msg {
             Msg::Shell(ShellAction::Visit(route)) => self.router.visit(route),
@@ -80,7 +84,12 @@ impl Component for App {
             Msg::Shell(ShellAction::Detour(detour)) => self.router.start_detour(detour),
             Msg::Shell(ShellAction::Return) => self.router.leave_detour(),
             Msg::Shell(ShellAction::Preference(change)) => self.preferences.update(change),
-            Msg::Shell(ShellAction::Notify(toast)) => self.toast = Some(toast),
+            Msg::Shell(ShellAction::Notify(toast)) => {
+                let link = ctx.link().clone();
+                let dismiss = move || link.send_message(Msg::Shell(ShellAction::Dismiss));
+                self.toast_timer = (!toast.is_error).then(|| Timeout::new(TOAST_MS, dismiss));
+                self.toast = Some(toast);
+            }
             Msg::Resized => {}
             Msg::Moved => self.router.moved(),
             Msg::Linked => {
@@ -89,7 +98,7 @@ impl Component for App {
             }
             Msg::Dialog(dialog) => self.router.update(Route { dialog, ..before.clone() }),
             Msg::Present(present) => self.router.update(Route { present, ..before.clone() }),
-            Msg::Dismiss => self.toast = None,
+            Msg::Shell(ShellAction::Dismiss) => self.toast = None,
         }
         let route = self.router.route();
         if (&route.view, &route.step, route.detour) != (&before.view, &before.step, before.detour) {
@@ -117,7 +126,7 @@ impl Component for App {
                 // A cluster has its own cards, with live values.
                 if !screen.has_cluster() && !route.detour { <TermCards letters={self.preferences.letters} /> }
                 // The number of children must not change, or Yew would mount the views again.
-                if let Some(notice) = &self.toast { { toast(notice, ctx.link().callback(|()| Msg::Dismiss)) } }
+                if let Some(notice) = &self.toast { { toast(notice, ctx.link().callback(|()| Msg::Shell(ShellAction::Dismiss))) } }
             </div>
         }
     }

@@ -131,6 +131,14 @@ fullTier("a change to a playlist's scenario is announced, can stop the script, a
     await until(page, (it) => it.scene.brokers.length === 4);
     await button(page, "Back to main").click();
     await until(page, (it) => it.branch === "main" && it.scene.brokers.length === 3);
+
+    // The class gets the scenario's steps, whichever branch its teacher left open.
+    await page.evaluate(() => window.terrarium.openBranch("what if").then(window.terrarium.save));
+    await page.goto(new URL("?playlist=leader-crash,1.1&present", page.url()).href);
+    await button(page, "Start").click();
+    await page.locator(".next-step").waitFor();
+    await becomes(async () => down(await state(page)), []);
+    await turnTo(page, 2);
   }, { ...still, path: "?lesson=leader-crash&playlist=leader-crash,1.1" }));
 
 test("a what-if in the sandbox returns to main at the same time, even after a reload", () =>

@@ -66,6 +66,12 @@ impl Navigation {
         Route { tab: if is_same_view { now.tab } else { self.written.tab }, moment: None, ..self.written.clone() }
     }
 
+    /// Replaces an entry that can't be opened anymore.
+    pub(crate) fn replace(&mut self, now: &Route) {
+        self.own = 0;
+        self.write(now, false);
+    }
+
     fn write(&mut self, now: &Route, push: bool) {
         self.written = now.clone();
         let Ok(history) = window().history() else { return };

@@ -102,14 +102,15 @@ impl Router {
 
     /// The route of the view itself, whether or not a detour covers it.
     pub(super) fn view_route(&self) -> Route {
-        self.detour().map_or_else(|| self.route.clone(), |detour| detour.origin())
+        self.detour()
+            .map_or_else(|| self.route.clone(), |detour| Route { present: self.route.present, ..detour.origin() })
     }
 
     pub(super) fn screen(&self) -> Screen {
         Screen::of(&self.view_route())
     }
 
-    /// The view's key. Another key gets a new component, so no state carries over.
+    /// The view's key. A different key gets a new component, so no state carries over.
     pub(super) fn view_key(&self) -> String {
         format!("{} {}", Route::from(self.route.view.clone()).query(), self.restarts)
     }
@@ -152,7 +153,12 @@ impl Router {
     }
 
     pub(super) fn moved(&mut self) {
-        let route = self.navigation.moved(&self.route);
+        let mut route = self.navigation.moved(&self.route);
+        let wants_detour = route.detour;
+        self.redirect(&mut route);
+        if wants_detour && !route.detour {
+            self.navigation.replace(&route);
+        }
         self.open(route);
     }
 

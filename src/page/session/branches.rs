@@ -37,7 +37,7 @@ impl Session {
         }
     }
 
-    /// Whether a scenario's script will go on acting, although this branch doesn't show its steps.
+    /// Whether a scenario's script will keep running, even though this branch doesn't show its steps.
     pub(crate) fn has_hidden_script(&self) -> bool {
         !self.has_tour() && self.branching.scripted_until.get().is_some_and(|end| self.playhead() < end.0 as f64)
     }

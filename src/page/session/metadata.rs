@@ -105,7 +105,7 @@ impl Session {
     }
 
     /// Goes back to the session that this one replaced. Returns `false` if there isn't one.
-    pub(super) fn go_back(&self) -> bool {
+    pub(crate) fn go_back(&self) -> bool {
         match self.metadata.before.take() {
             None => return false,
             // The previous session isn't in the saved list until this one has been saved.

@@ -96,6 +96,11 @@ pub(crate) fn receive(new: &str) -> String {
     name
 }
 
+/// Returns a value that changes whenever a lesson's source does.
+pub(crate) fn version(name: &str) -> Option<String> {
+    text(name).map(|text| checksum(&text))
+}
+
 fn checksum(text: &str) -> String {
     let mut hasher = TraceHasher::default();
     hasher.update(&text);

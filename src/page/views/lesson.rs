@@ -89,6 +89,12 @@ impl Component for LessonView {
                 self.cluster.shell.visit(route);
             }
             Msg::Cluster(action) => {
+                let undoable = self.cluster.session.undoable();
+                match action {
+                    Action::Time(PlaybackAction::Undo) => self.learner.moves.forget(undoable.undo.as_ref()),
+                    Action::Time(PlaybackAction::Redo) => self.learner.moves.made.extend(undoable.redo),
+                    _ => {}
+                }
                 let is_refresh = matches!(action, Action::Refresh);
                 has_changed = self.cluster.update(action);
                 // Under a detour, a challenge's moves wait.

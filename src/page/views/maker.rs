@@ -9,7 +9,7 @@ use crate::session::Session;
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::rail::{Rail, Tool};
-use crate::widgets::shell::ViewProps;
+use crate::widgets::shell::{ShellAction, ViewProps};
 use editor::{Maker, MakerAction, Sheet, id};
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Dialog, View};
@@ -52,13 +52,19 @@ impl Component for MakerView {
                 self.cluster.update(action)
             }
             Msg::Make(action) => {
-                if matches!(action, MakerAction::Commands(_)) {
-                    let undo = ctx.link().callback(|()| Msg::Make(MakerAction::Undo));
-                    self.cluster.shell.notify("The lesson now has the detour’s commands.".into(), "Undo", undo);
-                }
+                let (is_replaced, changes) = (matches!(action, MakerAction::Commands(_)), self.maker.earlier.len());
                 let link = ctx.link().clone();
                 self.maker
                     .update(action, &self.cluster.session, move || link.send_message(Msg::Make(MakerAction::Run)));
+                match self.maker.earlier.len() != changes {
+                    true if is_replaced => {
+                        let undo = ctx.link().callback(|()| Msg::Make(MakerAction::Undo));
+                        self.cluster.shell.notify("The lesson now has the detour’s commands.".into(), "Undo", undo);
+                    }
+                    // That notice's button would undo this change instead.
+                    true => self.cluster.shell.send(ShellAction::Dismiss),
+                    false => {}
+                }
                 self.cluster.parts.all();
                 true
             }

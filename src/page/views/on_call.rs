@@ -44,7 +44,7 @@ pub(crate) fn on_call(ViewProps { shell, .. }: &ViewProps) -> Html {
                 <ol aria-label="Incidents">{ for seeds.iter().map(row) }</ol>
                 <p>
                     <button class="link" onclick={random_incident(shell)}>{ "Start a random incident" }</button>
-                    { " Each number has its own cluster and cause." }
+                    { " Each incident has its own cluster and cause." }
                 </p>
             </main>
         </div>

@@ -114,10 +114,7 @@ impl Component for SandboxView {
                 stage::focus(&self.cluster.canvas.node);
                 ctx.link().send_message_batch(detour.pending.take());
             }
-            // The presenter has arrived from the previous item.
-            Source::Scenario(_) if has_opened && self.cluster.route.step.take().is_some() => {
-                ctx.link().send_message(PlaybackAction::Rewind);
-            }
+            Source::Scenario(_) if self.cluster.route.step.is_some() => self.go_to_start(),
             _ => {}
         }
         self.report();
@@ -195,6 +192,20 @@ impl SandboxView {
         presentation::neighbor(&self.cluster.route, next).filter(|_| is_at_edge)
     }
 
+    /// Starts the scenario for a presenter who has arrived from the previous item. Only its first branch has the steps.
+    fn go_to_start(&mut self) {
+        let session = &self.cluster.session;
+        if session.phase() != Phase::Open || session.is_seeking() {
+            return;
+        }
+        if session.branches().open == 0 {
+            self.cluster.route.step = None;
+            PlaybackAction::Rewind.pass(session, true);
+        } else {
+            PlaybackAction::Branch(0).pass(session, true);
+        }
+    }
+
     /// Keeps the code lab and the speaker notes up to date.
     fn report(&self) {
         let Cluster { session, shell, route, .. } = &self.cluster;
@@ -264,7 +275,10 @@ impl SandboxView {
             let session = cluster.session.clone();
             let reset = cluster.shell.callback(move |shell| {
                 session.begin(Some(scenario.script.into()), scenario.seed());
-                let undo = shell.callback(|shell| shell.to.cluster.send(PlaybackAction::Undo.into()));
+                let session = session.clone();
+                let undo = Callback::from(move |()| {
+                    session.go_back();
+                });
                 shell.notify("The scenario is back to its original state.".into(), "Undo", undo);
             });
             tools.push(Tool::new("restart", "Reset", "Go back to the unchanged scenario", reset));

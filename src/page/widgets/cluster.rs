@@ -22,7 +22,7 @@ use super::terminal::prompt::Prompt;
 use super::terms::{CardSubject, TermCards};
 use super::{compare, dialog, notices};
 use crate::base::TopicPartition;
-use crate::browser::download;
+use crate::browser::{download, url};
 use crate::session::{Event, Session};
 use crate::store::preferences::Preferences;
 pub(crate) use action::{Action, LessonKey, Sender};
@@ -131,7 +131,11 @@ impl Cluster {
             self.is_shown = props.is_shown;
             self.session.watch(self.is_shown);
             self.choice.leave();
-            self.embedder = EmbeddingPage::new(self.route.embed && self.is_shown && !self.route.detour);
+            // To the embedding page, a view is still open while a detour covers it.
+            self.embedder.take_if(|_| !self.is_shown && !url::current().detour);
+            if self.embedder.is_none() {
+                self.embedder = EmbeddingPage::new(self.route.embed && !self.route.detour);
+            }
         }
         if self.is_shown {
             self.shell.to.cluster.connect(self.sender.0.clone());

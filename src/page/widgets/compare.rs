@@ -294,7 +294,7 @@ impl Compare {
             });
             html! { <button class="btn line" {onclick}>{ format!("Continue in “{}”", branch.name) }</button> }
         });
-        let description = format!("Two versions of {}, side by side.", around.place);
+        let description = format!("Comparing two versions of {}.", around.place);
         let buttons = html! { <>{ switch }{ tools_button(&around.shell) }</> };
         let back = if around.present && !self.in_presentation { "Exit presenter mode" } else { &around.back };
         banner("What if", &description, buttons, back, ctx.link().callback(|_| CompareMsg::Leave))

@@ -8,7 +8,7 @@ use super::cluster::{Action, Cluster};
 use super::panels::branches;
 use super::stage::caption::{self, sentence};
 use super::stage::playbar::playbar;
-use super::stage::{self, tools};
+use super::stage::{self, suggestions, tools};
 use super::{notices, terminal};
 use crate::browser::icons::icon;
 use crate::browser::url;
@@ -64,7 +64,8 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
             </>
         }
     };
-    let stage = || html! { <>{ stage::stage(cluster) }{ tools::hint(cluster) }{ trouble(cluster) }{ branches::bar(cluster) }</> };
+    let answers = || html! { if cluster.route.detour { { suggestions::answers(cluster) } } };
+    let stage = || html! { <>{ stage::stage(cluster) }{ tools::hint(cluster) }{ trouble(cluster) }{ branches::bar(cluster) }{ answers() }</> };
     html! {
         <main key="hall" class="hall">
             { if cluster.session.phase() == Phase::Open { notices::crash(cluster) } else { cluster.notices() } }

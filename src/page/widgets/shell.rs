@@ -34,6 +34,8 @@ pub(crate) enum ShellAction {
     Update(Route),
     Preference(Preference),
     Notify(Toast),
+    /// Hide the notice.
+    Dismiss,
     /// Cover the view with a detour.
     Detour(Detour),
     /// Leave the detour.
@@ -78,7 +80,7 @@ pub(crate) struct Inboxes {
     /// The cluster that's on screen.
     pub(crate) cluster: Inbox<Action>,
     pub(crate) presenter: Inbox<Presented>,
-    /// The numbers to fill every question in with.
+    /// The cluster's numbers, for filling in the questions.
     pub(crate) experiments: Inbox<Option<ClusterNumbers>>,
     /// A lesson's source, whose commands replace the draft's.
     pub(crate) maker: Inbox<String>,

@@ -233,3 +233,12 @@ Topic: audit\tPartitionCount: 1\tReplicationFactor: 3\tConfigs:
         "{durability}"
     );
 }
+
+#[test]
+fn a_group_that_ran_out_of_time_is_not_said_to_never_catch_up() {
+    let never = terrarium_base::reports::NEVER;
+    let mut results = with(results("--vary c=x,y", &[[9], [9]]), Measure::CatchUp, &[[never], [5_000_000]]);
+    results.runs[0].as_mut().unwrap().1.problem = Some(Problem::Behind);
+    assert_eq!(results.spread(0, Measure::CatchUp).unwrap().texts(Measure::CatchUp), ("not reached".into(), None));
+    assert!(results.finding()[0].ends_with("It may catch up in a longer run."), "{:?}", results.finding());
+}

@@ -165,7 +165,11 @@ impl Results {
         let mut runs = variants.iter().flat_map(|variant| self.diagnoses_of(*variant));
         let seeds = if runs.any(|diagnosis| diagnosis.problem.is_none()) { "on at least one seed, " } else { "" };
         let others = match problems.len() - variants.len() {
+            0 if worst == Problem::Behind => " It may catch up in a longer run.",
             0 => "",
+            _ if problems.iter().any(|(_, problem)| *problem == Problem::Behind) => {
+                " Variants marked “still behind” may catch up in a longer run."
+            }
             1 => " The table marks another unhealthy variant.",
             _ => " The table marks other unhealthy variants.",
         };
@@ -261,6 +265,9 @@ impl Results {
             Verdict::OnlyHealthy(winners) => format!(" ({what}: {})", self.medians(winners, measure)),
             Verdict::Tie if is_data_loss(measure) => ". That doesn’t prove that they’re safe".into(),
             Verdict::Tie => format!(", at {}", self.medians(&healthy, measure)),
+            Verdict::Safe(safe) if !safe.is_empty() && healthy.len() > safe.len() + 1 => {
+                ". Among the others, a lower count isn’t safer, because it depends on timing".into()
+            }
             Verdict::Overlap => ", because their ranges overlap".into(),
             Verdict::Best { winners, next } => match winners[..] {
                 [winner] => format!(": {up_to}{}", self.contrast(winner, *next, case, measure)),

@@ -15,7 +15,7 @@ pub use numbers::ClusterNumbers;
 pub use stored::{QUESTION_TEXTS, default_results_path};
 
 use crate::base::reports::{
-    Diagnosis, Experiment, Measure, NEVER, Parameter, Problem, RunMetrics, RunResult, SIMULATED, Series,
+    Diagnosis, Experiment, Measure, NEVER, Parameter, Problem, RunMetrics, RunResult, SIMULATED, Series, Unit,
 };
 use crate::base::{SimTime, Sort};
 use crate::metrics::Axes;
@@ -44,7 +44,12 @@ pub struct Spread {
 impl Spread {
     /// Formats the median, and the range if the seeds differ.
     pub fn texts(&self, measure: Measure) -> (String, Option<String>) {
-        let [min, median, max] = [self.min, self.median, self.max].map(|it| measure.quantity().unit.format(it));
+        let format = |value| match measure.quantity().unit {
+            // A run can't show that something never happens, only that it hadn't by the end.
+            Unit::Time if value == NEVER => "not reached".to_owned(),
+            unit => unit.format(value),
+        };
+        let [min, median, max] = [self.min, self.median, self.max].map(format);
         // Write a shared unit only once.
         let unit = max.rfind(' ').map_or("", |at| &max[at..]);
         (median, (min != max).then(|| format!("{}–{max}", min.strip_suffix(unit).unwrap_or(&min))))

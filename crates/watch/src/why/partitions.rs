@@ -38,11 +38,13 @@ impl Explainer<'_> {
     /// Explains a change that a `partition` command made, as it does for an imported cluster.
     fn set_by_command(&self, note: &Note, before: &Partition<'_>, now: &Partition<'_>) -> Option<Vec<Cause>> {
         let tp = changed_partition(note)?;
-        let command = self.command_since(before.id, note.id, |statement| partition_set_by(statement) == Some(tp))?;
+        let mut command =
+            self.command_since(before.id, note.id, |statement| partition_set_by(statement) == Some(tp))?;
+        command.text = format!("An import or a partition command set the leader and the ISR of {tp}.");
         let stalled = missing(now.isr, now.replicas);
         let stall = (!stalled.is_empty()).then(|| {
             let text = format!(
-                "That stalled {tp} on {}. A stalled replica doesn’t fetch until you run heal.",
+                "That stalled {tp} on {}. A stalled replica doesn’t fetch until you run heal in the terminal.",
                 brokers(&stalled)
             );
             Cause::new(note.id, note.at, CauseKind::Event, text)

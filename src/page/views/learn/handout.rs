@@ -42,7 +42,7 @@ struct PrintedLesson {
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
-    /// The module, or 0 for the playlist in the address.
+    /// The module, or 0 for the playlist in the route.
     pub(crate) number: u32,
     pub(crate) route: Route,
 }

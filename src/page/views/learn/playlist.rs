@@ -67,7 +67,7 @@ pub(crate) fn hand_in_link(ctx: &Context<LearnView>) -> Html {
     )
 }
 
-/// Renders a playlist's overview or the student's results, if the address asks for either.
+/// Renders a playlist's overview or the student's results, if the route asks for either.
 pub(crate) fn overview(view: &LearnView, ctx: &Context<LearnView>) -> Option<Html> {
     let taken = || {
         let items = view.progress.taken();

@@ -9,6 +9,7 @@ use super::slides;
 use crate::base::SimTime;
 use crate::session::Session;
 use crate::session::actions::PlaybackAction;
+use crate::store::own;
 use crate::store::progress::{self, Exams, today};
 use crate::widgets::links::WATCH;
 use gloo::utils::{document, window};
@@ -156,6 +157,7 @@ impl Learner {
         let is_before_run = self.reached <= Step::Bet && self.wanted <= Some(Step::Bet);
         self.has_preview = is_before_run && seed == preview::SEED && preview::exists(id);
         self.bet = preview::take_early_prediction(id).filter(|_| is_before_run).or(self.bet);
+        self.place.version = own::version(id);
         self.hands = Place::load(id, Some(seed), true).unwrap_or_default().hands;
         self.progress = progress::update(|progress| progress.open = Some(id.to_owned()));
         session.teach(id, seed, self.still || self.wanted > Some(Step::SetUp));
@@ -220,6 +222,7 @@ impl Learner {
         if let Some(lesson) = session.lesson().filter(|_| self.wanted.is_none()) {
             let place = Place {
                 id: lesson.id.clone(),
+                version: self.place.version.clone(),
                 seed: lesson.seed,
                 step,
                 reached,

@@ -62,6 +62,13 @@ impl Moves {
         self.is_repeating = true;
     }
 
+    /// Keeps an undone command, and the waits after it, from being repeated.
+    pub(super) fn forget(&mut self, undone: Option<&String>) {
+        if let Some(at) = self.made.iter().rposition(|line| Some(line) == undone) {
+            self.made.truncate(at);
+        }
+    }
+
     /// Whether the learner has made a move.
     pub(super) fn has_started(&self) -> bool {
         !self.made.is_empty()

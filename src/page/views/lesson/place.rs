@@ -4,6 +4,7 @@
 
 use crate::base::SimTime;
 use crate::browser::{keep, tab_storage};
+use crate::store::own;
 use crate::widgets::presentation::SLIDES;
 use serde::{Deserialize, Serialize};
 use terrarium_model::lesson::{Confidence, Slide, Step};
@@ -21,6 +22,8 @@ pub(super) const STEPS: [Step; 6] = [Step::SetUp, Step::Bet, Step::Run, Step::Lo
 #[serde(default)]
 pub(super) struct Place {
     pub(super) id: String,
+    /// The checksum of a custom lesson, because its answers and moves can change.
+    pub(super) version: Option<String>,
     pub(super) seed: u64,
     pub(super) step: Step,
     pub(super) reached: Step,
@@ -44,9 +47,11 @@ fn all(is_presented: bool) -> Vec<Place> {
 }
 
 impl Place {
-    /// Returns the place in a lesson, unless it belongs to a run with another seed.
+    /// Returns the place in a lesson, unless it belongs to a run with another seed or text.
     pub(super) fn load(id: &str, seed: Option<u64>, is_presented: bool) -> Option<Self> {
-        all(is_presented).into_iter().find(|place| place.id == id && seed.is_none_or(|seed| seed == place.seed))
+        let place = all(is_presented).into_iter().find(|place| place.id == id)?;
+        let is_same_text = place.version.is_none() || place.version == own::version(id);
+        (is_same_text && seed.is_none_or(|seed| seed == place.seed)).then_some(place)
     }
 
     pub(super) fn store(&self) {

@@ -41,6 +41,7 @@ struct Keys {
     /// Whether single-letter shortcuts are enabled.
     letters: bool,
     presenting: bool,
+    offers_detour: bool,
     scope: Scope,
     /// Whether a clicker's keys move through a tour's steps.
     pages_step: bool,
@@ -82,6 +83,7 @@ impl Shortcuts {
         self.keys.set(Keys {
             letters: cluster.preferences.letters,
             presenting: route.present,
+            offers_detour: cluster.offers_detour(),
             scope,
             pages_step: has_steps && (!is_lesson_text || lesson.step == Step::Run),
             arrows_step: has_steps && arrows,
@@ -188,6 +190,7 @@ impl Keys {
             "PageDown" if presenting => PlaybackAction::Slide(true).into(),
             "PageUp" if presenting => PlaybackAction::Slide(false).into(),
             "Home" if presenting => PlaybackAction::Rewind.into(),
+            "t" | "T" if presenting && self.letters && self.offers_detour => Action::Detour,
             "c" | "C" if presenting && self.letters => Action::Suggest(Suggestion::AddConsumer),
             "/" => Action::Typing(TerminalAction::Begin),
             "+" | "=" => Action::Zoom(Zoom::In),

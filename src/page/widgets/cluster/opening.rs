@@ -140,7 +140,7 @@ impl Cluster {
         self.session.import(bytes, move |result| {
             let text = match result {
                 Ok(SaveStatus::Saved) => format!("Saved “{title}” with your sessions."),
-                Ok(_) => format!("Added “{title}” to your sessions. They aren’t being saved, so export it to keep it."),
+                Ok(_) => format!("Added “{title}” to your sessions. This tab can’t save it, so export it to keep it."),
                 Err(reason) => return shell.error(format!("Cannot save the detour: {reason}.")),
             };
             let sessions = Route { dialog: Some(Dialog::Sessions), ..View::Sandbox.into() };

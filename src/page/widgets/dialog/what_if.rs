@@ -1,4 +1,4 @@
-//! The "What if…?" dialog: ready questions, and a form for a setting, a fault, or a command at any moment.
+//! The "What if…?" dialog: suggested questions, and a form for a setting, fault, or command at any moment.
 
 use super::compose::value;
 use crate::base::SimTime;

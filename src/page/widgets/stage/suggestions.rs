@@ -159,12 +159,15 @@ fn has_suggestions(cluster: &Cluster) -> bool {
 /// The answers to the suggestions' questions, newest first.
 pub(crate) fn answers(cluster: &Cluster) -> Html {
     let mut answers = Vec::new();
-    if cluster.is_sandbox && cluster.route.view == View::Sandbox && has_suggestions(cluster) {
+    let is_question_from_class = cluster.route.present && cluster.route.detour && cluster.loss_answer().is_none();
+    if is_question_from_class || cluster.is_sandbox && cluster.route.view == View::Sandbox && has_suggestions(cluster) {
         let activity = cluster.session.activity();
         let loss = tab_storage::get::<LossQuestion>(LOSS).filter(|it| it.seed == cluster.session.seed().to_string());
-        answers.extend(loss.and_then(|it| Some((ACKS, Answer { since: it.asked, text: it.answer? }))));
+
         answers.extend(activity.rebalance.clone().map(|answer| (REBALANCE, answer)));
         answers.extend(activity.takeover.clone().map(|answer| (TAKEOVER, answer)));
+        // No time passes during its detour, so an action at the same moment is newer.
+        answers.extend(loss.and_then(|it| Some((ACKS, Answer { since: it.asked, text: it.answer? }))));
     } else if let Some(mut answer) = cluster.loss_answer() {
         if cluster.session.playhead() < answer.since.0 as f64 {
             answer.text = "Watch what happens to the records from the producer that uses it.".into();
