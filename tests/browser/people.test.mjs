@@ -58,7 +58,7 @@ fullTier("Tab reaches every part of the page, and the focus is always visible", 
   withPage(async (page) => {
     await pausedAfter(page, 1);
     await page.getByRole("tab", { name: "Terminal" }).click();
-    await page.locator("h1").click();
+    await page.locator(".brand").focus();
     const seen = new Set();
     for (let n = 0; n < 90; n += 1) {
       await page.keyboard.press("Tab");

@@ -132,8 +132,8 @@ fn only_the_most_serious_problem_is_described() {
     for (nth, (_, diagnosis)) in results.runs.iter_mut().flatten().enumerate() {
         diagnosis.problem = [Some(Problem::Behind), Some(Problem::Overloaded(overload)), None][nth % 3];
     }
-    let problem = "With KIP-848, the group is overloaded. It can process 5 records per second and gets 9. The table \
-                   marks another unhealthy variant.";
+    let problem = "With KIP-848, the group is overloaded. It can process 5 records per second and gets 9. Variants \
+                   marked “still behind” may catch up in a longer run.";
     assert_eq!(results.plain_finding(), [problem, "Only static always ended healthy (peak lag: 1 record)."]);
 }
 

@@ -85,6 +85,7 @@ fn drawer(cluster: &Cluster) -> Html {
     let height = format!("min-height: {:.0}px", height(cluster, shown));
     html! {
         <section class="bottom" aria-label="Playback and panels">
+            <h2 class="vh">{ label(shown) }</h2>
             <div class="tabs">{ tabs(&cluster.sender, &offered, shown) }{ branches::buttons(cluster) }if shown != Tab::Terminal { { room(cluster) } }
                 { tools_button(&cluster.shell) }
                 <button class="tbtn close" onclick={close} aria-label="Close the panel">{ icon("x", 14) }</button>
