@@ -31,10 +31,10 @@ test("a breakpoint stops time, both during playback and when skipping ahead", ()
       await button(page, "Breakpoints").click();
       await page.getByRole("checkbox", { name: "a leader changes" }).click();
       await page.getByLabel("Another condition").fill("acked(p) >");
-      await button(page, "Add").click();
+      await button(page.getByRole("dialog"), "Add").click();
       await page.getByRole("dialog").getByRole("alert").waitFor();
       await page.getByLabel("Another condition").fill("acked(p) >= 30");
-      await button(page, "Add").click();
+      await button(page.getByRole("dialog"), "Add").click();
       await becomes(() => page.getByRole("checkbox", { checked: true }).count(), 2);
       await button(page, "Close").click();
       assert.equal((await state(page)).hash, before.hash, "breakpoints change no history");

@@ -283,9 +283,10 @@ async function loadFresh(fresh, page) {
   await fresh.evaluate((all) => sessionStorage.clear() ?? void Object.assign(sessionStorage, all), inTab);
   await fresh.goto(page.url());
   await drawn(fresh);
-  // The Records tab is drawn before the engine has answered with the log.
-  const log = css("#panel[aria-labelledby=tab-records]", "Segments");
-  if ((await log(page).count()) > 0) await log(fresh).waitFor();
+  // The stage is drawn before the engine has answered with the Records tab's log, or with a suggestion's answer.
+  for (const late of [css("#panel[aria-labelledby=tab-records]", "Segments"), css(".try-answers")]) {
+    if ((await late(page).count()) > 0) await late(fresh).waitFor({ state: "attached" });
+  }
   return arrange(fresh, await arrangement(page));
 }
 

@@ -70,6 +70,9 @@ fn options(
 
 /// The play bar's buttons for a show of hands, and for the next slide.
 pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
+    if !view.cluster.session.is_lesson_open() {
+        return Html::default();
+    }
     let button = |label: &'static str, title: &'static str, action| {
         html! { <button class="btn line" {title} onclick={super::panel::act(ctx, action)} onmousedown={keep_focus()}>{ label }</button> }
     };
