@@ -134,6 +134,7 @@ pub(crate) fn terminal(cluster: &Cluster) -> Html {
     });
     html! {
         <@{landmark} class="tm" aria-label="Terminal" onclick={focus}>
+            if place == Place::Full { <h1 class="vh">{ cluster.session.title() }</h1> }
             <div role="tabpanel" id="panel" aria-labelledby="tab-terminal">
                 { head(&cluster.sender, place) }
                 <div class="tscroll" ref={cluster.prompt.scroll.clone()}>
