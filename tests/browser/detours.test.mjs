@@ -172,6 +172,40 @@ fullTier("a challenge resumes with its moves, and without the sandbox's zoom", (
     assert.equal(await page.getByRole("group", { name: "Zoom" }).count(), 0);
   }, { ...still, path: "?lesson=1.1" }));
 
+fullTier("a reload repeats a challenge's typed commands at their times, except for one that was undone", () =>
+  withPage(async (page) => {
+    const commands = () => page.locator(".typed .cmd:not(.now)").allTextContents();
+    const type = async (line) => {
+      await page.locator("#line").fill(line);
+      await page.keyboard.press("Enter");
+      await page.waitForTimeout(500);
+      await button(page, "Pause").click();
+    };
+    await makeMoves(page, SOLVES_1_1[0]);
+    await type("send checkout key=bob value=tea");
+    const kept = await commands();
+    await type("crash producer checkout");
+    await page.keyboard.press("Control+z");
+    await page.waitForTimeout(1_000);
+    const time = await page.getByRole("timer").textContent();
+    // The second reload checks that repeating the commands logs them again.
+    for (let reloads = 0; reloads < 2; reloads += 1) {
+      await page.reload();
+      await page.getByRole("timer").filter({ hasText: time }).waitFor();
+      await becomes(commands, kept);
+    }
+    await makeMoves(page, SOLVES_1_1[2]);
+    await page.getByText("Solved!").waitFor();
+  }, { ...still, path: "?lesson=1.1&step=task" }));
+
+fullTier("a detour shows the internal topic that its lesson is about", () =>
+  withPage(async (page) => {
+    await useTool(page, "Try it here");
+    await inDetour(page);
+    await page.reload();
+    await page.locator(".frame .glass [role=option]", { hasText: "__consumer_offsets-0" }).first().waitFor({ state: "attached" });
+  }, { ...still, path: "?lesson=3.6" }));
+
 fullTier("a draft's detour has the draft's cluster, and replacing its commands can be undone", () =>
   withPage(async (page) => {
     await page.locator(".session-name", { hasText: "The leader dies" }).click();

@@ -191,9 +191,17 @@ const ALL = readdirSync(new URL("../../www/lessons", import.meta.url))
   .map((name) => name.replace(".lesson", ""))
   .filter((id) => new RegExp(process.env.LESSONS ?? "").test(id));
 
+/** Runs in the page. Makes playback six times as fast, by reporting the frame times of a device that draws ten per second. */
+function speedUpClocks() {
+  const [request, now, start] = [requestAnimationFrame, Date.now, Date.now()];
+  window.requestAnimationFrame = (callback) => request((time) => callback(time * 6));
+  Date.now = () => start + (now() - start) * 6;
+}
+
 fullTier("every lesson works on small phones, and its solution solves its challenge on the page", () =>
   withPage(
     async (page) => {
+      await page.evaluate(speedUpClocks);
       const problems = [];
       for (const [n, id] of ALL.entries()) {
         const viewport = n % 2 === 0 ? { width: 360, height: 640 } : { width: 390, height: 664 };

@@ -71,7 +71,7 @@ fullTier("Tab reaches every part of the page, and the focus is always visible", 
         }),
       );
     }
-    for (const name of ["Add Topic", "Crash", "Cut link", "Play", "Step forward one event", "Speed 1×", "line"]) assert.ok(seen.has(name), `${name} in ${[...seen]}`);
+    for (const name of ["Add Topic", "Crash", "Cut link", "Play", "Step forward one event", "Speed", "line"]) assert.ok(seen.has(name), `${name} in ${[...seen]}`);
     assert.ok([...seen].some((name) => name.startsWith("Cluster: 3 controllers, 3 brokers")), [...seen].join());
   }));
 

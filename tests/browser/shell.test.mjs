@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, opened, useTool } from "./terrarium.mjs";
+import { goTo, opened, shown, useTool } from "./terrarium.mjs";
 
 const current = (page) => page.locator(".views [aria-current] b").textContent();
 
@@ -60,3 +60,44 @@ test("one search finds terms, lessons, and scenarios, and leaves the sandbox as 
     assert.deepEqual([after.seed, after.traceHash], [seed, traceHash]);
     await becomes(() => page.getByRole("tab", { selected: true }).textContent(), "Tables");
   }, { path: "?sandbox&tab=tables", reducedMotion: "reduce" }));
+
+/** The controls in `within` that a click would miss, even after scrolling to them. */
+const unreachable = (page, within) =>
+  page.locator(`${within} :is(button, input, select, textarea):visible:not(.vh)`).evaluateAll((all) =>
+    all
+      .filter((control) => {
+        control.scrollIntoView({ block: "center", inline: "center" });
+        const { x, y, width, height } = control.getClientRects()[0];
+        return [0.25, 0.75].some((part) => !control.contains(document.elementFromPoint(x + width / 2, y + height * part)));
+      })
+      .map((control) => control.outerHTML),
+  );
+
+fullTier("on a phone, every dialog's controls can be tapped", () =>
+  withPage(async (page) => {
+    await opened(page);
+    for (const name of "cluster sessions share what-if new branches breakpoints laws explorer configs:brokers keys terms".split(" ")) {
+      await page.evaluate((to) => history.pushState(0, "", to) ?? dispatchEvent(new PopStateEvent("popstate")), `?sandbox&dialog=${name}`);
+      await page.locator(".dialog").waitFor();
+      await shown(page);
+      assert.deepEqual(await unreachable(page, ".dialog"), [], name);
+    }
+  }, { viewport: { width: 390, height: 664 }, detail: null, reducedMotion: "reduce" }));
+
+fullTier("the playback controls fit next to the terminal, and the speed list follows the keys", () =>
+  withPage(async (page) => {
+    await opened(page);
+    for (const name of ["Timeline", "Terminal"]) {
+      await page.getByRole("tab", { name }).click();
+      for (const width of [1920, 1440, 1280]) {
+        await page.setViewportSize({ width, height: 720 });
+        await becomes(() => page.locator(".transport").evaluate((bar) => [innerWidth, bar.scrollWidth - bar.clientWidth]), [width, 0]);
+      }
+    }
+    const list = page.getByRole("combobox", { name: "Speed" });
+    await list.selectOption("4×");
+    for (const [key, speed] of [["]", "16×"], ["[", "4×"]]) {
+      await page.locator("canvas[role=listbox]").press(key);
+      await becomes(() => list.inputValue(), speed);
+    }
+  }, { reducedMotion: "reduce" }));

@@ -18,8 +18,9 @@ const FOLDER: &str = "tests/browser";
 /// Benchmarks the page's worker against the native binary.
 const BESIDE_NATIVE: &str = "tests/browser/beside-native.mjs";
 
-/// The executable names of Chromium and related browsers.
-const BROWSERS: [&str; 5] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
+/// The executable names of Chromium and related browsers. The headless shell has no browser UI, so it takes less CPU time.
+const BROWSERS: [&str; 6] =
+    ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 
 pub const NO_BROWSER: &str = "install the Debian package chromium, or set CHROME_PATH to a Chrome executable";
 

@@ -1,4 +1,4 @@
-//! What the user has done in a session, what came of it, and what to ask next.
+//! What the user has done in a session, what happened as a result, and what to ask next.
 
 use crate::base::{SimTime, Sort};
 use crate::compare::WhatIf;

@@ -202,6 +202,7 @@ impl Session {
             if line.trim_start().starts_with("run ") { self.play(false) } else { self.pull_back() }
         }
         let id = self.note(line);
+        self.record_challenge_command(line);
         self.ask(&match Pacing::of(line) {
             Some(Pacing::Break) => ToWorker::Break { id, line: line.into() },
             _ => ToWorker::Command { id, line: line.into(), anew },

@@ -40,6 +40,8 @@ pub(super) struct LessonState {
     lesson: RefCell<Option<Rc<ResolvedLesson>>>,
     /// Whether the learner has started the task.
     in_task: Cell<bool>,
+    /// The commands that ran in the challenge, until the view takes them.
+    challenge_commands: RefCell<Vec<(SimTime, String)>>,
     /// The moments at which the worker has yet to evaluate the predicates, oldest first.
     asked: RefCell<VecDeque<SimTime>>,
     samples: RefCell<VecDeque<Sample>>,
@@ -79,6 +81,7 @@ impl LessonState {
     /// Starts the lesson's session, which plays its setup and then waits for the prediction.
     pub(super) fn begin(&self, player: &mut Player) {
         self.is_opening.set(self.lesson.borrow().is_none());
+        self.challenge_commands.take();
         self.asked.take();
         self.samples.take();
         if let Some(lesson) = &*self.lesson.borrow() {
@@ -277,6 +280,18 @@ impl Session {
     /// Sets whether the learner is in the challenge, where time can go past the end of the run.
     pub(crate) fn set_in_task(&self, in_task: bool) {
         self.teaches.iter().for_each(|teaching| teaching.in_task.set(in_task));
+    }
+
+    /// Records a command that runs at the playhead, if it's part of a challenge.
+    pub(super) fn record_challenge_command(&self, line: &str) {
+        if let Some(teaching) = self.teaches.as_ref().filter(|teaching| teaching.in_task.get()) {
+            teaching.challenge_commands.borrow_mut().push((SimTime(self.playhead() as u64), line.to_owned()));
+        }
+    }
+
+    /// Takes the commands that ran in the challenge since the last call, with their times.
+    pub(crate) fn take_challenge_commands(&self) -> Vec<(SimTime, String)> {
+        self.teaches.iter().flat_map(|teaching| teaching.challenge_commands.take()).collect()
     }
 
     /// Returns whether any command is still waiting for its result.

@@ -38,7 +38,7 @@ pub(crate) struct LessonView {
     id: String,
     cluster: Cluster,
     learner: Learner,
-    /// Stands in for the lesson until it opens.
+    /// Shown until the lesson opens.
     preview: Option<Preview>,
 }
 
@@ -89,10 +89,12 @@ impl Component for LessonView {
                 self.cluster.shell.visit(route);
             }
             Msg::Cluster(action) => {
-                let undoable = self.cluster.session.undoable();
+                let (session, moves) = (&self.cluster.session, &mut self.learner.moves);
                 match action {
-                    Action::Time(PlaybackAction::Undo) => self.learner.moves.forget(undoable.undo.as_ref()),
-                    Action::Time(PlaybackAction::Redo) => self.learner.moves.made.extend(undoable.redo),
+                    Action::Time(PlaybackAction::Undo) if let Some(command) = session.undoable().undo => {
+                        moves.undo(&command)
+                    }
+                    Action::Time(PlaybackAction::Redo) if session.undoable().redo.is_some() => moves.redo(),
                     _ => {}
                 }
                 let is_refresh = matches!(action, Action::Refresh);
@@ -222,14 +224,9 @@ impl LessonView {
             tools.push(Tool::new("gear", "Edit", "Edit this lesson", shell.go(View::Make(self.id.clone()))));
         }
         let share = sender.callback(|()| Action::Open(Dialog::Share));
-        let mut footer = vec![Tool::new("share", "Share", "Share a link to this step", share)];
+        let mut footer = vec![Tool::share("Share a link to this step", share)];
         if ItemKind::of(&self.id).is_none() {
-            footer.push(Tool::new(
-                "screen",
-                "Present",
-                "Start presenter mode (F)",
-                sender.callback(|()| Action::Present),
-            ));
+            footer.push(Tool::present(sender.callback(|()| Action::Present)));
         }
         html! { <Rail shell={shell.clone()} detail={preferences.detail} {tools} {footer} /> }
     }

@@ -95,7 +95,7 @@ impl MakerView {
         tools.extend(self.cluster.detour_tool());
         let share = self.cluster.sender.callback(|()| Action::Open(Dialog::Share));
         let footer = vec![
-            Tool::new("share", "Share", "Share a link to this lesson", share),
+            Tool::share("Share a link to this lesson", share),
             Tool::new("down", "Export", "Save the lesson as a file", act(MakerAction::Export)),
         ];
         html! { <Rail shell={self.cluster.shell.clone()} detail={self.cluster.preferences.detail} {tools} {footer} /> }

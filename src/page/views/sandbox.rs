@@ -15,6 +15,7 @@ use crate::widgets::presentation::{self, Presented};
 use crate::widgets::rail::{Rail, Tool};
 use crate::widgets::shell::{ShellAction, ViewProps};
 use crate::widgets::stage::caption::{self, Narration};
+use crate::widgets::stage::screen::Casting;
 use crate::widgets::stage::{self, suggestions};
 use gloo::events::EventListener;
 use gloo::utils::{document, window};
@@ -79,6 +80,11 @@ impl Component for SandboxView {
             cluster.is_sandbox = true;
             cluster.update(Opening::Link.into());
             page.shell.to.sandbox.connect(send);
+        }
+        if let Source::Detour(detour) = source
+            && let Some(cast) = &detour.cast
+        {
+            cluster.canvas.casting = Casting::Fixed(cast.clone());
         }
         let mut view = Self { cluster, is_in_draft: false, _save_on_exit };
         Component::changed(&mut view, ctx, ctx.props());
@@ -296,14 +302,9 @@ impl SandboxView {
             let panels = sender.callback(|()| Action::Tab(Tab::Timeline));
             tools.push(Tool::new("list", "Panels", "Guarantees, timeline, events, and terminal", panels));
         }
-        let mut footer = vec![Tool::new("share", "Share", "Share a link to this moment (U)", open(Dialog::Share))];
+        let mut footer = vec![Tool::share("Share a link to this moment (U)", open(Dialog::Share))];
         if !cluster.route.detour {
-            footer.push(Tool::new(
-                "screen",
-                "Present",
-                "Start presenter mode (F)",
-                sender.callback(|()| Action::Present),
-            ));
+            footer.push(Tool::present(sender.callback(|()| Action::Present)));
         }
         let heading = layout::session_name(cluster);
         html! { <Rail shell={cluster.shell.clone()} detail={cluster.preferences.detail} {heading} {tools} {footer} /> }

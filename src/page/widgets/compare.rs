@@ -246,13 +246,15 @@ impl Compare {
         let played = player.playing();
         player.tick(ms).into_iter().for_each(|action| ctx.props().session.ask_pair(action));
         let around = &ctx.props().around;
+        // Next to the consumers, the brokers would have no room for their numbers.
+        let is_crowded = around.detail == Detail::Expert && (768.0..1_600.0).contains(&around.size.0);
         let look = Look {
             // Each side gets half of the window.
             text: text_size((around.size.0, around.size.1 * 0.8), false, around.present),
             zoom: 1.0,
             detail: around.detail,
             casting: match player.comparison.subject.clone() {
-                Some(subject @ Subject::Partition(_)) if around.present => Casting::Narrow(subject),
+                Some(subject @ Subject::Partition(_)) if around.present || is_crowded => Casting::Narrow(subject),
                 subject => Casting::Around(subject),
             },
             still: around.still,
@@ -304,20 +306,10 @@ impl Compare {
         let Props { session, around, .. } = ctx.props();
         let mut footer = Vec::new();
         if !session.is_for_lessons() {
-            footer.push(Tool::new(
-                "share",
-                "Share",
-                "Share a link to this comparison",
-                ctx.link().callback(|()| CompareMsg::Share),
-            ));
+            footer.push(Tool::share("Share a link to this comparison", ctx.link().callback(|()| CompareMsg::Share)));
         }
         if !around.is_in_detour {
-            footer.push(Tool::new(
-                "screen",
-                "Present",
-                "Start presenter mode (F)",
-                ctx.link().callback(|()| CompareMsg::Present),
-            ));
+            footer.push(Tool::present(ctx.link().callback(|()| CompareMsg::Present)));
         }
         html! { <Rail shell={around.shell.clone()} detail={around.detail} {footer} /> }
     }

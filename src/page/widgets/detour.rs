@@ -14,6 +14,8 @@ use std::cell::Cell;
 use std::rc::Rc;
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Route, View};
+use terrarium_model::stage::is_internal;
+use terrarium_model::tour::Cast;
 use yew::prelude::*;
 
 const DETOUR: &str = "terrarium-detour";
@@ -39,6 +41,8 @@ pub(crate) struct Detour {
     /// The label of the button that returns.
     pub(crate) back: String,
     pub(crate) start: Start,
+    /// What's on the stage, for a copy of the view's cluster.
+    pub(crate) cast: Option<Cast>,
     /// What the user asked for, to be done once the cluster is open.
     #[serde(skip)]
     pub(crate) pending: Cell<Vec<Action>>,
@@ -54,7 +58,7 @@ impl PartialEq for Detour {
 impl Detour {
     pub(crate) fn new(origin: &Route, title: String, description: String, back: String, start: Start) -> Self {
         let origin = Route { dialog: None, ..origin.clone() }.query();
-        Self { origin, title, description, back, start, pending: Cell::default() }
+        Self { origin, title, description, back, start, cast: None, pending: Cell::default() }
     }
 
     /// Returns this browser tab's latest detour.
@@ -147,13 +151,21 @@ impl Cluster {
         let (shell, origin, place, back) =
             (self.shell.clone(), self.route.clone(), self.place_name(), self.back_label());
         let title = format!("Detour from {}", place.replace(['“', '”'], ""));
+        let cast = self.session.with(|player| widened(self.look().cast(player)));
         self.session.fork(title.clone(), move |copy| {
             let description = format!("A copy of {place} at {:.2} s. Try anything.", copy.at.0 as f64 / 1e6);
             let detour = Detour::new(&origin, title, description, back, Start::Fork(copy.link));
-            detour.pending.set(pending);
-            shell.send(ShellAction::Detour(detour));
+            shell.send(ShellAction::Detour(Detour { cast, pending: pending.into(), ..detour }));
         });
     }
+}
+
+/// Returns a cast with everything that the sandbox shows, plus whatever else `cast` shows.
+fn widened(cast: Cast) -> Cast {
+    let Cast { mut partitions, voters, commits, history, segments, racks, database, keys, .. } = cast;
+    // Naming a partition hides the rest of its topic, so it only helps for a topic that's normally hidden.
+    partitions.retain(|partition| is_internal(&partition.topic));
+    Cast { partitions, voters, commits, history, segments, racks, database, keys, ..Cast::everyone() }
 }
 
 /// Renders the banner that says where the user is, with the way back.

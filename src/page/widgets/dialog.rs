@@ -97,7 +97,7 @@ pub(crate) fn dialogs(cluster: &Cluster) -> Html {
     }
 }
 
-/// Stands in for a dialog until the simulator has been downloaded.
+/// Replaces a dialog until the simulator has been downloaded.
 fn waiting(cluster: &Cluster) -> Html {
     let close = cluster.sender.callback(|()| Action::Close);
     let body = html! { <p role="status">{ "This will open as soon as the simulator has finished downloading." }</p> };

@@ -1,9 +1,8 @@
 //! A field that filters a list, and what the list shows when nothing matches.
 
 use super::dialog::compose::value;
+use crate::browser::dom;
 use crate::browser::icons::icon;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
 use yew::prelude::*;
 
 pub(crate) struct FilterField<'a> {
@@ -34,10 +33,8 @@ impl FilterField<'_> {
     pub(crate) fn no_match(&self, things: &str, advice: &str) -> Html {
         let selector = format!("input[aria-label='{}']", self.label);
         let onclick = self.change.reform(move |_| {
-            // The button is about to disappear. A removed field doesn't need focus.
-            if let Ok(Some(field)) = gloo::utils::document().query_selector(&selector) {
-                let _ = field.unchecked_into::<HtmlElement>().focus();
-            }
+            // The button is about to disappear.
+            dom::focus(&selector);
             String::new()
         });
         html! {

@@ -25,7 +25,7 @@ pub(crate) struct Tool {
     /// Whether a toggle is on.
     pressed: Option<bool>,
     is_enabled: bool,
-    /// The choices that the button opens, if it has no effect of its own.
+    /// The choices in the button's menu, if it opens one.
     menu: Vec<Self>,
 }
 
@@ -50,6 +50,14 @@ impl Tool {
 
     pub(crate) fn enabled(self, is_enabled: bool) -> Self {
         Self { is_enabled, ..self }
+    }
+
+    pub(crate) fn share(description: &'static str, effect: Callback<()>) -> Self {
+        Self::new("share", "Share", description, effect)
+    }
+
+    pub(crate) fn present(effect: Callback<()>) -> Self {
+        Self::new("screen", "Present", "Start presenter mode (F)", effect)
     }
 
     /// The menu with the code lab and the live view.

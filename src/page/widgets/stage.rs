@@ -113,11 +113,14 @@ impl Cluster {
 
     /// How the stage should be drawn now.
     pub(crate) fn look(&self) -> Look {
-        let casting = self.session.lesson().map_or(Casting::Session, |lesson| {
-            let own =
-                lesson.tasks.iter().find_map(|task| task.stage.clone()).filter(|_| self.lesson.step == Step::Task);
-            if own.is_some() { Casting::Around(own) } else { Casting::Lesson(lesson.stage.clone()) }
-        });
+        let casting = self.session.lesson().map_or_else(
+            || self.canvas.casting.clone(),
+            |lesson| {
+                let own =
+                    lesson.tasks.iter().find_map(|task| task.stage.clone()).filter(|_| self.lesson.step == Step::Task);
+                if own.is_some() { Casting::Around(own) } else { Casting::Lesson(lesson.stage.clone()) }
+            },
+        );
         // The toolbox and the inspector work on a default selection, so they need it to be visible.
         let shows_default = self.has_panels() && (self.panels.toolbox || self.panels.inspector);
         Look {

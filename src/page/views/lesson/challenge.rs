@@ -8,7 +8,7 @@ use crate::browser::icons::icon;
 use crate::widgets::terminal;
 use crate::widgets::text::plain_prose;
 use crate::widgets::text::prose;
-use terrarium_model::lesson::{Attempt, Goal, ResolvedLesson, ResolvedTask, Step};
+use terrarium_model::lesson::{Attempt, Goal, ResolvedLesson, ResolvedTask, Step, commands_in};
 use terrarium_model::scene::GroupView;
 use yew::prelude::*;
 
@@ -113,13 +113,19 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
         let label = format!("{tool} {}", if line.contains("--list") { "--list" } else { "--describe" });
         html! { <button class="btn line mono" onclick={act(ctx, LearnerAction::Do(line.clone()))} title={line.clone()}>{ label }</button> }
     };
+    let is_prepared = |line: &String| {
+        let is_offered = |(_, commands): &(String, String)| commands_in(commands).contains(line);
+        view.cluster
+            .session
+            .lesson()
+            .iter()
+            .flat_map(|lesson| &lesson.tasks)
+            .any(|task| task.solution.contains(line) || task.offers.iter().any(is_offered))
+    };
     let has_output = view.cluster.session.typed().last().is_some_and(|typed| {
         let is_question = ["kafka-", "show ", "expect "].iter().any(|start| typed.line.starts_with(start));
         // A move that sends a whole JSON config would fill the terminal, and its effect is on the stage.
-        if typed.line.contains(" -d ")
-            && view.learner.moves.made.contains(&typed.line)
-            && !matches!(typed.answer, Some(Err(_)))
-        {
+        if typed.line.contains(" -d ") && is_prepared(&typed.line) && !matches!(typed.answer, Some(Err(_))) {
             return false;
         }
         is_question

@@ -2,23 +2,22 @@
 //!
 //! The lesson's run determines what the cluster does. This module only chooses which moment of it to show.
 
-use super::moves::Moves;
+use super::moves::{LogEntry, Moves};
 use super::place::{self, Place};
 use super::preview::{self, Preview};
 use super::slides;
 use crate::base::SimTime;
+use crate::browser::dom;
 use crate::session::Session;
 use crate::session::actions::PlaybackAction;
 use crate::store::own;
 use crate::store::progress::{self, Exams, today};
 use crate::widgets::links::WATCH;
-use gloo::utils::{document, window};
+use gloo::utils::window;
 use std::rc::Rc;
 use terrarium_course::{Answered, ExamKind, ItemKind, Progress};
 use terrarium_model::lesson::{Confidence, Reading, ResolvedLesson, SEEDS, Slide, Step, commands_in};
 use terrarium_model::route::Route;
-use wasm_bindgen::JsCast;
-use web_sys::HtmlElement;
 
 /// A learner's action.
 #[derive(Clone, Debug, PartialEq)]
@@ -211,7 +210,12 @@ impl Learner {
         match (self.step, place.at) {
             (Step::Run | Step::Look | Step::Why, Some(at)) => session.rest_at(at),
             (Step::Why, None) => self.rest_at_reason(lesson, session),
-            (Step::Task, _) => self.moves.repeat(place.moves),
+            (Step::Task, _) => {
+                let end = place.at.or(place.running_at).filter(|_| !place.log.is_empty() && place.moves.is_empty());
+                let log = place.log.into_iter().chain(end.map(|at| LogEntry { at, command: None }));
+                self.moves.repeat(log.collect(), place.running_at.is_some());
+                self.moves.queue(place.moves);
+            }
             _ => {}
         }
     }
@@ -220,6 +224,8 @@ impl Learner {
     pub(crate) fn keep_place(&mut self, session: &Session, is_presented: bool) -> Option<String> {
         let Self { step, reached, bet, seen, sure, furthest, hints, shows_answer, hands, .. } = *self;
         if let Some(lesson) = session.lesson().filter(|_| self.wanted.is_none()) {
+            self.moves.record(session);
+            let is_running = step == Step::Task && session.playing() && !self.moves.is_busy();
             let place = Place {
                 id: lesson.id.clone(),
                 version: self.place.version.clone(),
@@ -231,7 +237,9 @@ impl Learner {
                 sure,
                 furthest,
                 hints,
-                moves: self.moves.made.clone(),
+                log: self.moves.log(),
+                moves: self.moves.queued(),
+                running_at: is_running.then(|| SimTime((session.playhead() / 1e6) as u64 * 1_000_000)),
                 at: (!session.playing()).then(|| SimTime(session.playhead() as u64)),
                 slide: is_presented.then(|| self.slide().0),
                 shows_answer,
@@ -278,8 +286,7 @@ impl Learner {
             return;
         }
         let selector = if on_stage { ".lesson-stage h1" } else { ".lesson-body h1[tabindex]" };
-        let heading = document().query_selector(selector).ok().flatten();
-        let Some(heading) = heading.and_then(|it| it.dyn_into::<HtmlElement>().ok()) else { return };
+        let Some(heading) = dom::find(selector) else { return };
         self.focused = Some((self.step, on_stage));
         if !std::mem::take(&mut self.is_landing) {
             // A removed element doesn't need focus.

@@ -6,6 +6,7 @@
 
 use crate::base::SimTime;
 use crate::session::Session;
+use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use terrarium_model::lesson::{Attempt, ResolvedLesson, sample_times};
 use terrarium_model::terminal::Pacing;
@@ -26,6 +27,14 @@ enum Waiting {
     Time(SimTime),
 }
 
+/// A moment of an attempt. Playing to each one and running its command repeats the attempt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct LogEntry {
+    pub(super) at: SimTime,
+    /// `None` where a wait starts or ends.
+    pub(super) command: Option<String>,
+}
+
 /// An attempt at a challenge, and the commands that have yet to run.
 #[derive(Default)]
 pub(super) struct Moves {
@@ -37,10 +46,14 @@ pub(super) struct Moves {
     checked: Option<(u64, f64)>,
     /// The moments of the current wait at which the goals have yet to be checked.
     due: VecDeque<SimTime>,
-    /// Every command that has been queued.
-    pub(super) made: Vec<String>,
-    /// Whether the commands are being repeated to restore the learner's place.
-    is_repeating: bool,
+    /// What has happened so far, whether the learner clicked it or typed it.
+    log: Vec<LogEntry>,
+    /// What each undo removed from the log.
+    undone: Vec<Vec<LogEntry>>,
+    /// The part of an earlier visit's log that has yet to be repeated.
+    earlier: VecDeque<LogEntry>,
+    /// Whether time keeps running after that.
+    resumes_playing: bool,
     /// The commands of the learner's latest move.
     pub(super) latest: String,
     /// When the current wait starts to rush, by the wall clock.
@@ -49,34 +62,52 @@ pub(super) struct Moves {
 
 impl Moves {
     pub(super) fn queue(&mut self, lines: impl IntoIterator<Item = String>) {
-        for line in lines {
-            self.made.push(line.clone());
-            self.lines.push_back(line);
-        }
-        self.is_repeating = false;
+        self.lines.extend(lines);
     }
 
-    /// Repeats an earlier visit's commands, without slowing down for them.
-    pub(super) fn repeat(&mut self, lines: Vec<String>) {
-        self.queue(lines);
-        self.is_repeating = true;
+    /// Repeats an earlier visit's log, without slowing down for it.
+    pub(super) fn repeat(&mut self, log: Vec<LogEntry>, resumes_playing: bool) {
+        self.earlier = log.into();
+        self.resumes_playing = resumes_playing;
     }
 
-    /// Keeps an undone command, and the waits after it, from being repeated.
-    pub(super) fn forget(&mut self, undone: Option<&String>) {
-        if let Some(at) = self.made.iter().rposition(|line| Some(line) == undone) {
-            self.made.truncate(at);
+    /// The log that repeats this attempt.
+    pub(super) fn log(&self) -> Vec<LogEntry> {
+        self.log.iter().chain(&self.earlier).cloned().collect()
+    }
+
+    /// The commands that have yet to run.
+    pub(super) fn queued(&self) -> Vec<String> {
+        self.lines.iter().cloned().collect()
+    }
+
+    /// Logs the commands that the session has run since the last call.
+    pub(super) fn record(&mut self, session: &Session) {
+        for (at, command) in session.take_challenge_commands() {
+            // A command in the past replaces what came after it.
+            self.log.retain(|entry| entry.at <= at);
+            self.log.push(LogEntry { at, command: Some(command) });
         }
+    }
+
+    /// Removes a command from the log, with everything after it.
+    pub(super) fn undo(&mut self, command: &str) {
+        let index = self.log.iter().rposition(|entry| entry.command.as_deref().map(str::trim) == Some(command));
+        self.undone.push(self.log.split_off(index.unwrap_or(self.log.len())));
+    }
+
+    pub(super) fn redo(&mut self) {
+        self.log.extend(self.undone.pop().into_iter().flatten());
     }
 
     /// Whether the learner has made a move.
     pub(super) fn has_started(&self) -> bool {
-        !self.made.is_empty()
+        !self.log.is_empty() || self.is_busy()
     }
 
     /// Whether a move is still playing.
     pub(super) fn is_busy(&self) -> bool {
-        !self.lines.is_empty() || self.waiting != Waiting::Nothing
+        !self.lines.is_empty() || !self.earlier.is_empty() || self.waiting != Waiting::Nothing
     }
 
     pub(super) fn is_solved(&self) -> bool {
@@ -93,6 +124,7 @@ impl Moves {
             let is_judged = self.judge(lesson, session);
             if self.is_done(session) && (is_judged || session.playing()) {
                 self.run_next(lesson, session);
+                self.record(session);
             }
         }
     }
@@ -141,7 +173,10 @@ impl Moves {
             }
             Waiting::Result => true,
             Waiting::End => {
-                session.take_until().into_iter().for_each(|until| self.wait(until, session));
+                if let Some(until) = session.take_until() {
+                    self.lines.pop_front();
+                    self.wait(until, PATIENCE_MS, session);
+                }
                 false
             }
             Waiting::Time(until) => {
@@ -155,6 +190,9 @@ impl Moves {
 
     fn run_next(&mut self, lesson: &ResolvedLesson, session: &Session) {
         let last = std::mem::take(&mut self.waiting);
+        if self.repeat_next(session) {
+            return;
+        }
         let Some(line) = self.lines.pop_front() else {
             // A move that doesn't end with a wait leaves the cluster running, unless it only ran a tool.
             let is_tool =
@@ -165,10 +203,12 @@ impl Moves {
             return;
         };
         match Pacing::of(&line) {
-            Some(Pacing::Run(span)) => self.wait(SimTime(session.playhead() as u64) + span, session),
+            Some(Pacing::Run(span)) => self.wait(SimTime(session.playhead() as u64) + span, PATIENCE_MS, session),
             Some(Pacing::Until(_)) => {
                 session.play(false);
                 session.ask_until(&line);
+                // The line stays queued until its wait is in the log.
+                self.lines.push_front(line);
                 self.waiting = Waiting::End;
             }
             _ => {
@@ -178,10 +218,35 @@ impl Moves {
         }
     }
 
-    fn wait(&mut self, until: SimTime, session: &Session) {
+    /// Repeats the next wait or command of an earlier visit. Returns `false` if there are none left.
+    fn repeat_next(&mut self, session: &Session) -> bool {
+        while let Some(entry) = self.earlier.pop_front() {
+            if session.playhead() < entry.at.0 as f64 {
+                self.wait(entry.at, 0.0, session);
+                self.earlier.push_front(entry);
+                return true;
+            }
+            if let Some(command) = entry.command {
+                session.command(&command);
+                self.checked = None;
+                if self.earlier.is_empty() && !self.lines.is_empty() {
+                    self.waiting = Waiting::Result;
+                }
+                return true;
+            }
+        }
+        if std::mem::take(&mut self.resumes_playing) {
+            session.play(true);
+        }
+        false
+    }
+
+    fn wait(&mut self, until: SimTime, patience_ms: f64, session: &Session) {
+        let now = SimTime(session.playhead() as u64);
+        self.log.extend([now, until].map(|at| LogEntry { at, command: None }));
         self.waiting = Waiting::Time(until);
-        self.rush_at = Some(js_sys::Date::now() + if self.is_repeating { 0.0 } else { PATIENCE_MS });
-        self.due = sample_times(SimTime(session.playhead() as u64), until).collect();
+        self.rush_at = Some(js_sys::Date::now() + patience_ms);
+        self.due = sample_times(now, until).collect();
         session.pass_until(until);
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! A learner's place stays in the browser. A presenter's lasts only as long as the tab, so the next class starts fresh.
 
+use super::moves::LogEntry;
 use crate::base::SimTime;
 use crate::browser::{keep, tab_storage};
 use crate::store::own;
@@ -32,10 +33,14 @@ pub(super) struct Place {
     pub(super) sure: Confidence,
     pub(super) furthest: Option<usize>,
     pub(super) hints: usize,
-    /// The challenge's moves so far.
+    /// The challenge so far.
+    pub(super) log: Vec<LogEntry>,
+    /// The commands of a move that was still playing.
     pub(super) moves: Vec<String>,
     /// The moment on the stage, unless it was playing.
     pub(super) at: Option<SimTime>,
+    /// The last whole second of a challenge whose cluster was running between moves.
+    pub(super) running_at: Option<SimTime>,
     /// The slide, if the lesson was being presented.
     pub(super) slide: Option<Slide>,
     pub(super) shows_answer: bool,

@@ -92,6 +92,9 @@ impl Cluster {
                 self.choice.pointed = None;
                 action.pass(&self.session, self.preferences.still);
             }
+            Action::Add(_) | Action::Choose(SelectAction::Tool(_)) if self.session.phase() != Phase::Open => {
+                self.choice.hint = Some("The cluster is still starting. Try again when it’s running.".into());
+            }
             Action::Play(on) => self.session.play(on),
             Action::Choose(action) => self.choose(action),
             Action::Typing(action) => self.type_in(action),
@@ -217,10 +220,6 @@ impl Cluster {
     }
 
     fn add(&mut self, addition: Addition) {
-        if self.session.phase() != Phase::Open {
-            self.choice.hint = Some("The cluster is still starting. Try again when it’s running.".into());
-            return;
-        }
         let topic = self.partition().map(|tp| tp.topic.to_string());
         let draft = self.session.with(|player| Draft::new(addition, player.scene(), topic.as_deref())).flatten();
         self.choice.hint = match draft.map(|draft| (draft.line(), draft.mistake())) {

@@ -5,6 +5,7 @@ use crate::session::actions::PlaybackAction;
 use crate::widgets::cluster::Cluster;
 use crate::widgets::stage::breakpoints;
 use terrarium_model::playback::{Player, Speed};
+use web_sys::HtmlSelectElement;
 use yew::prelude::*;
 
 pub(crate) fn transport(cluster: &Cluster) -> Html {
@@ -59,7 +60,22 @@ fn speeds(cluster: &Cluster) -> Html {
             <button onclick={choose} aria-pressed={(speed == chosen).to_string()} aria-label={label} {title}>{ speed.label() }</button>
         })
     };
-    html! { <div class="seg" role="group" aria-label="Speed" aria-keyshortcuts="[ ]">{ for (0..Speed::ALL.len()).filter_map(one) }</div> }
+    let onchange = cluster.sender.callback(move |event: Event| {
+        let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
+        PlaybackAction::Speed(Speed::nth(index as usize).unwrap_or(chosen))
+    });
+    // The key replaces an option that the user chose, because it ignores later changes to its attribute.
+    let option = |speed: Speed| {
+        let selected = speed == chosen;
+        html! { <option key={format!("{} {selected}", speed.index())} {selected}>{ speed.label() }</option> }
+    };
+    // The style sheet shows the list where the buttons don't fit.
+    html! {
+        <>
+            <div class="seg" role="group" aria-label="Speed" aria-keyshortcuts="[ ]">{ for (0..Speed::ALL.len()).filter_map(one) }</div>
+            <select aria-label="Speed" {onchange}>{ for (0..Speed::ALL.len()).filter_map(Speed::nth).map(option) }</select>
+        </>
+    }
 }
 
 /// Returns the tooltip for a speed.

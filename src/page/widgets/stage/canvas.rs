@@ -1,7 +1,7 @@
 //! The main stage's canvas, and hit testing on it. All positions are in CSS pixels from its top left corner.
 
 use super::Listing;
-use super::screen::{Look, Screen};
+use super::screen::{Casting, Look, Screen};
 use crate::base::TopicPartition;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -73,6 +73,8 @@ pub(crate) struct Canvas {
     pub(crate) screen: SharedScreen,
     /// How the frame loop should draw it.
     pub(crate) look: Rc<RefCell<Look>>,
+    /// Where the cast comes from, unless a lesson decides that.
+    pub(crate) casting: Casting,
     /// The window's width.
     pub(crate) width: f64,
     /// The window's height.

@@ -3,6 +3,7 @@
 use super::choice::SelectAction;
 use super::suggestions::{acks_question, consumer_line};
 use crate::base::Sort;
+use crate::browser::dom;
 use crate::browser::icons::icon;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster};
@@ -177,11 +178,7 @@ fn keys(event: &KeyboardEvent, canvas: &NodeRef) -> Option<()> {
 
 /// Focuses the open menu's first entry, or the menu itself if it has none.
 pub(crate) fn focus_first() {
-    let first = gloo::utils::document().query_selector(".menu .entry, .menu:not(:has(.entry))").ok().flatten();
-    if let Some(first) = first.and_then(|e| e.dyn_into::<HtmlElement>().ok()) {
-        // A removed element doesn't need focus.
-        let _ = first.focus();
-    }
+    dom::focus(".menu .entry, .menu:not(:has(.entry))");
 }
 
 /// Explains why a tool did nothing.

@@ -27,8 +27,10 @@ pub(crate) enum Casting {
     Lesson(Subject),
     /// The cast that explains a subject, or everyone.
     Around(Option<Subject>),
-    /// The same without consumers, for a picture that has only half of a projector.
+    /// The same without consumers, for a picture that has only half of a window.
     Narrow(Subject),
+    /// This cast, at all times.
+    Fixed(Cast),
 }
 
 /// How the page wants the stage drawn.
@@ -59,6 +61,7 @@ impl Look {
                 cast.hidden.extend(player.scene().consumers.keys().cloned());
                 cast
             }
+            (Casting::Fixed(cast), _) => cast.clone(),
             (Casting::Session | Casting::Around(None), _) => Cast::everyone(),
         };
         Cast { from_outside: self.from_outside, ..cast }
