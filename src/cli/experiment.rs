@@ -141,17 +141,21 @@ fn run_all(experiment: Experiment, console: &mut Console<'_>) -> Result<Results,
 fn text(results: &Results) -> String {
     let experiment = &results.experiment;
     let heading = results.heading();
-    let labels = experiment.report.iter().copied().map(column_heading);
+    let columns = results.columns();
+    let labels = columns.iter().copied().map(column_heading);
     let mut table: Vec<Vec<String>> = vec![[heading].into_iter().chain(labels).collect()];
     for variant in 0..experiment.variants() {
         let cell = |measure: &Measure| match results.spread(variant, *measure)?.texts(*measure) {
             (median, Some(range)) => Some(format!("{median} ({range})")),
             (median, None) => Some(median),
         };
-        table.push([results.row_name(variant)].into_iter().chain(experiment.report.iter().filter_map(cell)).collect());
+        table.push([results.row_name(variant)].into_iter().chain(columns.iter().filter_map(cell)).collect());
     }
     let width = |column: usize| table.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
     let mut text = format!("- {}\n\n", results.plain_finding().join("\n- "));
+    for note in results.notes() {
+        text += &format!("{note}\n\n");
+    }
     for row in &table {
         let cells: Vec<String> = row.iter().enumerate().map(|(n, cell)| format!("{cell:<0$}", width(n))).collect();
         text += &format!("{}\n", cells.join("   ").trim_end());
@@ -193,8 +197,9 @@ fn json(results: &Results) -> Value {
     };
     json!({
         "title": experiment.title,
-        "finding": results.plain_finding().join(" "),
+        "finding": ([results.plain_finding(), results.notes()].concat().join(" ")),
         "bullets": results.plain_finding(),
+        "notes": results.notes(),
         "parameters": experiment.parameters.iter().map(|it| (it.name.clone(), json!(it.value))).collect::<Map<_, _>>(),
         "assumptions": assumptions(experiment).collect::<Vec<_>>(),
         "variants": (0..experiment.variants()).map(variant).collect::<Vec<_>>(),

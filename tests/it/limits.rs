@@ -58,6 +58,16 @@ fn a_run_stops_at_the_memory_limit_and_names_the_cause() {
 }
 
 #[test]
+fn the_metadata_of_empty_partitions_counts() {
+    let topics: String = (0..10)
+        .map(|n| format!("kafka-topics.sh --create --topic many{n} --partitions 1000 --replication-factor 1\n"))
+        .collect();
+    let session = finished(&limited(&topics));
+    let reason = format!("{:?}", session.stopped());
+    assert!(reason.contains(&format!("{FULL}hosts, their connections, and their metadata")), "{reason}");
+}
+
+#[test]
 fn the_limit_is_reached_at_the_same_step_however_a_run_is_driven() {
     let script = limited(&format!("{PRODUCER}\nrun 1h"));
     let end = |session: &Session| (session.stopped().cloned(), session.world().steps(), session.world().trace_hash());

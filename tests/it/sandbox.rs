@@ -132,7 +132,7 @@ fn leaving_a_crash_out_gives_the_history_without_it() {
     let comparison = compare(&branches).1.comparison;
     assert_eq!(comparison.sides.map(|side| side.change), ["crash broker 2", "without crash broker 2"]);
     let sentence = comparison.sentence;
-    assert!(sentence.contains(" with `crash broker 2` and ") && sentence.ends_with(" without it."), "{sentence}");
+    assert!(sentence.contains(" with broker 2’s crash and ") && sentence.ends_with(" without it."), "{sentence}");
     assert!(what_if(&mut branches, &what).unwrap().starts_with("cannot leave out `crash broker 2`"));
 }
 
@@ -224,4 +224,23 @@ fn every_scenario_version_is_listed() {
     let listed = include_str!("../../crates/model/src/scenario_versions.txt");
     let missing: String = SCENARIOS.iter().map(version_line).filter(|line| !listed.contains(line)).collect();
     assert!(missing.is_empty(), "add these lines to crates/model/src/scenario_versions.txt:\n{missing}");
+}
+
+#[test]
+fn a_partition_offers_to_heal_only_while_it_has_stalled_replicas() {
+    let tp = TopicPartition::new("orders", 0);
+    let heal = |branches: &Branches| {
+        let offers = terrarium_model::stage::offers(&Selection::Partition(tp.clone()), branches.open().watch.scene());
+        offers.into_iter().map(|offer| offer.line).find(|line| line.starts_with("heal"))
+    };
+    let mut branches = shop("");
+    run(&mut branches, "pause broker 1", 35);
+    assert_eq!(heal(&branches), None, "a paused follower is out of the ISR, but not stalled");
+    run(&mut branches, "resume broker 1", 45);
+    run(&mut branches, "partition orders-0 --leader 2 --isr 2", 47);
+    let line = heal(&branches).unwrap();
+    run(&mut branches, &line, 47);
+    assert_eq!(heal(&branches), None);
+    play(&mut branches, second(55));
+    assert_eq!(branches.open().watch.scene().partitions[&tp].isr.len(), 3);
 }

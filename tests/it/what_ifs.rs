@@ -130,12 +130,12 @@ fn another_producers_losses_are_not_blamed_on_acks_all() {
 fn an_outage_names_its_cause() {
     assert_says(
         &run(scenario("first", ""), "crash broker 1"),
-        "writes never stopped without `crash broker 1` and stopped for 7..12 s with it.",
+        "writes never stopped without broker 1’s crash and stopped for 7..12 s with it.",
         "the leader, broker 1, was down, and the controller hadn’t replaced it yet",
     );
     assert_says(
         &run(scenario("leader-crash", ""), "crash broker 2"),
-        "writes stopped for 7..12 s without `crash broker 2` and stopped for at least 19..30 s with it.",
+        "writes stopped for 7..12 s without broker 2’s crash and stopped for at least 19..30 s with it.",
         "there was no active controller",
     );
 }
@@ -144,12 +144,12 @@ fn an_outage_names_its_cause() {
 fn stopping_a_client_is_neither_a_tie_nor_an_improvement() {
     assert_says(
         &run(scenario("leader-crash", ""), "crash producer shop"),
-        "consumers could read 390..600 new orders without `crash producer shop` and none with it.",
+        "consumers could read 390..600 new orders without the producer’s crash and none with it.",
         "`shop` wasn’t running",
     );
     assert_says(
         &run(scenario("leader-crash", ""), "crash consumer billing"),
-        "`billing` never stalled without `crash consumer billing` and stalled for at least 48..60 s with it.",
+        "`billing` never stalled without the consumer’s crash and stalled for at least 48..60 s with it.",
         "`billing` wasn’t running",
     );
 }

@@ -328,7 +328,7 @@ fn why_explains_a_stalled_replica_and_its_recovery() {
     let stall = "partition t-0 --leader 2 --isr 2";
     let expected = [
         "An import or a partition command set the leader and the ISR of t-0.",
-        "That stalled t-0 on brokers 1 and 3. A stalled replica doesn’t fetch until you run heal in the terminal.",
+        "That stalled t-0 on brokers 1 and 3. A stalled replica doesn’t fetch until you heal it.",
         "Broker 2 leads t-0, and the ISR has broker 2.",
     ];
     assert_eq!(why(stall, "isr(t-0)"), expected);

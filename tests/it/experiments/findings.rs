@@ -107,6 +107,40 @@ fn every_cost_has_its_numbers() {
 }
 
 #[test]
+fn the_table_has_every_metric_that_the_finding_cites() {
+    let plain = results("--vary c=x,y", &[[10; 3], [90; 3]]);
+    assert_eq!(plain.columns(), [Measure::PeakLag]);
+    for (measure, values) in [(Measure::Duplicates, [[67; 3], [0; 3]]), (Measure::Lost, [[0; 3], [0, 0, 67]])] {
+        let results = with(plain.clone(), measure, &values);
+        assert!(results.finding()[1].contains("67"), "{:?}", results.finding());
+        assert_eq!(results.columns(), [Measure::PeakLag, measure]);
+        assert!(results.poster(&[]).svg().contains(measure.quantity().label));
+    }
+}
+
+#[test]
+fn a_note_names_a_loser_with_far_more_duplicates() {
+    let lags = results("--vary c=x,y,z --report peak-lag,duplicates", &[[900; 3], [500; 3], [10; 3]]);
+    let notes = |duplicates: [u64; 3]| with(lags.clone(), Measure::Duplicates, &duplicates.map(|it| [it; 3])).notes();
+    assert_eq!(notes([2_000, 50, 300]), ["Eager has the most duplicates: 2,000, compared with 300 for static."]);
+    assert_eq!(notes([310, 50, 300]), [""; 0]);
+    assert_eq!(notes([50, 50, 300]), [""; 0], "the winner's cost says so already");
+}
+
+#[test]
+fn a_fourth_claim_becomes_a_note() {
+    let mut results = results("--vary c=x,y,z --vary a=1,2", &[900, 90, 10, 900, 90, 10].map(|lag| [lag; 3]));
+    let diagnosis = &mut results.runs[0].as_mut().unwrap().1;
+    diagnosis.problem = Some(Problem::Behind);
+    diagnosis.has_acks_zero = true;
+    assert_eq!(
+        results.plain_finding()[2..],
+        ["Size = 2: Static has the lowest peak lag: 10 records, compared with 90 for KIP-848."]
+    );
+    assert_eq!(results.notes(), ["With acks=0, nothing is acknowledged, so lost records aren’t counted."]);
+}
+
+#[test]
 fn a_case_without_a_bullet_is_named() {
     for (medians, note) in [
         ([1, 90, 1, 90, 1, 90], "The winner is the same with size = 2."),

@@ -1,13 +1,14 @@
 //! Sums up an experiment in two or three bullets.
 //!
 //! A run that was overloaded or never recovered comes first. Then come the verdict, the winner's cost, and what blocked
-//! records. Each bullet makes one claim, with at most two measured numbers.
+//! records. Each bullet makes one claim, with at most two measured numbers. A claim that matters but doesn't fit
+//! becomes a note.
 
 use super::Results;
 use super::verdict::{Cost, HARMS, MIN_SEEDS, Verdict, is_data_loss, matters};
 use super::wording::{self, Form, amount, because, listed, more, noun, sentence};
-use crate::base::SimDuration;
 use crate::base::reports::{Blocker, Diagnosis, Measure, NEVER, Overload, Problem};
+use crate::base::{SimDuration, Sort};
 
 const MAX_BULLETS: usize = 3;
 
@@ -29,6 +30,46 @@ impl Case {
 impl Results {
     /// Returns the finding's bullets, with `*` around the parts to emphasize. It's empty until a run has finished.
     pub fn finding(&self) -> Vec<String> {
+        self.claims().into_iter().take(MAX_BULLETS).collect()
+    }
+
+    /// Returns what a reader should know besides the bullets, without emphasis.
+    pub fn notes(&self) -> Vec<String> {
+        let mut notes: Vec<String> = self.claims().into_iter().skip(MAX_BULLETS).collect();
+        for case in self.notable_cases().0 {
+            notes.extend(self.experiment.report[1..].iter().filter_map(|measure| self.outlier_note(&case, *measure)));
+        }
+        notes.iter().map(|note| note.replace('*', "")).collect()
+    }
+
+    /// Returns the table's metrics: the ones that the experiment reports, and any others that the finding can cite.
+    pub fn columns(&self) -> Vec<Measure> {
+        let (report, cases) = (&self.experiment.report, self.notable_cases().0);
+        let is_cited = |measure: Measure| {
+            cases.iter().any(|case| case.cost.is_some_and(|cost| cost.measure == measure))
+                || is_data_loss(measure) && self.runs.iter().flatten().any(|(run, _)| run.metrics.total(measure) > 0)
+        };
+        let cited = HARMS.into_iter().filter(|measure| !report.contains(measure) && is_cited(*measure));
+        report.iter().copied().chain(cited).collect()
+    }
+
+    /// Warns about a variant that harms clearly more records than all the others, unless the winner's cost does.
+    fn outlier_note(&self, case: &Case, measure: Measure) -> Option<String> {
+        let mut others = self.healthy(&case.variants);
+        others.order_by_key(|variant| self.range(*variant, measure).median);
+        let (worst, next) = (others.pop()?, *others.last()?);
+        let is_cost = case.cost.is_some_and(|cost| (cost.winner, cost.measure) == (worst, measure));
+        let is_clear = case.variants.iter().all(|variant| self.of(*variant).len() >= MIN_SEEDS)
+            && others.iter().all(|other| self.beats(measure, *other, worst));
+        (matches!(measure, Measure::Failed | Measure::Duplicates) && is_clear && !is_cost).then(|| {
+            let (name, numbers) =
+                (self.describe(&[worst], &case.variants), self.contrast(worst, next, &case.variants, measure));
+            case.bullet(&format!("{name} has the most {}: {numbers}", noun(measure)))
+        })
+    }
+
+    /// Returns every claim that must be made, with the most important first.
+    fn claims(&self) -> Vec<String> {
         let all: Vec<usize> = (0..self.experiment.variants()).collect();
         if self.finished() == 0 {
             return Vec::new();
@@ -72,9 +113,6 @@ impl Results {
         if bullets.len() == 1 {
             bullets.push(self.closing_bullet(&all, &cases));
         }
-        // Nothing here may be left out, so whatever doesn't fit shares the last bullet.
-        let overflow = bullets.split_off(bullets.len().min(MAX_BULLETS) - 1);
-        bullets.push(overflow.join(" "));
         bullets
     }
 

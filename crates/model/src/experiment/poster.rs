@@ -16,11 +16,14 @@ const CHART_HEIGHT: f64 = 150.0;
 impl Results {
     /// Draws the results, with charts for these variants.
     pub fn poster(&self, charted: &[usize]) -> Picture {
-        let (experiment, report) = (&self.experiment, &self.experiment.report);
+        let (experiment, report) = (&self.experiment, self.columns());
         let mut page = Picture { width: WIDTH, height: MARGIN, ..Picture::default() };
         paragraph(&mut page, &experiment.question, 24.0, "ink");
         for bullet in self.plain_finding() {
             paragraph(&mut page, &format!("• {bullet}"), 18.0, "ink");
+        }
+        for note in self.notes() {
+            paragraph(&mut page, &note, 14.0, "ink");
         }
         let labels: Vec<String> = report.iter().copied().map(column_heading).collect();
         row(&mut page, &self.heading(), &labels, "ink-3");

@@ -126,7 +126,7 @@ impl Results {
         self.spread(variant, measure).expect("only variants with a result are compared")
     }
 
-    fn beats(&self, measure: Measure, winner: usize, loser: usize) -> bool {
+    pub(super) fn beats(&self, measure: Measure, winner: usize, loser: usize) -> bool {
         let (low, high) = (self.range(winner, measure), self.range(loser, measure));
         low.max < high.min && matters(measure, low.median, high.median)
     }

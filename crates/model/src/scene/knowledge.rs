@@ -82,6 +82,8 @@ pub struct ReplicaKnowledge {
     pub watermark: Option<Change>,
     /// The base offsets of the last eight segments, and when retention will delete each one. Only leaders have these.
     pub segments: Vec<(i64, Option<SimTime>)>,
+    /// Whether it won't fetch until the user heals it. `false` while its broker is down.
+    pub is_stalled: bool,
 }
 
 /// A request that a broker has not responded to yet: the broker's host, the sender's host, and the kind of request.

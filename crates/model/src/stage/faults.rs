@@ -87,6 +87,11 @@ pub fn offers(selection: &Selection, scene: &Scene) -> Vec<StageAction> {
             add(&mut out, None, "x", "Drop", format!("drop {}", id.0), true);
         }
         _ => {
+            if let Selection::Partition(tp) | Selection::Replica(tp, _) = selection
+                && scene.beliefs.iter().any(|((partition, _), replica)| replica.is_stalled && partition == tp)
+            {
+                add(&mut out, None, "check", "Heal the stalled replicas", format!("heal partition {tp}"), false);
+            }
             if let Some(host) = selection.host(scene).filter(|host| !is_real(*host)) {
                 host_offers(&mut out, scene, host);
             }

@@ -9,6 +9,11 @@ use crate::server::Server;
 use crate::server::partition_state::{self, PartitionId, StateChange};
 use crate::wire::VersionedRecord;
 
+/// Returns whether a broker's replica is waiting to be healed.
+pub fn is_stalled(world: &World, tp: &TopicPartition, broker: i32) -> bool {
+    world.stalled_replicas(tp).contains(&broker)
+}
+
 impl World {
     /// Puts a partition into `state`, and returns the replicas that are now stalled.
     pub(crate) fn set_partition_state(

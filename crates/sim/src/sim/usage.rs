@@ -45,6 +45,9 @@ const CONNECTION: u64 = 2_000;
 const MESSAGE: u64 = 400;
 const PARTITION_IN_MESSAGE: u64 = 200;
 
+/// A replica's state in its broker, and its part of the cluster's metadata, which the brokers share.
+const REPLICA: u64 = 1_500;
+
 /// A tool's output is a growing string, and is copied on its way to the terminal.
 const OUTPUT_COPIES: u64 = 4;
 
@@ -183,7 +186,7 @@ impl World {
             logs += disk_memory(&host.disk);
             buffers += buffer_memory(&host.node);
             output += tool_memory(&host.node);
-            hosts += host_memory(host);
+            hosts += host_memory(host) + host.disk.logs().count() as u64 * REPLICA;
         }
         for (_, connection) in self.connections.iter() {
             hosts += CONNECTION;
@@ -197,7 +200,7 @@ impl World {
             ),
             (applications, "the state of Streams and Connect. Use fewer keys, tasks, and standby replicas"),
             (output, "the commands' output. Print less, give each console tool a limit"),
-            (hosts, "hosts and their connections. Use fewer brokers, clients, and partitions"),
+            (hosts, "hosts, their connections, and their metadata. Use fewer brokers, clients, and partitions"),
             (messages, "messages in flight. Use fewer clients, send less"),
         ]
     }

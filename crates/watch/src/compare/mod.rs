@@ -173,9 +173,24 @@ impl Pair {
     }
 }
 
-/// Returns how the summary refers to a command. A long one appears only above its stage.
+/// Returns how the summary refers to a command. The command itself is above its stage.
 fn command_name(line: &str) -> String {
-    if line.len() > 30 { "the command".into() } else { format!("`{line}`") }
+    let (verb, target) = line.split_once(' ').unwrap_or((line, ""));
+    let event = match verb {
+        "crash" | "restart" | "pause" => verb,
+        "start" => "restart",
+        "stop" | "close" => "shutdown",
+        "power-loss" => "power loss",
+        "cut" | "isolate" => return "the network fault".into(),
+        "producer" | "consumer" => return format!("the new {verb}"),
+        _ if line.len() > 30 => return "the command".into(),
+        _ => return format!("the command `{line}`"),
+    };
+    match target.split(' ').collect::<Vec<_>>()[..] {
+        ["broker" | "controller", id] if id.parse::<i32>().is_ok() => format!("{target}’s {event}"),
+        [role @ ("producer" | "consumer"), _] => format!("the {role}’s {event}"),
+        _ => format!("the {event}"),
+    }
 }
 
 /// Returns how the summary refers to each value of a setting. A long name appears only once, and a long value only

@@ -8,6 +8,7 @@ use crate::broker::transaction::TransactionState;
 use crate::cluster::ResourceType;
 use crate::machine::qualified;
 use crate::sim::World;
+use crate::sim::is_stalled;
 use crate::storage::Log;
 use std::sync::Arc;
 use terrarium_model::scene::{Delta, ReplicaKnowledge, ReplicaView, TransactionView};
@@ -57,7 +58,10 @@ impl Observer {
                 None => knowledge.follows = Some(metadata.leader).filter(|leader| *leader >= 0 && *leader != id),
             }
         }
-        if !is_settled {
+        let is_out_of_sync =
+            self.scene.partitions.get(tp).is_none_or(|it| !it.isr.contains(&id) || it.leader.is_none());
+        knowledge.is_stalled = broker.is_some() && is_out_of_sync && is_stalled(world, tp, id);
+        if !is_settled || knowledge.is_stalled {
             self.unsettled.entry(id).or_default().insert(tp.clone());
         }
         delta.beliefs.put(&mut self.scene.beliefs, key, knowledge);

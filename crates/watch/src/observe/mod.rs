@@ -241,6 +241,9 @@ impl Observer {
             }
             // A fault can change any host or link.
             (TraceKind::Commanded { line }, _) => {
+                // Healing a replica causes no event on its broker.
+                let unsettled = self.unsettled.keys().filter_map(|id| self.scene.brokers.get(id));
+                touched.hosts.extend(unsettled.map(|broker| HostId(broker.host)));
                 let hosts: Vec<u32> = self.scene.hosts.keys().copied().filter(|host| !is_real(*host)).collect();
                 if matches!(
                     Line::parse(line),

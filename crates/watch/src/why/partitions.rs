@@ -44,7 +44,7 @@ impl Explainer<'_> {
         let stalled = missing(now.isr, now.replicas);
         let stall = (!stalled.is_empty()).then(|| {
             let text = format!(
-                "That stalled {tp} on {}. A stalled replica doesn’t fetch until you run heal in the terminal.",
+                "That stalled {tp} on {}. A stalled replica doesn’t fetch until you heal it.",
                 brokers(&stalled)
             );
             Cause::new(note.id, note.at, CauseKind::Event, text)

@@ -6,7 +6,7 @@ use terrarium_model::experiment::Results;
 
 pub(super) struct Outcome<'a> {
     pub(super) results: &'a Rc<Results>,
-    /// Older results, which stand in for the variants that haven't run yet.
+    /// Older results, which are shown for the variants that haven't run yet.
     previous: Option<&'a Results>,
     /// Whether `results` are for other numbers than the form's.
     pub(super) is_stale: bool,

@@ -81,7 +81,8 @@ fn editor(kind: Editor, text: &str, workspace: &Workspace, send: &Callback<Actio
 
 fn answer(view: &Experiments, window_width: f64) -> Html {
     let (workspace, outcome) = (view.current(), Outcome::of(view.current()));
-    let finding = outcome.as_ref().filter(|it| it.has_finding()).map(|it| it.results.finding()).unwrap_or_default();
+    let judged = outcome.as_ref().filter(|it| it.has_finding()).map(|it| it.results);
+    let (finding, notes) = judged.map(|results| (results.finding(), results.notes())).unwrap_or_default();
     let state = match (&outcome, &workspace.pool) {
         (Some(outcome), Some(pool)) => running(view, outcome, pool),
         _ if workspace.wants_run => waiting("Waiting for the simulator…"),
@@ -97,6 +98,7 @@ fn answer(view: &Experiments, window_width: f64) -> Html {
             }
             <div>
                 <ul class="finding" aria-label="Finding" aria-live="polite">{ for finding.iter().map(|it| bullet(it)) }</ul>
+                if !notes.is_empty() { <p class="finding-notes">{ notes.join(" ") }</p> }
                 { state }
             </div>
             if let Some(text) = imported { <p class="status" role="status">{ text }</p> }

@@ -49,7 +49,7 @@ fn run_link(outcome: &Outcome, variant: usize, measure: Measure, send: &Callback
 
 pub(super) fn table(outcome: &Outcome, send: &Callback<Action>) -> Html {
     let (results, winners) = (outcome.results, outcome.winners());
-    let report = &results.experiment.report;
+    let report = results.columns();
     let groups = || (0..results.experiment.variants()).step_by(results.rows());
     let columns = || groups().flat_map(|first| report.iter().enumerate().map(move |(nth, it)| (first, nth == 0, *it)));
     let row = |row: usize| {
@@ -87,8 +87,9 @@ pub(super) fn table(outcome: &Outcome, send: &Callback<Action>) -> Html {
 
 pub(super) fn heat_map(outcome: &Outcome, metric: usize, send: &Callback<Action>) -> Html {
     let (experiment, columns, charted) = (&outcome.results.experiment, outcome.results.rows(), outcome.charted());
-    let metric = metric.min(experiment.report.len() - 1);
-    let (measure, parameters) = (experiment.report[metric], experiment.settings(0));
+    let measures = outcome.results.columns();
+    let metric = metric.min(measures.len() - 1);
+    let (measure, parameters) = (measures[metric], experiment.settings(0));
     let winners = if metric == 0 { outcome.winners() } else { Vec::new() };
     let runs = outcome.sources().flat_map(|source| source.results.metrics(source.variant));
     let top = runs.map(|run| run.total(measure)).filter(|total| *total != NEVER).fold(1, u64::max);
@@ -109,7 +110,7 @@ pub(super) fn heat_map(outcome: &Outcome, metric: usize, send: &Callback<Action>
     html! {
         <>
             <header>
-                <div class="seg">{ for experiment.report.iter().enumerate().map(tab) }</div>
+                <div class="seg">{ for measures.iter().enumerate().map(tab) }</div>
                 <small>{ outcome.results.heading() }</small>
             </header>
             <table class="heat">
