@@ -162,6 +162,12 @@ fullTier("a challenge resumes with its moves, and without the sandbox's zoom", (
     await toExplanation(page);
     await button(page, "Start the challenge").click();
     await makeMoves(page, ...SOLVES_1_1.slice(0, 2));
+    const visit = (name) => page.locator(".steps").getByRole("button", { name }).click();
+    await visit("Explain");
+    await page.reload();
+    await page.getByRole("heading", { name: "Why it happened" }).waitFor();
+    await visit("Challenge");
+    await page.locator(".goals .done").nth(1).waitFor();
     await goTo(page, "Sandbox");
     await opened(page);
     await button(page, "Zoom in").click();

@@ -239,6 +239,11 @@ fn a_partition_offers_to_heal_only_while_it_has_stalled_replicas() {
     run(&mut branches, "resume broker 1", 45);
     run(&mut branches, "partition orders-0 --leader 2 --isr 2", 47);
     let line = heal(&branches).unwrap();
+    let waits = terrarium_model::scene::waits(branches.open().watch.scene(), second(47));
+    assert!(
+        !waits.iter().any(|wait| matches!(wait.kind, terrarium_model::scene::WaitKind::CatchingUp { .. })),
+        "{waits:?}"
+    );
     run(&mut branches, &line, 47);
     assert_eq!(heal(&branches), None);
     play(&mut branches, second(55));

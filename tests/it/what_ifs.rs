@@ -127,6 +127,39 @@ fn another_producers_losses_are_not_blamed_on_acks_all() {
 }
 
 #[test]
+fn an_order_that_only_the_crashed_leader_has_is_lost() {
+    let script = "cluster --brokers 3 --controllers 1
+kafka-topics.sh --create --topic orders --replica-assignment 1:2:3
+producer shop --topic orders --command-property acks=1
+send shop value=tea
+run 5s
+cut broker 1 broker 2
+cut broker 1 broker 3
+run 600ms
+send shop value=bread
+run 500ms
+crash broker 1
+";
+    let branches = Branches::new(Watch::start(Session::start(script, 1).unwrap()));
+    assert_says(
+        &set(branches, producer("shop"), "acks", "all"),
+        "Kafka lost 1 order with `acks=1` and none with `acks=all`.",
+        "a new leader took over without every acknowledged write",
+    );
+}
+
+#[test]
+fn an_outage_is_not_over_while_a_producer_is_blocked() {
+    let branches = scenario("first", "crash broker 2\nrun 14s");
+    let what = WhatIf::command(branches.open().end(), "crash broker 1");
+    assert_says(
+        &compare(branches, &what).expect("it runs"),
+        "`checkout` never stalled without broker 1’s crash and stalled for at least 18..30 s with it.",
+        "`orders` had 1 in-sync replica but needed 2",
+    );
+}
+
+#[test]
 fn an_outage_names_its_cause() {
     assert_says(
         &run(scenario("first", ""), "crash broker 1"),

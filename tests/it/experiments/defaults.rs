@@ -56,3 +56,15 @@ fn damaged_results_are_never_read_as_other_numbers() {
         }
     }
 }
+
+#[test]
+fn the_notes_cover_what_stands_out_in_the_default_tables() {
+    for (name, start) in [
+        ("rolling-deploy", "Killed: Cooperative has the most duplicates"),
+        ("producer-durability", "acks=all with min.insync.replicas=1 also has"),
+    ] {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("www").join(default_results_path(name));
+        let notes = Results::unpack(&fs::read_to_string(file).unwrap()).unwrap().notes();
+        assert!(notes.len() == 1 && notes[0].starts_with(start), "{notes:?}");
+    }
+}

@@ -38,6 +38,7 @@ impl Results {
         let mut notes: Vec<String> = self.claims().into_iter().skip(MAX_BULLETS).collect();
         for case in self.notable_cases().0 {
             notes.extend(self.experiment.report[1..].iter().filter_map(|measure| self.outlier_note(&case, *measure)));
+            notes.extend(self.shared_downtime_note(&case));
         }
         notes.iter().map(|note| note.replace('*', "")).collect()
     }
@@ -53,7 +54,7 @@ impl Results {
         report.iter().copied().chain(cited).collect()
     }
 
-    /// Warns about a variant that harms clearly more records than all the others, unless the winner's cost does.
+    /// Warns about a variant that affects clearly more records than the others, unless the winner's cost says so.
     fn outlier_note(&self, case: &Case, measure: Measure) -> Option<String> {
         let mut others = self.healthy(&case.variants);
         others.order_by_key(|variant| self.range(*variant, measure).median);
@@ -66,6 +67,17 @@ impl Results {
                 (self.describe(&[worst], &case.variants), self.contrast(worst, next, &case.variants, measure));
             case.bullet(&format!("{name} has the most {}: {numbers}", noun(measure)))
         })
+    }
+
+    /// Names a loser that has as much downtime as the winner, so that the winner's settings don't get all the blame.
+    fn shared_downtime_note(&self, case: &Case) -> Option<String> {
+        let Cost { winner, measure, .. } = case.cost.filter(|cost| cost.measure == Measure::Downtime)?;
+        let median = |variant: usize| self.range(variant, measure).median;
+        let losers = self.healthy(&case.variants).into_iter().filter(|it| !case.verdict.winners().contains(it));
+        let loser = losers.filter(|it| !matters(measure, median(*it), median(winner))).max_by_key(|it| median(*it))?;
+        let (blocker, _) = self.diagnoses_of(loser).filter_map(|run| run.writes).max_by_key(|(_, span)| *span)?;
+        let (name, time) = (self.describe(&[loser], &case.variants), self.medians(&[loser], measure));
+        Some(case.bullet(&format!("{name} also has {time} of write downtime, partly{}", because(blocker))))
     }
 
     /// Returns every claim that must be made, with the most important first.
@@ -304,7 +316,7 @@ impl Results {
             Verdict::Tie if is_data_loss(measure) => ". That doesn’t prove that they’re safe".into(),
             Verdict::Tie => format!(", at {}", self.medians(&healthy, measure)),
             Verdict::Safe(safe) if !safe.is_empty() && healthy.len() > safe.len() + 1 => {
-                ". Among the others, a lower count isn’t safer, because it depends on timing".into()
+                ". Among the others, a lower count isn’t safer, because it depends on the failure and its timing".into()
             }
             Verdict::Overlap => ", because their ranges overlap".into(),
             Verdict::Best { winners, next } => match winners[..] {

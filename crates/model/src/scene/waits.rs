@@ -274,10 +274,11 @@ fn partitions(scene: &Scene, now: SimTime, all: &mut Vec<Wait>) {
             let since = view.election.map_or(SimTime::ZERO, |election| election.at);
             all.push(Wait::open(WaitKind::NoLeader { partition: tp.clone(), candidates }, since));
         } else if view.isr.len() < view.copies() {
-            // A replica that can't reach the leader isn't catching up.
+            // A replica that's stalled or can't reach the leader isn't catching up.
             let reaches = |id: i32| view.leader.is_some_and(|leader| !scene.broker_link(leader, id).cut);
             let is_out = |id: &&i32| !view.isr.contains(id) && !view.adding.contains(id);
-            let lagging = view.replicas.iter().filter(is_out).filter(|id| runs(**id) && reaches(**id));
+            let fetches = |id: &&i32| scene.beliefs.get(&(tp.clone(), **id)).is_none_or(|replica| !replica.is_stalled);
+            let lagging = view.replicas.iter().filter(is_out).filter(fetches).filter(|id| runs(**id) && reaches(**id));
             for broker in lagging {
                 let since = scene.brokers.get(broker).map_or(SimTime::ZERO, |broker| broker.fenced_since);
                 all.push(Wait::open(WaitKind::CatchingUp { partition: tp.clone(), broker: *broker }, since));

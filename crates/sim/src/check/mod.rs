@@ -137,6 +137,11 @@ pub struct LawReport {
     pub breach: Option<Breach>,
 }
 
+/// Returns how many acknowledged records a new leader took over without, but another election could still bring back.
+pub fn stranded_records(laws: &Laws) -> u64 {
+    laws.partitions.iter().map(|(_, partition)| partition.stranded()).sum()
+}
+
 impl Laws {
     /// Returns the number of acknowledged records that have been lost.
     pub fn lost(&self) -> u64 {

@@ -506,6 +506,12 @@ impl PartitionLaw {
         self.missing.insert(key, Missing { span, committed });
     }
 
+    /// Returns how many acknowledged records the leader doesn't have, although they don't count as lost yet.
+    pub(super) fn stranded(&self) -> u64 {
+        self.seated()
+            .map_or(0, |_| self.missing.iter().map(|(_, missing)| u64::from(missing.span.acked.records())).sum())
+    }
+
     /// Decides whether each missing span has been found, is lost, or is still undecided.
     fn judge(&mut self, look: &mut CheckContext<'_>) {
         if self.missing.is_empty() {

@@ -10,6 +10,7 @@ use terrarium_model::compare::outages;
 use terrarium_model::scene::{Process, Scene};
 use terrarium_model::text::{count, long};
 use terrarium_model::timeline::{Mark, MarkKind};
+use terrarium_sim::check::stranded_records;
 
 const SECOND: u64 = 1_000_000;
 
@@ -40,6 +41,11 @@ impl<'a> Run<'a> {
             periods.into_iter().map(move |(from, to)| (tp, from, to))
         });
         all.filter(|(.., to)| *to > self.survey.fork).max_by_key(|(_, from, to)| to.since(*from))
+    }
+
+    /// A comparison can end before the old leader returns and truncates its log, so these records count as lost too.
+    pub(super) fn stranded(self) -> u64 {
+        stranded_records(self.world().law_state())
     }
 
     fn duplicate_writes(self) -> u64 {
@@ -108,8 +114,14 @@ impl<'a> Measure<'a> {
         let mut all: Vec<_> = changed.map(|(name, _)| Self::LostBy(name)).collect();
         all.retain(|own| runs.iter().any(|run| own.of(*run) < Self::Lost.of(*run)));
         all.extend([Self::Lost, Self::Skipped, Self::BrokenGuarantees, Self::Failed]);
-        all.extend(has_same_load.then_some(Self::Outage));
-        all.extend(producers.max_by_key(gap));
+        let blocked = producers.max_by_key(gap);
+        // An outage ends with any producer's next write, so it would hide another producer that's still blocked.
+        let hides_wait = blocked.is_some_and(|blocked| {
+            let run = runs[blocked.worse(runs)];
+            blocked.differs(runs) && blocked.is_unfinished(run) && !Self::Outage.is_unfinished(run)
+        });
+        all.extend((has_same_load && !hides_wait).then_some(Self::Outage));
+        all.extend(blocked);
         all.extend(consumers.max_by_key(gap));
         all.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Readable, Self::Lag]);
         all.extend([
@@ -126,7 +138,7 @@ impl<'a> Measure<'a> {
         let (world, scene) = (run.world(), run.scene());
         match self {
             Self::LostBy(name) => world.lost_of(name).unwrap_or(0),
-            Self::Lost => world.lost(),
+            Self::Lost => world.lost() + run.stranded(),
             Self::Skipped => scene.groups.keys().map(|group| world.unprocessed(group)).sum(),
             Self::Reprocessed => scene.groups.keys().map(|group| world.duplicates(group)).sum(),
             Self::BrokenGuarantees => scene.laws.iter().filter(|law| !law.holds).count() as u64,
@@ -238,7 +250,14 @@ impl<'a> Measure<'a> {
         match self {
             Self::Lost | Self::LostBy(_) => {
                 let causes_of = |run: Run<'_>| -> Vec<_> {
-                    run.world().losses().iter().map(|loss| (causes::of_loss(loss), loss.records)).collect()
+                    let stranded =
+                        (Some("a new leader took over without every acknowledged write".into()), run.stranded());
+                    run.world()
+                        .losses()
+                        .iter()
+                        .map(|loss| (causes::of_loss(loss), loss.records))
+                        .chain([stranded])
+                        .collect()
                 };
                 main_cause(causes_of(run), other.map(causes_of))
             }

@@ -186,7 +186,7 @@ impl<'a> Summary<'a> {
                     _ => false,
                 };
                 let risk = AcksRisk { side, acks: view.acks, topic: &view.topic };
-                (is_weaker && run.world().lost_of(name) == Some(0)).then_some(risk)
+                (is_weaker && run.world().lost_of(name) == Some(0) && run.stranded() == 0).then_some(risk)
             })
         })
     }

@@ -2,7 +2,7 @@
 //!
 //! The lesson's run determines what the cluster does. This module only chooses which moment of it to show.
 
-use super::moves::{LogEntry, Moves};
+use super::moves::Moves;
 use super::place::{self, Place};
 use super::preview::{self, Preview};
 use super::slides;
@@ -92,7 +92,7 @@ pub(crate) struct Learner {
     pub(super) is_counting: bool,
     /// Whether the slide with the question after the run shows its answer.
     pub(super) shows_answer: bool,
-    /// The place whose moment, slide, and moves to restore once the lesson is open.
+    /// The place whose moment and slide to restore once the lesson is open.
     resumed: Option<Place>,
     /// Whether the user prefers reduced motion, which turns a run into a few still pictures.
     pub(crate) still: bool,
@@ -141,6 +141,8 @@ impl Learner {
             } = place;
             self.wanted = Some(asked.unwrap_or(place.step));
             self.resumed = Some(place.clone()).filter(|place| self.wanted == Some(place.step));
+            let end = place.at.or(place.running_at).filter(|_| place.step == Step::Task);
+            self.moves = Moves::resume(place.log, place.moves, end, place.running_at.is_some());
             place.seed
         } else if route.present && asked == Some(Step::Why) && route.other("playlist").is_some() {
             // The presenter went back from the playlist's next item, to the last slide.
@@ -210,12 +212,6 @@ impl Learner {
         match (self.step, place.at) {
             (Step::Run | Step::Look | Step::Why, Some(at)) => session.rest_at(at),
             (Step::Why, None) => self.rest_at_reason(lesson, session),
-            (Step::Task, _) => {
-                let end = place.at.or(place.running_at).filter(|_| !place.log.is_empty() && place.moves.is_empty());
-                let log = place.log.into_iter().chain(end.map(|at| LogEntry { at, command: None }));
-                self.moves.repeat(log.collect(), place.running_at.is_some());
-                self.moves.queue(place.moves);
-            }
             _ => {}
         }
     }
@@ -351,6 +347,7 @@ impl Learner {
                 self.picks.resize(self.picks.len().max(field + 1), 0);
                 self.picks[field] = value;
             }
+            LearnerAction::Visit(Step::Task) if self.step == Step::Task => {}
             LearnerAction::Visit(step) if self.can_visit(step, &lesson.id) => self.visit(step, &lesson, session),
             LearnerAction::Visit(step) if self.reached == Step::Bet => {
                 self.visit(step.min(Step::Bet), &lesson, session)
@@ -400,7 +397,15 @@ impl Learner {
     /// Goes straight to a step, and shows the moment that belongs to it.
     pub(super) fn visit(&mut self, step: Step, lesson: &ResolvedLesson, session: &Rc<Session>) {
         let was_in_task = std::mem::replace(&mut self.step, step) == Step::Task;
-        let is_touched = std::mem::take(&mut self.moves).has_started();
+        let is_touched = self.moves.has_started();
+        if was_in_task {
+            // Looking back at another step keeps the attempt.
+            let end = Some(SimTime(session.playhead() as u64));
+            self.moves = match step {
+                Step::Task => Moves::default(),
+                _ => Moves::resume(self.moves.log(), self.moves.queued(), end, false),
+            };
+        }
         (self.flipped, self.reached) = (None, self.reached.max(step));
         if self.reached >= Step::Run {
             session.place_bet();

@@ -30,9 +30,9 @@ enum Waiting {
 /// A moment of an attempt. Playing to each one and running its command repeats the attempt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct LogEntry {
-    pub(super) at: SimTime,
+    at: SimTime,
     /// `None` where a wait starts or ends.
-    pub(super) command: Option<String>,
+    command: Option<String>,
 }
 
 /// An attempt at a challenge, and the commands that have yet to run.
@@ -65,10 +65,10 @@ impl Moves {
         self.lines.extend(lines);
     }
 
-    /// Repeats an earlier visit's log, without slowing down for it.
-    pub(super) fn repeat(&mut self, log: Vec<LogEntry>, resumes_playing: bool) {
-        self.earlier = log.into();
-        self.resumes_playing = resumes_playing;
+    /// Returns an attempt that repeats a log up to `end` without slowing down, and then runs the `queued` commands.
+    pub(super) fn resume(log: Vec<LogEntry>, queued: Vec<String>, end: Option<SimTime>, resumes_playing: bool) -> Self {
+        let end = end.filter(|_| !log.is_empty() && queued.is_empty()).map(|at| LogEntry { at, command: None });
+        Self { earlier: log.into_iter().chain(end).collect(), lines: queued.into(), resumes_playing, ..Self::default() }
     }
 
     /// The log that repeats this attempt.

@@ -64,7 +64,7 @@ fn speeds(cluster: &Cluster) -> Html {
         let index = event.target_unchecked_into::<HtmlSelectElement>().selected_index();
         PlaybackAction::Speed(Speed::nth(index as usize).unwrap_or(chosen))
     });
-    // The key replaces an option that the user chose, because it ignores later changes to its attribute.
+    // A new key recreates the option, because one that the user chose ignores changes to its attribute.
     let option = |speed: Speed| {
         let selected = speed == chosen;
         html! { <option key={format!("{} {selected}", speed.index())} {selected}>{ speed.label() }</option> }
