@@ -67,3 +67,12 @@ test("only the host page can pause a frame and open another lesson in it", () =>
     },
     { path: example.href },
   ));
+
+fullTier("a frame that's off screen doesn't keep its host page from loading", () =>
+  withPage(async (page) => {
+    // It depends on a race, so try several times.
+    for (let loads = 0; loads < 8; loads += 1) {
+      const host = await page.context().browser().newPage();
+      await assert.doesNotReject(host.goto(example.href).finally(() => host.close()));
+    }
+  }, { path: "www/icon.svg", allow: [/favicon/] }));

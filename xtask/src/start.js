@@ -81,6 +81,17 @@ function enableStyles() {
   return Promise.all(loads);
 }
 
+/**
+ * Chromium delays the load event until the icons are laid out, but it doesn't lay out a frame that's off screen. So
+ * without this, a page that embeds ours might not finish loading until the user scrolls.
+ */
+function layOutUntilLoaded() {
+  if (window === parent || document.readyState === "complete") return;
+  document.body.getBoundingClientRect();
+  setTimeout(layOutUntilLoaded, 50);
+}
+
+layOutUntilLoaded();
 markView();
 const preview = showPreview();
 // The part of the progress bar that stands for the page's wasm.
