@@ -243,7 +243,7 @@ fullTier("two copies of the page on one host share nothing, and each migrates th
         await command(copy, `producer ${name} --topic orders --rate 3/s`);
         assert.equal(await copy.evaluate(() => window.terrarium.save()), true, "it is saved beside the other");
         const devtools = await page.context().newCDPSession(copy);
-        identities.push((await devtools.send("Page.getAppId")).appId ?? (await devtools.send("Page.getAppId")).recommendedId);
+        identities.push((await devtools.send("Page.getAppManifest")).manifest.id);
         pages.push(copy);
       }
       assert.equal(new Set(identities).size, 2, `${identities}`);

@@ -31,7 +31,7 @@ test("a crash gets its answer, its causes, a mark, and a what-if without it", ()
 
     await useTool(page, "What if");
     await button(page, `What if broker ${old} hadn’t crashed?`).click();
-    const heading = page.getByRole("heading", { name: new RegExp(`with crash broker ${old} and .* without it`) });
+    const heading = page.getByRole("heading", { name: new RegExp(`with broker ${old}’s crash and .* without it`) });
     const sentence = await heading.textContent();
     await page.reload();
     assert.equal(await heading.textContent(), sentence);
