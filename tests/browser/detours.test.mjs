@@ -172,7 +172,7 @@ fullTier("a challenge resumes with its moves, and without the sandbox's zoom", (
     await opened(page);
     await button(page, "Zoom in").click();
     await goTo(page, "Learn");
-    await page.getByRole("link", { name: /What if no consumer is running/ }).last().click();
+    await page.getByRole("link", { name: "Continue with lesson 1.1" }).first().click();
     await makeMoves(page, SOLVES_1_1[2]);
     await page.getByText("Solved!").waitFor();
     assert.equal(await page.getByRole("group", { name: "Zoom" }).count(), 0);
@@ -202,6 +202,22 @@ fullTier("a reload repeats a challenge's typed commands at their times, except f
     }
     await makeMoves(page, SOLVES_1_1[2]);
     await page.getByText("Solved!").waitFor();
+  }, { ...still, path: "?lesson=1.1&step=task" }));
+
+fullTier("a challenge keeps a half-typed command, and has its terminal and Start over when it's presented", () =>
+  withPage(async (page) => {
+    await makeMoves(page, SOLVES_1_1[0]);
+    await page.locator("#line").fill("send checkout");
+    await page.setViewportSize({ width: 390, height: 664 });
+    await page.locator(".stage-turn").waitFor();
+    await page.setViewportSize(still.viewport);
+    await becomes(() => page.locator("#line").inputValue(), "send checkout");
+    await useTool(page, "Present");
+    await page.locator(".hall").waitFor();
+    await page.keyboard.press("/");
+    await page.locator(".hall #line").waitFor();
+    await button(page, "Start over").click();
+    await becomes(() => page.locator(".typed .cmd:not(.now)").count(), 0);
   }, { ...still, path: "?lesson=1.1&step=task" }));
 
 fullTier("a detour shows the internal topic that its lesson is about", () =>

@@ -20,6 +20,7 @@ test("a crash gets its answer, its causes, a mark, and a what-if without it", ()
     const old = leaderIn(scene);
     await button(page, /^Crash a leader/).click();
     await answer(page, `Broker ${old} crashed, and no new leader`);
+    await answer(page, "Click Play to find out.");
     await advance(page, 14);
     await answer(page, `Broker ${leaderIn((await state(page)).scene)} took over orders-0`);
 

@@ -3,6 +3,7 @@
 use crate::browser::keep;
 use std::cell::RefCell;
 use terrarium_course::{Answered, Exam, ExamKind, Path, Progress};
+use terrarium_model::lesson::Step;
 use terrarium_model::route::{Route, View};
 
 const PROGRESS: &str = "terrarium-course";
@@ -85,4 +86,18 @@ pub(crate) fn exam_route(kind: ExamKind) -> Route {
 
 pub(crate) fn question_route(kind: ExamKind, id: &str) -> Route {
     lesson_route(id, if kind == ExamKind::Core { Path::Core } else { Path::Full })
+}
+
+/// The key of the learner's place in each recent lesson, newest first.
+pub(crate) const PLACES: &str = "terrarium-places";
+
+/// Returns the ID of the latest lesson, if the learner left it after predicting and before finishing.
+pub(crate) fn interrupted_lesson(progress: &Progress) -> Option<String> {
+    #[derive(serde::Deserialize)]
+    struct Place {
+        id: String,
+        step: Step,
+    }
+    let Place { id, step } = keep::get::<Vec<Place>>(PLACES)?.into_iter().next()?;
+    (matches!(step, Step::Run | Step::Look | Step::Task) && !progress.has_solved(&id)).then_some(id)
 }

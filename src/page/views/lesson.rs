@@ -113,7 +113,7 @@ impl Component for LessonView {
         let cluster = &self.cluster;
         cluster.view(|| match self.learner.step {
             Step::Task if cluster.route.present => {
-                presentation::slide(cluster, || presentation::headline(cluster), Html::default)
+                presentation::slide(cluster, || presentation::headline(cluster), || slides::buttons(self, ctx))
             }
             _ if cluster.route.present => {
                 presentation::slide(cluster, || slides::slide(self, ctx), || slides::buttons(self, ctx))

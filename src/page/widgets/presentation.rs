@@ -71,7 +71,7 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
             { if cluster.session.phase() == Phase::Open { notices::crash(cluster) } else { cluster.notices() } }
             { cluster.part(Part::Top, heading) }
             { cluster.part(Part::Stage, stage) }
-            if cluster.route.tab == Tab::Terminal && cluster.route.detour {
+            if cluster.route.tab == Tab::Terminal && (cluster.route.detour || cluster.lesson.step == Step::Task) {
                 <section class="typed open" aria-label="Terminal">
                     { cluster.part(Part::Terminal, || terminal::within(cluster)) }
                 </section>

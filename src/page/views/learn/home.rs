@@ -4,6 +4,7 @@ use super::hero::Hero;
 use super::{LearnView, Msg, playlist};
 use crate::browser::icons::icon;
 use crate::store::own;
+use crate::store::progress::interrupted_lesson;
 use crate::store::progress::{exam_route, lesson_route, today};
 use crate::widgets::cluster::{Action, Opening};
 use crate::widgets::links::WATCH;
@@ -62,9 +63,11 @@ pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     }
 }
 
-/// The first lesson of a path that the learner hasn't finished.
+/// The lesson of a path that the learner was in the middle of, or else the first one that they haven't taken.
 fn up_next(view: &LearnView, path: Path) -> Option<&'static Outline> {
-    path.lessons().into_iter().find(|lesson| !view.progress.has_had(&lesson.id))
+    let (lessons, interrupted) = (path.lessons(), interrupted_lesson(&view.progress));
+    let resumed = lessons.iter().find(|lesson| interrupted.as_deref() == Some(&*lesson.id));
+    resumed.or_else(|| lessons.iter().find(|lesson| !view.progress.has_had(&lesson.id))).copied()
 }
 
 /// The link that starts or continues a path. After its last lesson comes an assessment.
@@ -86,8 +89,9 @@ fn core(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     let next = up_next(view, Path::Core);
     let tile = |(n, lesson): (usize, &Outline)| {
         let (class, state) = match () {
-            () if view.progress.has_had(&lesson.id) => ("done", "Done".to_owned()),
+            () if next == Some(lesson) && view.progress.has_had(&lesson.id) => ("next", "In progress".to_owned()),
             () if next == Some(lesson) => ("next", "Up next".to_owned()),
+            () if view.progress.has_had(&lesson.id) => ("done", "Done".to_owned()),
             () => ("", format!("{} min", lesson.minutes)),
         };
         let content = html! {

@@ -6,11 +6,10 @@ use super::moves::LogEntry;
 use crate::base::SimTime;
 use crate::browser::{keep, tab_storage};
 use crate::store::own;
+use crate::store::progress::PLACES;
 use crate::widgets::presentation::SLIDES;
 use serde::{Deserialize, Serialize};
 use terrarium_model::lesson::{Confidence, Slide, Step};
-
-const NAME: &str = "terrarium-places";
 
 /// How many lessons are remembered.
 const KEPT: usize = 20;
@@ -48,7 +47,7 @@ pub(super) struct Place {
 }
 
 fn all(is_presented: bool) -> Vec<Place> {
-    if is_presented { tab_storage::get(SLIDES) } else { keep::get(NAME) }.unwrap_or_default()
+    if is_presented { tab_storage::get(SLIDES) } else { keep::get(PLACES) }.unwrap_or_default()
 }
 
 impl Place {
@@ -67,7 +66,7 @@ impl Place {
         if self.slide.is_some() {
             tab_storage::set(SLIDES, &all);
         } else {
-            keep::set(NAME, &all);
+            keep::set(PLACES, &all);
         }
     }
 }

@@ -68,7 +68,7 @@ fn options(
     html! { <div class="calls" {style} role="group" aria-label="Answers">{ for lesson.order(step).into_iter().enumerate().map(one) }</div> }
 }
 
-/// The play bar's buttons for a show of hands, and for the next slide.
+/// The play bar's buttons for a show of hands, the next slide, or a challenge.
 pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     if !view.cluster.session.is_lesson_open() {
         return Html::default();
@@ -76,6 +76,9 @@ pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let button = |label: &'static str, title: &'static str, action| {
         html! { <button class="btn line" {title} onclick={super::panel::act(ctx, action)} onmousedown={keep_focus()}>{ label }</button> }
     };
+    if view.learner.step == Step::Task {
+        return button("Start over", "Restart the challenge", LearnerAction::Try);
+    }
     let (slide, _) = view.learner.slide();
     let is_last = view
         .cluster

@@ -175,6 +175,12 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
         answers.push((ACKS, answer));
     }
     answers.order_by_key(|(_, answer)| Reverse(answer.since));
+    if let Some((_, newest)) = answers.first_mut().filter(|(question, _)| *question != ACKS)
+        && !cluster.session.playing()
+        && cluster.session.playhead() <= newest.since.0 as f64
+    {
+        newest.text += " Click Play to find out.";
+    }
     let row = |(question, answer): &(&'static str, Answer)| {
         html! { <p key={*question}><b>{ *question }</b>{ " " }{ plain_prose(&answer.text) }</p> }
     };

@@ -14,6 +14,8 @@ const PLACE: &str = "terrarium-terminal";
 pub(crate) struct Prompt {
     pub(super) input: NodeRef,
     pub(super) scroll: NodeRef,
+    /// The input as of the last render. A change of layout replaces it, and the new one inherits its text.
+    last_input: Option<HtmlInputElement>,
     earlier: CommandHistory,
     /// The completions for the current input.
     pub(super) offers: Completions,
@@ -37,6 +39,7 @@ impl Prompt {
         Self {
             input: NodeRef::default(),
             scroll: NodeRef::default(),
+            last_input: None,
             earlier: CommandHistory::new(),
             offers: Completions::default(),
             taken: None,
@@ -208,6 +211,11 @@ impl Prompt {
 
     /// Focuses the prompt if that was requested. Call this after rendering.
     pub(crate) fn settle(&mut self) {
+        if let Some(input) = self.input.cast::<HtmlInputElement>()
+            && let Some(old) = self.last_input.replace(input.clone()).filter(|old| *old != input)
+        {
+            input.set_value(&old.value());
+        }
         if let Some(input) = self.input.cast::<HtmlInputElement>().filter(|_| std::mem::take(&mut self.begins)) {
             // A removed element doesn't need focus.
             let _ = input.focus();
