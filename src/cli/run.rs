@@ -17,6 +17,7 @@ use std::io::Read as _;
 use std::path::Path;
 use terrarium_sim::script::{coverage_notes, loss_note};
 use terrarium_sim::session::limits;
+use terrarium_sim::sim::unwritable_imports;
 use terrarium_watch::tour::{Plan, Recorder};
 
 /// The number of turns between checks for new output.
@@ -251,7 +252,12 @@ impl Run<'_, '_> {
             let notes: String = notes.into_iter().map(|note| note + "\n").collect();
             self.console.out(&format!("{lost}{judged}{notes}{differs}{summary}\n"));
         }
-        let is_good = summary.is_good() && judgement.is_none_or(|judgement| judgement.is_good());
+        let unwritable = if judgement.is_some() { unwritable_imports(world) } else { Vec::new() };
+        for tp in &unwritable {
+            self.console.err(&format!("{}: {tp} still has too few in-sync replicas for acks=all writes\n", self.name));
+        }
+        let is_good =
+            summary.is_good() && unwritable.is_empty() && judgement.is_none_or(|judgement| judgement.is_good());
         Ok(if is_good { Status::Good } else { Status::Failed })
     }
 

@@ -36,7 +36,8 @@ A saved session is replayed up to the point where it was saved. If its history h
 the line before the summary says when it diverges.
 
 `check` does the same, then reads every partition from the beginning and checks what clients sent and read,
-as Jepsen does. It looks for lost values, duplicates, out-of-order reads, and dependency cycles.
+as Jepsen does. It looks for lost values, duplicates, out-of-order reads, and dependency cycles. It also fails if an
+imported partition is still offline or below min.insync.replicas.
 
 Usage:
   terrarium run FILE [--seed N] [--until T] [--show EXPRESSION] [--trace OUT.jsonl] [--wire OUT.jsonl] [--json]

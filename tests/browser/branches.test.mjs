@@ -17,7 +17,7 @@ test("a what-if can be compared, shared, and undone", () =>
     await press(page, "Run and compare");
     const sentence = { name: /^In this run, Kafka lost \d+ orders with min\.insync\.replicas=1 and none with min\.insync\.replicas=2\.$/ };
     await page.getByRole("heading", sentence).waitFor();
-    const row = page.getByRole("button", { name: /Writes continue/ });
+    const row = page.getByRole("button", { name: /Writes to orders-0 continue/ });
     await row.click();
     await becomes(() => page.getByRole("timer").textContent(), await row.locator("b").textContent());
 

@@ -75,7 +75,7 @@ test("an experiment gives the command line's numbers, and its runs open on the s
     await hasValue(page, "Consumers", "2");
     await becomes(() => bullets(page).allInnerTexts(), native.bullets);
     await button(page, "Reset to defaults").click();
-    await page.getByText("These results are for 6 consumers, 24 partitions, and 100 records per second.").waitFor();
+    await page.getByText("These results are for 6 consumers, 24 partitions, 100 records per second, and restart time = 10 s.").waitFor();
     await button(page, "Undo").click();
     await becomes(() => bullets(page).allInnerTexts(), native.bullets);
 
@@ -190,7 +190,7 @@ const ADVICE = {
   "Producer durability": /^Only acks=all with min.insync.replicas=2 lost no acknowledged records/,
   "Broker roll": /^Waiting for the ISR has the shortest write delays/,
   "Scale out": /overloaded.*added consumers = 9 with partitions = 12 has the shortest/,
-  "Scale out with a share group": /overloaded.*Share group: Of the rest, added consumers = 9 has the shortest/,
+  "Scale out with a share group": /overloaded.*Share group: Among the healthy variants, added consumers = 9 has the shortest/,
 };
 
 test("every question shows its default results without the engine, and fits a laptop and a phone", () =>
@@ -209,4 +209,12 @@ test("every question shows its default results without the engine, and fits a la
       const overflowing = (all) => all.filter((it) => it.scrollWidth > it.clientWidth).map((it) => it.textContent);
       assert.deepEqual(await page.locator(".questions button").evaluateAll(overflowing), []);
     }
+  }, home));
+
+test("the table has units and ranges", () =>
+  withPage(async (page) => {
+    await finished(page);
+    const table = page.locator(".outcome .variants").first();
+    assert.match(await table.locator("thead").innerText(), /Peak lag\s+\(records\)/);
+    assert.match(await table.locator("tbody").innerText(), /\d–\d/);
   }, home));

@@ -206,7 +206,10 @@ fn a_what_if_reruns_later_commands_and_the_comparison_shows_the_effect() {
     let it = player.comparison.clone();
     assert_eq!(it.sentence, "In this run, Kafka lost 6 orders with `acks=1` and none with `acks=all`.");
     assert!(it.contrasts.is_sorted_by_key(|row| row.at));
-    assert!(it.contrasts.iter().any(|row| row.sides == ["Writes continue", "Writes to `orders-0` stop"]), "{it:#?}");
+    assert!(
+        it.contrasts.iter().any(|row| row.sides == ["Writes to `orders-0` continue", "Writes to `orders-0` stop"]),
+        "{it:#?}"
+    );
     assert!(it.contrasts.iter().all(|row| !row.sides.concat().contains("crash")), "both have it");
     let hall = player.hall(0, true).expect("a partition");
     assert_eq!(hall.rows[0].tape.as_ref().map(|tape| tape.lost.len()), Some(6), "it opens where the loss is seen");

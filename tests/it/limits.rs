@@ -212,6 +212,8 @@ fn a_long_typed_run_hands_over_every_event_in_pieces() {
 
 #[test]
 fn an_experiment_counts_what_is_really_sent() {
+    let error = measure(&format!("{TOPIC}{PERF_TEST} --throughput 10000 --record-size 100000"), 1).unwrap_err();
+    assert!(error.message.contains("MB of records in one run: the limit is 500"), "{error}");
     let fast = "producer p --topic t --rate 10000/s --value-size 100000";
     for lines in [format!("{fast}\nrun until time() > 1h within 2h"), format!("at 9s {fast}\nrun 1h")] {
         let error = measure(&format!("{TOPIC}{lines}"), 1).unwrap_err();

@@ -146,6 +146,16 @@ crash broker 1
         "Kafka lost 1 order with `acks=1` and none with `acks=all`.",
         "a new leader took over without every acknowledged write",
     );
+
+    let with_kiosk = script
+        .replace("run 5s", "producer kiosk --topic orders --command-property acks=1\nsend kiosk value=milk\nrun 5s")
+        .replace("run 500ms", "send kiosk value=rice\nrun 500ms");
+    let branches = Branches::new(Watch::start(Session::start(&with_kiosk, 1).unwrap()));
+    assert_says(
+        &set(branches, producer("shop"), "acks", "all"),
+        "`shop` lost 1 order with `acks=1` and none with `acks=all`.",
+        "a new leader took over without every acknowledged write",
+    );
 }
 
 #[test]

@@ -338,3 +338,11 @@ fn why_explains_a_stalled_replica_and_its_recovery() {
     let unrelated = "partition t-0 --leader 1 --isr 1,2,3\nrun 2s\ncrash broker 3";
     assert_eq!(why(unrelated, "isr(t-0)")[0], "You crashed broker 3.");
 }
+
+#[test]
+fn check_fails_for_a_partition_below_min_isr() {
+    let checked = crate::cli::terrarium(&["check", "-"], SHORT_ISR);
+    assert!(checked.err.contains("orders-1 still has too few in-sync replicas"), "{}", checked.err);
+    assert_eq!((checked.status, checked.err.matches("too few in-sync replicas").count()), (1, 1));
+    assert_eq!(crate::cli::terrarium(&["run", "-"], SHORT_ISR).status, 0);
+}

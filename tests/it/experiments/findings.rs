@@ -88,7 +88,7 @@ fn two_seeds_name_no_winner_and_their_median_is_the_midpoint() {
 fn the_cost_is_the_metric_where_a_winner_does_worst() {
     let tied = results("--vary c=x,y,z --report peak-lag,rebalances", &[[51; 3], [51; 3], [900; 3]]);
     let tied = with(tied, Measure::Rebalances, &[[9; 3], [48; 3], [0; 3]]);
-    assert_eq!(tied.finding()[1], "The cost of KIP-848 is *more rebalances*: 48, compared with 0 for static.");
+    assert_eq!(tied.finding()[1], "The cost of KIP-848 is *more rebalances*: 48, compared with 9 for eager.");
     let tied = with(tied, Measure::Duplicates, &[[67; 3], [0; 3], [0; 3]]);
     assert_eq!(tied.finding()[1], "The cost of eager is *more duplicates*: 67, compared with 0 for KIP-848.");
 }
@@ -125,6 +125,17 @@ fn a_note_names_a_loser_with_far_more_duplicates() {
     assert_eq!(notes([2_000, 50, 300]), ["Eager has the most duplicates: 2,000, compared with 300 for static."]);
     assert_eq!(notes([310, 50, 300]), [""; 0]);
     assert_eq!(notes([50, 50, 300]), [""; 0], "the winner's cost says so already");
+}
+
+#[test]
+fn a_note_does_not_repeat_the_cost_of_a_narrow_leader() {
+    let lags = results("--vary c=x,y,z --report peak-lag,downtime", &[[10, 20, 60], [50, 90, 150], [140, 200, 300]]);
+    let mut results = with(lags, Measure::Downtime, &[[9_500_000; 3], [0; 3], [9_000_000; 3]]);
+    for (_, diagnosis) in results.runs.iter_mut().flatten() {
+        diagnosis.writes = Some((Blocker::BrokerDown, SimDuration(9_000_000)));
+    }
+    assert!(results.plain_finding()[1].starts_with("The cost of eager is more"), "{:?}", results.finding());
+    assert!(results.notes()[0].starts_with("Static also has 9"), "{:?}", results.notes());
 }
 
 #[test]
@@ -216,6 +227,12 @@ fn random_results_obey_the_rules() {
         if variants.clone().any(|variant| results.problem(variant).is_some()) {
             assert!(finding[0].contains("never recovered"), "seed {seed}: {finding:?}");
         }
+        let notes = results.notes();
+        assert!(notes.iter().all(|note| note.ends_with('.') && !finding.contains(note)), "seed {seed}: {notes:?}");
+        assert!(results.columns().starts_with(&results.experiment.report), "seed {seed}");
+        if finding.iter().chain(&notes).any(|claim| claim.contains("records were lost")) {
+            assert!(results.columns().contains(&Measure::Lost), "seed {seed}: {finding:?}");
+        }
         for winner in results.winners() {
             let own = results.spread(winner, measure).unwrap();
             let is_beaten = |other| results.spread(other, measure).unwrap().min > own.max;
@@ -275,4 +292,23 @@ fn a_group_that_ran_out_of_time_is_not_said_to_never_catch_up() {
     results.runs[0].as_mut().unwrap().1.problem = Some(Problem::Behind);
     assert_eq!(results.spread(0, Measure::CatchUp).unwrap().texts(Measure::CatchUp), ("not reached".into(), None));
     assert!(results.finding()[0].ends_with("It may catch up in a longer run."), "{:?}", results.finding());
+}
+
+#[test]
+fn a_finding_does_not_give_never_as_a_time() {
+    assert_eq!(results("--report catch-up", &[[NEVER; 3]]).plain_finding()[0], "Catch-up time: not reached.");
+    for (other, end) in
+        [(NEVER, "because none caught up by the end."), (5_000_000, "eager hadn’t caught up by the end.")]
+    {
+        let finding = results("--vary c=x,y --report catch-up", &[[NEVER; 3], [other; 3]]).plain_finding();
+        assert!(finding[0].ends_with(end), "{finding:?}");
+    }
+}
+
+#[test]
+fn a_median_is_shown_with_its_range() {
+    let results = results("--vary c=x,y", &[[10, 15, 20], [300; 3]]);
+    let texts = |variant| results.spread(variant, Measure::PeakLag).unwrap().texts(Measure::PeakLag);
+    assert_eq!([0, 1].map(texts), [("15".to_owned(), Some("10–20".to_owned())), ("300".to_owned(), None)]);
+    assert!(results.poster(&[]).svg().contains("(10–20)"));
 }

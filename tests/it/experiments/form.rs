@@ -51,4 +51,5 @@ fn results_name_their_main_numbers_and_every_changed_one() {
     );
     assert_eq!(differing_numbers(&defaults, &own).unwrap(), "6 consumers and restart time = 10 s");
     assert_eq!(differing_numbers(&own, &own), None);
+    assert!(main_numbers(&defaults, &defaults).unwrap().ends_with("restart time = 10 s"));
 }

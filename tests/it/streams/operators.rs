@@ -96,3 +96,16 @@ fn an_application_exits_if_its_source_is_missing_or_not_copartitioned() {
     let details = runner.world().process_report(host).expect("it is an instance").details;
     assert!(details[0].1.ends_with("Topics not co-partitioned: [{one=1, two=2}]"), "{details:?}");
 }
+
+#[test]
+fn an_application_exits_if_its_changelog_has_the_wrong_partition_count() {
+    let script = format!(
+        "{CLUSTER}kafka-topics.sh --create --topic in\n\
+         kafka-topics.sh --create --topic app-counts-changelog --partitions 2\n\
+         streams app --from in --group-by key --count\nrun 5s\nexpect state(instance app-1) = error\n"
+    );
+    let runner = holds(&script, 1);
+    let (host, _) = runner.world().instances("app").next().expect("it was started");
+    let details = runner.world().process_report(host).expect("it is an instance").details;
+    assert!(details[0].1.ends_with("has invalid partitions: expected: 1; actual: 2"), "{details:?}");
+}

@@ -73,7 +73,8 @@ impl Results {
     fn shared_downtime_note(&self, case: &Case) -> Option<String> {
         let Cost { winner, measure, .. } = case.cost.filter(|cost| cost.measure == Measure::Downtime)?;
         let median = |variant: usize| self.range(variant, measure).median;
-        let losers = self.healthy(&case.variants).into_iter().filter(|it| !case.verdict.winners().contains(it));
+        let losers =
+            self.healthy(&case.variants).into_iter().filter(|it| *it != winner && !case.verdict.winners().contains(it));
         let loser = losers.filter(|it| !matters(measure, median(*it), median(winner))).max_by_key(|it| median(*it))?;
         let (blocker, _) = self.diagnoses_of(loser).filter_map(|run| run.writes).max_by_key(|(_, span)| *span)?;
         let (name, time) = (self.describe(&[loser], &case.variants), self.medians(&[loser], measure));
@@ -289,14 +290,17 @@ impl Results {
         let (low, high) = (medians().min().unwrap_or(0), medians().max().unwrap_or(0));
         match amount(measure, high) {
             text if text == amount(measure, low) => text,
-            text => format!("{} to {text}", measure.quantity().unit.format(low)),
+            text => format!("{} to {text}", wording::number(measure, low)),
         }
     }
 
     /// Formats two variants' medians, as in `93 records, compared with 281 for eager`.
     fn contrast(&self, variant: usize, other: usize, among: &[usize], measure: Measure) -> String {
-        let theirs = measure.quantity().unit.format(self.range(other, measure).median);
-        format!("{}, compared with {theirs} for {}", self.medians(&[variant], measure), self.describe(&[other], among))
+        let (own, name) = (self.medians(&[variant], measure), self.describe(&[other], among));
+        match self.range(other, measure).median {
+            NEVER => format!("{own}, while {name} hadn’t caught up by the end"),
+            theirs => format!("{own}, compared with {} for {name}", wording::number(measure, theirs)),
+        }
     }
 
     /// Returns a verdict's claim, and the rest of its sentence, which has any numbers.
@@ -314,6 +318,9 @@ impl Results {
         let rest = match verdict {
             Verdict::OnlyHealthy(winners) => format!(" ({what}: {})", self.medians(winners, measure)),
             Verdict::Tie if is_data_loss(measure) => ". That doesn’t prove that they’re safe".into(),
+            Verdict::Tie if self.range(healthy[0], measure).median == NEVER => {
+                ", because none caught up by the end".into()
+            }
             Verdict::Tie => format!(", at {}", self.medians(&healthy, measure)),
             Verdict::Safe(safe) if !safe.is_empty() && healthy.len() > safe.len() + 1 => {
                 ". Among the others, a lower count isn’t safer, because it depends on the failure and its timing".into()
@@ -345,7 +352,7 @@ impl Results {
                 format!("*more seeds are needed* to compare {what}, because the outcome depends on timing")
             }
             Verdict::Best { winners, .. } => {
-                let among = if healthy.len() < case.len() { "of the rest, " } else { "" };
+                let among = if healthy.len() < case.len() { "among the healthy variants, " } else { "" };
                 let verb = if form(winners) == Form::Plural { "tie for" } else { "has" };
                 format!("{among}{} {verb} {}", name(winners), wording::best(measure))
             }

@@ -5,7 +5,7 @@ use crate::base::reports::{Experiment, Parameter};
 use crate::text::count;
 use serde::{Deserialize, Serialize};
 
-/// How many parameters a summary names, besides the ones that the user changed.
+/// How many parameters a summary names, besides durations and the ones that the user changed.
 const MAIN_PARAMETERS: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,7 +29,9 @@ pub struct FormCheck {
 
 /// Names an experiment's main numbers, and any others that differ from `defaults`.
 pub fn main_numbers(experiment: &Experiment, defaults: &Experiment) -> Option<String> {
-    let named = fixed(experiment).enumerate().filter(|(nth, it)| *nth < MAIN_PARAMETERS || differs(it, defaults));
+    // Advice about timeouts holds only for faults of these lengths.
+    let is_main = |nth: usize, it: &Parameter| nth < MAIN_PARAMETERS || it.unit == "s" && !it.is_extra;
+    let named = fixed(experiment).enumerate().filter(|(nth, it)| is_main(*nth, it) || differs(it, defaults));
     list(&named.map(|(_, parameter)| phrase(parameter)).collect::<Vec<_>>())
 }
 

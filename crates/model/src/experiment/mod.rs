@@ -44,12 +44,7 @@ pub struct Spread {
 impl Spread {
     /// Formats the median, and the range if the seeds differ.
     pub fn texts(&self, measure: Measure) -> (String, Option<String>) {
-        let format = |value| match measure.quantity().unit {
-            // A run can't show that something never happens, only that it hadn't by the end.
-            Unit::Time if value == NEVER => "not reached".to_owned(),
-            unit => unit.format(value),
-        };
-        let [min, median, max] = [self.min, self.median, self.max].map(format);
+        let [min, median, max] = [self.min, self.median, self.max].map(|value| wording::number(measure, value));
         // Write a shared unit only once.
         let unit = max.rfind(' ').map_or("", |at| &max[at..]);
         (median, (min != max).then(|| format!("{}–{max}", min.strip_suffix(unit).unwrap_or(&min))))
@@ -205,7 +200,7 @@ pub fn csv_rows(text: &mut String, prefix: &str, run: &RunMetrics, unknown: &[&s
     run.errors.iter().for_each(|(kind, count)| row(kind, "", count.to_string()));
     for series in Series::ALL {
         for at in (1..=run.samples.len() as u64).map(|n| n * run.step.0) {
-            let (time, quantity) = (crate::base::reports::Unit::Time.exact(at), series.quantity());
+            let (time, quantity) = (Unit::Time.exact(at), series.quantity());
             row(
                 quantity.name,
                 &time,

@@ -58,7 +58,7 @@ impl Verdict {
     }
 }
 
-/// The metric in which a winner does worst, and the variant that does best in it.
+/// The metric in which a winner does worst, and a variant that does better in it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Cost {
     pub(super) winner: usize,
@@ -241,7 +241,10 @@ impl Results {
         let measures = report.iter().chain(&HARMS).copied().filter(|measure| *measure != report[0]);
         let costs = measures.filter_map(|measure| {
             let order = |variant: &&usize| (self.range(**variant, measure).median, self.range(**variant, measure).max);
-            let (winner, rival) = (*winners.iter().max_by_key(order)?, *healthy.iter().min_by_key(order)?);
+            let winner = *winners.iter().max_by_key(order)?;
+            // The reader chooses among the winners, so a difference between those matters most.
+            let other_winner = winners.iter().min_by_key(order).filter(|other| self.beats(measure, **other, winner));
+            let rival = *other_winner.or_else(|| healthy.iter().min_by_key(order))?;
             let (high, low) = (self.range(winner, measure), self.range(rival, measure));
             let is_cost = self.beats(measure, rival, winner) || (low.max == 0 && matters(measure, 0, high.median));
             let rank = match HARMS.iter().position(|harm| *harm == measure) {

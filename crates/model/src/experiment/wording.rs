@@ -1,7 +1,7 @@
 //! The words that findings use for metrics, causes, and sets of variants.
 
 use super::Results;
-use crate::base::reports::{Blocker, Bottleneck, Measure, Overload, Problem, Unit};
+use crate::base::reports::{Blocker, Bottleneck, Measure, NEVER, Overload, Problem, Unit};
 
 /// Names the best value of a metric.
 pub(super) fn best(measure: Measure) -> String {
@@ -55,7 +55,16 @@ pub(super) fn amount(measure: Measure, value: u64) -> String {
         1 => " record",
         _ => " records",
     };
-    measure.quantity().unit.format(value) + unit
+    number(measure, value) + unit
+}
+
+/// Formats a value without saying what it counts.
+pub(super) fn number(measure: Measure, value: u64) -> String {
+    match measure.quantity().unit {
+        // A run can't show that something never happens, only that it hadn't by the end.
+        Unit::Time if value == NEVER => "not reached".into(),
+        unit => unit.format(value),
+    }
 }
 
 /// Describes how a run ended.

@@ -138,8 +138,10 @@ pub struct LawReport {
 }
 
 /// Returns how many acknowledged records a new leader took over without, but another election could still bring back.
-pub fn stranded_records(laws: &Laws) -> u64 {
-    laws.partitions.iter().map(|(_, partition)| partition.stranded()).sum()
+/// With `producer`, it counts only that producer's records.
+pub fn stranded_records(laws: &Laws, producer: Option<HostId>) -> u64 {
+    let all = laws.partitions.iter().flat_map(|(_, partition)| partition.stranded());
+    all.filter(|(host, _)| producer.is_none_or(|only| only == *host)).map(|(_, records)| u64::from(records)).sum()
 }
 
 impl Laws {

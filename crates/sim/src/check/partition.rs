@@ -506,10 +506,9 @@ impl PartitionLaw {
         self.missing.insert(key, Missing { span, committed });
     }
 
-    /// Returns how many acknowledged records the leader doesn't have, although they don't count as lost yet.
-    pub(super) fn stranded(&self) -> u64 {
-        self.seated()
-            .map_or(0, |_| self.missing.iter().map(|(_, missing)| u64::from(missing.span.acked.records())).sum())
+    /// Returns each producer's acknowledged records that the leader doesn't have, although they don't count as lost yet.
+    pub(super) fn stranded(&self) -> impl Iterator<Item = (HostId, u32)> {
+        self.missing.iter().filter(|_| self.seated().is_some()).flat_map(|(_, missing)| missing.span.acked.all())
     }
 
     /// Decides whether each missing span has been found, is lost, or is still undecided.

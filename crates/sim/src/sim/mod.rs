@@ -62,7 +62,7 @@ pub use registry::REGISTRY;
 pub use scheduler::Scheduler;
 pub use shares::ShareProgress;
 pub use spec::{BrokerSpec, ClusterSpec, Controllers, FIRST_CONTROLLER_ID, NetworkProfile};
-pub use stalled_replicas::is_stalled;
+pub use stalled_replicas::{is_stalled, unwritable_imports};
 pub use streams::{Counts, StreamsCommand};
 pub use trace::{Packet, TraceEvent, TraceKind};
 pub use usage::{MEGABYTE, default_memory_limit, set_default_memory_limit};

@@ -14,6 +14,16 @@ pub fn is_stalled(world: &World, tp: &TopicPartition, broker: i32) -> bool {
     world.stalled_replicas(tp).contains(&broker)
 }
 
+/// Returns the partitions that are offline or below their min ISR while replicas are waiting to be healed.
+pub fn unwritable_imports(world: &World) -> Vec<TopicPartition> {
+    let mut all = world.stalled_partitions();
+    all.retain(|tp| {
+        let partition = world.partition(tp);
+        partition.is_some_and(|it| it.leader.is_none() || it.isr.len() < it.min_insync_replicas.min(it.replicas.len()))
+    });
+    all
+}
+
 impl World {
     /// Puts a partition into `state`, and returns the replicas that are now stalled.
     pub(crate) fn set_partition_state(

@@ -114,7 +114,7 @@ fn meanwhile(track: &Track, event: &Event) -> String {
                 return "Still no writes".into();
             }
             let goes_on = track.chronicle.writes().of(tp).iter().any(|it| it.at >= at);
-            if goes_on { "Writes continue" } else { "No acknowledged writes" }.into()
+            if goes_on { format!("Writes to `{tp}` continue") } else { format!("No acknowledged writes to `{tp}`") }
         }
         (MarkKind::Cut, _) => "Nothing is truncated".into(),
         (MarkKind::Broken, _) if track.watch.session().world().laws_hold() => "All guarantees hold".into(),

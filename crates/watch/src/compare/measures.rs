@@ -3,7 +3,7 @@
 use super::causes;
 use super::survey::{Stall, Survey, partitions, readable};
 use crate::base::reports::Series;
-use crate::base::{SimDuration, SimTime, Sort, SortedMap, TopicPartition};
+use crate::base::{HostId, SimDuration, SimTime, Sort, SortedMap, TopicPartition};
 use crate::branches::Track;
 use crate::sim::World;
 use terrarium_model::compare::outages;
@@ -43,11 +43,6 @@ impl<'a> Run<'a> {
         all.filter(|(.., to)| *to > self.survey.fork).max_by_key(|(_, from, to)| to.since(*from))
     }
 
-    /// A comparison can end before the old leader returns and truncates its log, so these records count as lost too.
-    pub(super) fn stranded(self) -> u64 {
-        stranded_records(self.world().law_state())
-    }
-
     fn duplicate_writes(self) -> u64 {
         let kinds = self.survey.history.iter().flat_map(|history| &history.kinds);
         kinds.filter(|kind| kind.name == "duplicate").map(|kind| kind.count as u64).sum()
@@ -71,6 +66,20 @@ impl<'a> Run<'a> {
             Some((tp, *view.replicas.iter().find(|id| !view.isr.contains(id))?))
         })
     }
+}
+
+/// Returns how many acknowledged records were lost. A comparison can end before the old leader returns and truncates its
+/// log, so the records that a new leader took over without count too.
+pub(super) fn lost(world: &World) -> u64 {
+    world.lost() + stranded_records(world.law_state(), None)
+}
+
+/// Returns one producer's share of [`lost`].
+pub(super) fn lost_by(track: &Track, name: &str) -> u64 {
+    let (scene, laws) = (track.watch.scene(), track.watch.session().world().law_state());
+    let exited = || scene.hosts.iter().find(|(_, it)| *it.name == *name && it.role.writes()).map(|(host, _)| *host);
+    let host = scene.producers.get(name).map(|producer| producer.host).or_else(exited).map(HostId);
+    host.map_or(0, |host| laws.lost_of(host) + stranded_records(laws, Some(host)))
 }
 
 /// A figure that two runs are compared on. Times are in microseconds.
@@ -137,8 +146,8 @@ impl<'a> Measure<'a> {
     pub(super) fn of(self, run: Run<'_>) -> u64 {
         let (world, scene) = (run.world(), run.scene());
         match self {
-            Self::LostBy(name) => world.lost_of(name).unwrap_or(0),
-            Self::Lost => world.lost() + run.stranded(),
+            Self::LostBy(name) => lost_by(run.track, name),
+            Self::Lost => lost(world),
             Self::Skipped => scene.groups.keys().map(|group| world.unprocessed(group)).sum(),
             Self::Reprocessed => scene.groups.keys().map(|group| world.duplicates(group)).sum(),
             Self::BrokenGuarantees => scene.laws.iter().filter(|law| !law.holds).count() as u64,
@@ -250,8 +259,10 @@ impl<'a> Measure<'a> {
         match self {
             Self::Lost | Self::LostBy(_) => {
                 let causes_of = |run: Run<'_>| -> Vec<_> {
-                    let stranded =
-                        (Some("a new leader took over without every acknowledged write".into()), run.stranded());
+                    let stranded = (
+                        Some("a new leader took over without every acknowledged write".into()),
+                        stranded_records(run.world().law_state(), None),
+                    );
                     run.world()
                         .losses()
                         .iter()

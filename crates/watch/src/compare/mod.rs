@@ -219,9 +219,7 @@ fn main_producer(tracks: &[Track; 2]) -> Option<Arc<str>> {
     let names = || tracks.iter().flat_map(|track| track.watch.scene().producers.keys());
     let words: Vec<&str> = tracks[1].branch.fork.iter().flat_map(|fork| fork.line.split_whitespace()).collect();
     let changed = names().find(|name| words.windows(2).any(|pair| pair == ["producer", &***name]));
-    let lost = |name: &&Arc<str>| -> u64 {
-        tracks.iter().filter_map(|track| track.watch.session().world().lost_of(name)).sum()
-    };
+    let lost = |name: &&Arc<str>| -> u64 { tracks.iter().map(|track| measures::lost_by(track, name)).sum() };
     changed.or_else(|| names().filter(|name| lost(name) > 0).max_by_key(lost)).cloned()
 }
 

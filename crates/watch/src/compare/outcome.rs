@@ -47,7 +47,9 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
         }
         (Some(first), _) => {
             let worse = first.worse(runs);
-            let cause = first.cause(runs[worse], Some(runs[1 - worse])).map(|it| format!("{}, {it}.", names[worse]));
+            // The headline ends with the second side's name.
+            let side = if worse == 1 && names[1].ends_with(" it") { "in that case" } else { &names[worse] };
+            let cause = first.cause(runs[worse], Some(runs[1 - worse])).map(|it| format!("{side}, {it}."));
             let second = second_difference(&differences, runs).map(|measure| summary.contrast(measure));
             (summary.contrast(first), cause, warning.or(second))
         }
@@ -186,7 +188,7 @@ impl<'a> Summary<'a> {
                     _ => false,
                 };
                 let risk = AcksRisk { side, acks: view.acks, topic: &view.topic };
-                (is_weaker && run.world().lost_of(name) == Some(0) && run.stranded() == 0).then_some(risk)
+                (is_weaker && Measure::LostBy(name).of(run) == 0).then_some(risk)
             })
         })
     }

@@ -1,6 +1,7 @@
 //! Replays one side of a comparison from the fork, to find what its end doesn't show: who had to wait, and why.
 
 use super::causes;
+use super::measures::lost;
 use crate::base::reports::{Judgement, Measure, RunMetrics};
 use crate::base::{SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::branches::Track;
@@ -105,7 +106,7 @@ impl Survey {
             fork,
             step: SimDuration(track.end().since(fork).0 / MAX_SAMPLES).max(MIN_STEP),
             metrics: track.watch.whole().world().metrics(),
-            lost_at_fork: track.watch.session().world().lost(),
+            lost_at_fork: lost(track.watch.session().world()),
             readable_at_fork: readable(track.watch.scene()),
             failed: 0,
             failure: None,
