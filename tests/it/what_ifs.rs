@@ -111,7 +111,7 @@ fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
     let what = WhatIf::setting(branches.open().end(), Owner::Topic("orders".into()), "min.insync.replicas", "3");
     assert_says(
         &compare(branches, &what).expect("it runs"),
-        "`checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
+        "after 14..25 s, `checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
          `min.insync.replicas=3`.",
         "With `min.insync.replicas=3`, `orders` had 2 in-sync replicas but needed 3",
     );
@@ -164,7 +164,7 @@ fn an_outage_is_not_over_while_a_producer_is_blocked() {
     let what = WhatIf::command(branches.open().end(), "crash broker 1");
     assert_says(
         &compare(branches, &what).expect("it runs"),
-        "`checkout` never stalled without broker 1’s crash and stalled for at least 18..30 s with it.",
+        "after 14..25 s, `checkout` never stalled without broker 1’s crash and stalled for at least 18..30 s with it.",
         "`orders` had 1 in-sync replica but needed 2",
     );
 }
@@ -173,8 +173,8 @@ fn an_outage_is_not_over_while_a_producer_is_blocked() {
 fn an_outage_names_its_cause() {
     assert_says(
         &run(scenario("first", ""), "crash broker 1"),
-        "writes never stopped without broker 1’s crash and stopped for 7..12 s with it.",
-        "the leader, broker 1, was down, and the controller hadn’t replaced it yet",
+        "writes never stopped without broker 1’s crash and stopped on `orders-2` for 7..12 s with it.",
+        "the leader of `orders-2` was down, and the controller hadn’t replaced it yet",
     );
     assert_says(
         &run(scenario("leader-crash", ""), "crash broker 2"),
@@ -244,4 +244,29 @@ fn a_longer_outage_is_blamed_on_what_only_that_side_has() {
 fn a_cluster_without_clients_gets_no_verdict() {
     let comparison = run(scenario("one-broker", ""), "crash broker 1");
     assert_says(&comparison, "no clients were running to notice a difference.", "Add a producer");
+}
+
+#[test]
+fn a_setting_is_not_blamed_for_the_restart_that_applies_it() {
+    let comparison =
+        set(scenario("poll-too-slow", "run 9s"), Owner::Group("billing".into()), "max.poll.interval.ms", "30000");
+    let detail = &comparison.detail;
+    assert!(detail.contains("took a consumer restart") && !detail.contains("heartbeats"), "{detail}");
+    assert_eq!(tones(&comparison), [Tone::Quiet; 2]);
+}
+
+#[test]
+fn a_forced_election_is_not_blamed_on_the_setting() {
+    let (orders, name) = (Owner::Topic("orders".into()), "unclean.leader.election.enable");
+    let detail = set(scenario("unclean-election", ""), orders, name, "true").detail;
+    assert!(detail.starts_with("With `unclean.leader.election.enable=false`, an operator forced"), "{detail}");
+}
+
+#[test]
+fn outages_add_up_and_a_lower_min_isr_names_its_risk() {
+    assert_says(
+        &set(scenario("slow-followers", ""), Owner::Topic("orders".into()), "min.insync.replicas", "1"),
+        "writes stopped for 18..20 s with `min.insync.replicas=2` and stopped for 10..12 s with `min.insync.replicas=1`.",
+        "`min.insync.replicas=1` can lose acknowledged orders",
+    );
 }

@@ -3,7 +3,7 @@
 //! Each function returns a clause in the past tense, or `None` if the scene doesn't show a cause. None of them guesses.
 
 use crate::base::TopicPartition;
-use crate::base::reports::{Allowance, Loss};
+use crate::base::reports::{Allowance, Loss, MemberInfo};
 use terrarium_model::scene::{Process, ProducerView, Scene};
 use terrarium_model::text::count;
 
@@ -39,9 +39,12 @@ pub(super) fn of_stalled_read(scene: &Scene, name: &str, tp: &TopicPartition) ->
         }
         Some(group) => {
             let is_running = |host| scene.hosts.get(&host).is_some_and(|view| view.process == Process::Running);
-            let is_silent = |member| scene.consumer_of(member).is_none_or(|(_, view)| !is_running(view.host));
-            let awaited = group.members.iter().find(|it| is_silent(*it)).filter(|_| group.state.rebalances());
-            if let Some(member) = group.owner(tp).filter(|it| is_silent(*it)).or(awaited) {
+            // A new consumer doesn't know its member ID until its JoinGroup gets a response.
+            let is_silent = |member: &MemberInfo| {
+                !member.awaits_join && scene.consumer_of(member).is_none_or(|(_, view)| !is_running(view.host))
+            };
+            let awaited = group.members.iter().find(|it| is_silent(it)).filter(|_| group.state.rebalances());
+            if let Some(member) = group.owner(tp).filter(|it| is_silent(it)).or(awaited) {
                 return Some(format!(
                     "`{}` stopped sending heartbeats, and the group waited for its session to expire",
                     member.client
@@ -70,7 +73,7 @@ pub(super) fn of_missing_leader(scene: &Scene, tp: &TopicPartition) -> Option<St
         true => "there was no active controller to replace it",
         false => "the controller hadn’t replaced it yet",
     };
-    Some(format!("the leader, broker {leader}, {state}, and {wait}"))
+    Some(format!("the leader of `{tp}` {state}, and {wait}"))
 }
 
 /// Explains why a partition's high watermark isn't advancing, although it has a leader.
@@ -100,8 +103,9 @@ pub(super) fn of_lagging_replica(scene: &Scene, tp: &TopicPartition, broker: i32
 /// Explains a loss of acknowledged records.
 pub(super) fn of_loss(loss: &Loss) -> Option<String> {
     let clause = |cause: &Allowance| match cause {
-        Allowance::AcksOne => "the leader acknowledged `acks=1` writes before its followers had them",
-        Allowance::UncleanElection | Allowance::ForcedElection => "an unclean election chose a replica without them",
+        Allowance::AcksOne => "the leader acknowledged writes before its followers had them",
+        Allowance::UncleanElection => "an unclean election chose a replica that didn’t have them",
+        Allowance::ForcedElection => "an operator forced the election of a replica that didn’t have them",
         Allowance::LastKnownLeader => "the last known leader was elected without them",
         Allowance::PowerLoss => "the power failed before they were flushed to disk",
         Allowance::DiskReplaced => "the disk that stored them was replaced",

@@ -8,7 +8,9 @@ use crate::base::{SimTime, Sort};
 use crate::branches::Track;
 use crate::script::CommandResult;
 use terrarium_model::compare::{Contrast, outages};
+use terrarium_model::scene::Health;
 use terrarium_model::stage::Selection;
+use terrarium_model::text::count;
 use terrarium_model::timeline::MarkDetail;
 use terrarium_model::timeline::{Mark, MarkKind};
 
@@ -58,7 +60,7 @@ fn contrast(row: &[Event], all: &[Event], shared: &[Event], tracks: &[Track; 2])
         let own = row.iter().rev().filter(|it| it.side == side);
         match (own.clone().max_by_key(|it| weight(it.kind)), own.count()) {
             (Some(event), 1) => event.text.clone(),
-            (Some(event), n) => format!("{} (and {} more)", event.text, n - 1),
+            (Some(event), n) => format!("{} (and {})", event.text, count(n as i64 - 1, "other event")),
             (None, _) => {
                 let same =
                     all.iter().filter(|it| it.side == side && it.text == gravest.text && it.kind != MarkKind::Resumed);
@@ -74,7 +76,7 @@ fn contrast(row: &[Event], all: &[Event], shared: &[Event], tracks: &[Track; 2])
         }
     };
     let just = shared.iter().filter(|it| it.at <= at && at.0 - it.at.0 <= SAME && !gravest.kind.is_command());
-    let both = just.max_by_key(|it| it.kind).map(|it| it.text.clone()).unwrap_or_default();
+    let both = just.max_by_key(|it| (it.kind.is_command(), it.kind)).map(|it| it.text.clone()).unwrap_or_default();
     Contrast { at, both, sides: shortened([0, 1].map(side)), kind: gravest.kind, about: gravest.about.clone() }
 }
 
@@ -172,7 +174,12 @@ fn words(mark: &Mark, track: &Track) -> String {
         }
         (MarkKind::IsrShrinks, Some(Selection::Partition(tp))) => format!("The ISR of `{tp}` shrinks"),
         (MarkKind::IsrGrows, Some(Selection::Partition(tp))) => format!("The ISR of `{tp}` grows"),
-        (MarkKind::Resumed, Some(Selection::Partition(tp))) => format!("Writes to `{tp}` resume"),
+        (MarkKind::Resumed, Some(Selection::Partition(tp))) => {
+            match track.chronicle.leaderships(tp).iter().rfind(|it| it.at <= mark.at).map(|it| it.health) {
+                Some(Health::BelowMinIsr) => format!("Only `acks=1` writes to `{tp}` resume"),
+                _ => format!("Writes to `{tp}` resume"),
+            }
+        }
         (MarkKind::Rebalance, Some(Selection::Group(id))) => format!("`{id}` rebalances"),
         (MarkKind::Assigned, Some(Selection::Group(id))) => {
             let own = track.chronicle.assignments_of(id).iter().filter(|it| it.id == mark.id);

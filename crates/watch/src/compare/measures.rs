@@ -35,12 +35,32 @@ impl<'a> Run<'a> {
         all.filter(move |mark| mark.at >= self.survey.fork && kinds.contains(&mark.kind) && !mark.is_internal())
     }
 
-    fn longest_outage(self) -> Option<(&'a TopicPartition, SimTime, SimTime)> {
-        let all = partitions(self.scene()).flat_map(|tp| {
-            let periods = outages(&self.track.chronicle, self.scene(), tp, self.track.end());
-            periods.into_iter().map(move |(from, to)| (tp, from, to))
-        });
-        all.filter(|(.., to)| *to > self.survey.fork).max_by_key(|(_, from, to)| to.since(*from))
+    /// Returns each partition that had outages after the fork, with their total length and the end of the last one.
+    fn outages(self) -> impl Iterator<Item = (&'a TopicPartition, u64, SimTime)> {
+        partitions(self.scene()).filter_map(move |tp| {
+            let mut periods = outages(&self.track.chronicle, self.scene(), tp, self.track.end());
+            periods.retain(|(_, to)| *to > self.survey.fork);
+            periods.order();
+            let (mut total, mut end) = (0, SimTime::ZERO);
+            for (from, to) in periods {
+                total += to.0.saturating_sub(from.max(end).0);
+                end = end.max(to);
+            }
+            (total > 0).then_some((tp, total, end))
+        })
+    }
+
+    fn longest_outage(self) -> Option<(&'a TopicPartition, u64, SimTime)> {
+        self.outages().max_by_key(|(_, total, _)| *total)
+    }
+
+    /// Says which partitions had an outage, unless all of them did.
+    fn outage_scope(self) -> String {
+        match self.outages().collect::<Vec<_>>()[..] {
+            ref all if all.is_empty() || all.len() == partitions(self.scene()).count() => String::new(),
+            [(tp, ..)] => format!(" on `{tp}`"),
+            ref all => format!(" on {} partitions", all.len()),
+        }
     }
 
     fn duplicate_writes(self) -> u64 {
@@ -92,7 +112,7 @@ pub(super) enum Measure<'a> {
     BrokenGuarantees,
     Failed,
     WrittenTwice,
-    /// The longest time without writes to a partition.
+    /// The total time without writes, in the partition that did worst.
     Outage,
     /// How long this producer was blocked.
     Blocked(&'a str),
@@ -153,7 +173,7 @@ impl<'a> Measure<'a> {
             Self::BrokenGuarantees => scene.laws.iter().filter(|law| !law.holds).count() as u64,
             Self::Failed => run.survey.failed,
             Self::WrittenTwice => run.duplicate_writes(),
-            Self::Outage => run.longest_outage().map_or(0, |(_, from, to)| to.since(from).0),
+            Self::Outage => run.longest_outage().map_or(0, |(_, total, _)| total),
             Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).into_iter().map(Stall::total).sum(),
             Self::Offline => partitions(scene).filter_map(|tp| causes::of_missing_leader(scene, tp)).count() as u64,
             Self::Readable => readable(scene).saturating_sub(run.survey.readable_at_fork),
@@ -244,7 +264,7 @@ impl<'a> Measure<'a> {
             Self::Elections => counted("the controller elected", "new leader", ""),
             Self::WriteLatency => latency("writes"),
             Self::EndToEndLatency => latency("delivery"),
-            Self::Outage => lasted("writes", "stopped", n),
+            Self::Outage => lasted("writes", &format!("stopped{}", run.outage_scope()), n),
             Self::Blocked(name) | Self::Stalled(name) => {
                 // The samples aren't precise enough for tenths of a second.
                 let rounded = (n + SECOND / 2).max(SECOND) / SECOND * SECOND;

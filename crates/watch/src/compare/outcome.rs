@@ -10,6 +10,7 @@ use crate::session::External;
 use terrarium_model::compare::Comparison;
 use terrarium_model::scene::Tone;
 use terrarium_model::text::capital;
+use terrarium_model::timeline::MarkKind;
 
 /// Returns whether real clients sent more to one side. A what-if doesn't replay their requests, which only make sense
 /// with the responses they got.
@@ -35,7 +36,10 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
         first.is_some_and(|it| !it.is_unfinished(runs[it.worse(runs)]) && it.is_unfinished(runs[1 - it.worse(runs)]));
     let pending = summary.pending_restart();
     let risk = summary.acks_risk();
-    let warning = risk.as_ref().map(|risk| summary.warning(risk));
+    let weaker = summary.weaker_topic();
+    let warning = risk.as_ref().map(|risk| summary.warning(risk)).or(weaker.clone().map(|(_, warning)| warning));
+    let risky_side = risk.as_ref().map(|risk| risk.side).or(weaker.map(|(side, _)| side));
+    let blames_restart = first.is_some_and(|measure| summary.restart_may_explain(measure));
     let (headline, cause, more) = match (first, &risk) {
         _ if let Some(producer) = pending => (
             format!("`{producer}` never got its new setting."),
@@ -51,12 +55,18 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
             let side = if worse == 1 && names[1].ends_with(" it") { "in that case" } else { &names[worse] };
             let cause = first.cause(runs[worse], Some(runs[1 - worse])).map(|it| format!("{side}, {it}."));
             let second = second_difference(&differences, runs).map(|measure| summary.contrast(measure));
-            (summary.contrast(first), cause, warning.or(second))
+            let restart =
+                "Applying the setting took a consumer restart, which also pauses the group and rebalances it.";
+            let more = blames_restart.then(|| restart.into()).or(warning).or(second);
+            (summary.scope(first) + &summary.contrast(first), cause, more)
         }
         (None, _) if both_lose => {
             let [loss, ..] = Measure::Lost.words(runs[0], summary.noun);
             let [left, right] = runs.map(|run| Measure::Lost.cause(run, None));
-            let cause = left.filter(|left| Some(left) == right.as_ref()).map(|it| format!("On both sides, {it}."));
+            let cause = left.zip(right).map(|(left, right)| match left == right {
+                true => format!("On both sides, {left}."),
+                false => format!("{}, {left}. {}, {right}.", names[0], capital(&names[1])),
+            });
             let second = differences.first().map(|measure| summary.contrast(*measure));
             (format!("{loss} both {} and {}.", names[0], names[1]), cause, second)
         }
@@ -70,7 +80,7 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
         }
         (None, None) => {
             let headline = format!("clients got about the same results {} as {}.", names[0], names[1]);
-            (headline, summary.shared_problem(), None)
+            (headline, summary.shared_problem(), warning)
         }
     };
     comparison.sentence = format!("In this run, {headline}");
@@ -82,12 +92,12 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
     };
     for (n, side) in comparison.sides.iter_mut().enumerate() {
         let tone = match first {
-            _ if is_undecided || pending.is_some() => Tone::Quiet,
+            _ if is_undecided || pending.is_some() || blames_restart => Tone::Quiet,
             None if both_lose => Tone::Bad,
             None => Tone::Quiet,
             Some(measure) => match tone(measure, runs, n) {
                 // A check mark would say that the weaker setting is safe.
-                Tone::Plain if risk.as_ref().is_some_and(|risk| risk.side == n) => Tone::Quiet,
+                Tone::Plain if risky_side == Some(n) => Tone::Quiet,
                 tone => tone,
             },
         };
@@ -136,6 +146,40 @@ impl<'a> Summary<'a> {
     fn contrast(&self, measure: Measure<'_>) -> String {
         let [[left, ..], [_, right, _]] = self.runs.map(|run| measure.words(run, self.noun));
         format!("{left} {} and {right} {}.", self.names[0], self.names[1])
+    }
+
+    /// Says that a measure starts at the fork, if faults before it may have had the same effect.
+    fn scope(&self, measure: Measure<'_>) -> String {
+        use Measure::{Blocked, Elections, Failed, Outage, Rebalances, Stalled};
+        let (marks, fork) = (self.runs[0].track.chronicle.marks(), self.runs[0].survey.fork);
+        let had_fault = marks.iter().any(|it| it.at < fork && matches!(it.kind, MarkKind::Fault | MarkKind::Crash));
+        match measure {
+            Blocked(_) | Elections | Failed | Outage | Rebalances | Stalled(_) if had_fault => {
+                format!("after {:.1}\u{a0}s, ", fork.0 as f64 / 1e6)
+            }
+            _ => String::new(),
+        }
+    }
+
+    /// Returns whether the what-if restarted consumers to change a setting, and did worse in a way that a restart causes.
+    fn restart_may_explain(&self, measure: Measure<'_>) -> bool {
+        let fork = self.runs[1].track.branch.fork.as_ref().filter(|fork| fork.setting.is_some());
+        fork.is_some_and(|fork| ["restart consumer ", "restart group "].iter().any(|verb| fork.line.starts_with(verb)))
+            && matches!(measure, Measure::Stalled(_) | Measure::Rebalances | Measure::Lag)
+            && measure.worse(self.runs) == 1
+    }
+
+    /// Returns the side whose topic settings risk losing records, although it lost no more, and a warning about that.
+    fn weaker_topic(&self) -> Option<(usize, String)> {
+        let setting = self.runs[1].track.branch.fork.as_ref()?.setting.as_ref()?;
+        let (value, risk) = match &*setting.name {
+            "min.insync.replicas" => ("1", "only one broker has to store them"),
+            "unclean.leader.election.enable" => ("true", "a replica that doesn’t have them can become the leader"),
+            _ => return None,
+        };
+        let side = setting.values.iter().position(|own| own == value)?;
+        let warning = format!("`{}={value}` can lose acknowledged {}s, because {risk}.", setting.name, self.noun);
+        (Measure::Lost.of(self.runs[side]) <= Measure::Lost.of(self.runs[1 - side])).then_some((side, warning))
     }
 
     /// Describes what went wrong on both sides, so that "the same" doesn't read as "fine".

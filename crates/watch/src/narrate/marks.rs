@@ -99,7 +99,7 @@ pub fn mark_event(
 /// Adds a mark for a guarantee that broke at `at`.
 pub fn mark_breach(chapter: &mut Chapter, law: &LawReport, at: SimTime) {
     if let Some(breach) = &law.breach {
-        let text = format!("{} is broken: {}", law.title, breach.what);
+        let text = format!("“{}” is broken: {}", law.title, breach.what);
         let detail = MarkDetail::Broken { guarantee: law.title.to_string(), what: breach.what.clone() };
         chapter.marks.push(Mark { id: breach.event, at, kind: MarkKind::Broken, text, about: None, detail });
     }
@@ -111,7 +111,7 @@ pub(crate) fn mark_breach_in(chapter: &mut Chapter, law: &LawReport, world: &Wor
     let Some(loss) = world.losses().first().filter(|_| law.name == LOSS_LAW && law.breach.is_some()) else {
         return mark_breach(chapter, law, world.now());
     };
-    let text = format!("{} is broken: {}", law.title, loss.without_count());
+    let text = format!("“{}” is broken: {}", law.title, loss.without_count());
     let about = Some(Selection::Partition(loss.partition.clone()));
     let detail = MarkDetail::Broken { guarantee: law.title.to_string(), what: loss.without_count() };
     chapter.marks.push(Mark { id: loss.event, at: world.now(), kind: MarkKind::Broken, text, about, detail });
