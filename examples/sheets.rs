@@ -1,32 +1,41 @@
-//! Writes a contact sheet of every step of every lesson and scenario to `target/sheets`. Run it with `cargo xtask sheets`.
+//! Writes contact sheets of every frame that a learner stops on to `target/sheets`. Run it with `cargo xtask sheets`.
 
 #![expect(clippy::disallowed_methods, reason = "this program reads its arguments and writes files")]
 
-#[path = "../tests/it/pictures/runs.rs"]
-mod runs;
-
-use runs::{Run, SIZES};
+use kafka_terrarium::session::Session;
 use std::{env, fs, io};
-use terrarium_model::picture::Detail;
-use terrarium_watch::lesson::Lesson;
+use terrarium_model::picture::legend;
+use terrarium_model::scenarios::{SCENARIOS, STORY_SEED, Scenario};
+use terrarium_watch::history::Watch;
+use terrarium_watch::lesson::{Lesson, Screen, Stop, StopKind, check_stops};
 
+/// Adding `#blind` to a sheet's URL leaves only the steps, without their captions.
 const STYLE: &str = "body{margin:8px;background:var(--bg);color:var(--ink);font:14px var(--font-ui)}\
     main{display:flex;flex-wrap:wrap;gap:8px}figure{margin:0;background:var(--stage)}svg{display:block}\
-    figcaption{padding:4px 8px;min-height:3em}small{display:block}";
+    figcaption{padding:4px 8px}small{display:block}\
+    footer span{display:inline-flex;align-items:center;gap:4px;margin:0 6px}footer svg{width:22px}\
+    :target :is(figure:not(.step),b,small){display:none}";
 
 fn main() -> io::Result<()> {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/target/sheets");
     fs::create_dir_all(folder)?;
-    let wanted: Vec<String> = env::args().skip(1).collect();
+    let mut names: Vec<String> = env::args().skip(1).collect();
+    if names.is_empty() {
+        names.extend(terrarium_course::lessons().iter().map(|lesson| lesson.id.clone()));
+        names.extend(SCENARIOS.iter().filter(|it| it.group.is_some()).map(|it| it.name.to_owned()));
+    }
     let mut index = String::new();
-    for name in if wanted.is_empty() { Run::names() } else { wanted } {
-        let run = if name.ends_with(".lesson") { of_file(&name) } else { Run::named(&name) };
-        let run = run.ok_or_else(|| io::Error::other(format!("no lesson or scenario `{name}` has steps")))?;
-        let name = &run.name;
+    for name in names {
+        let (name, stops) = stops(&name).map_err(|error| io::Error::other(format!("{name}: {error}")))?;
+        for problem in check_stops(&stops) {
+            println!("{name}: {}", problem.message);
+        }
         index += &format!("<li>{name}:");
-        for (layout, width, height) in SIZES {
-            fs::write(format!("{folder}/{name}-{layout}.html"), sheet(&run, (width, height)))?;
-            index += &format!(" <a href='{name}-{layout}.html'>{layout}</a>");
+        for screen in Screen::ALL {
+            let file = format!("{name}-{}.html", screen.name());
+            let figures: String = stops.iter().map(|stop| figure(stop, screen)).collect();
+            fs::write(format!("{folder}/{file}"), page(&name, &format!("<main id='blind'>{figures}</main>")))?;
+            index += &format!(" <a href='{file}'>{}</a>", screen.name());
         }
     }
     fs::write(format!("{folder}/index.html"), page("Contact sheets", &format!("<ul>{index}</ul>")))?;
@@ -34,23 +43,30 @@ fn main() -> io::Result<()> {
     Ok(())
 }
 
-fn of_file(path: &str) -> Option<Run> {
-    let lesson = Lesson::parse(&fs::read_to_string(path).ok()?).ok()?;
-    Run::of(&lesson.heading.id, lesson.begin(1).ok()?.watched.0)
+/// Returns the ID and the stops of a scenario, a lesson of the course, or a lesson file.
+fn stops(name: &str) -> Result<(String, Vec<Stop>), Box<dyn std::error::Error>> {
+    if let Some(scenario) = Scenario::named(name) {
+        return Ok((name.into(), Stop::of_steps(&Watch::start(Session::start(scenario.script, STORY_SEED)?).0)));
+    }
+    let text = terrarium_course::text_of(name).map_or_else(|| fs::read_to_string(name), |text| Ok(text.into()))?;
+    let lesson = Lesson::named(&text, 1)?;
+    Ok((lesson.heading.id.clone(), Stop::of_lesson(&lesson, 1, true)?))
 }
 
-fn sheet(run: &Run, size: (f64, f64)) -> String {
-    let figure = |(n, step): (usize, &terrarium_model::tour::TourStep)| {
-        let [caption, detail] =
-            [&step.caption, &step.detail].map(|text| text.replace('&', "&amp;").replace('<', "&lt;"));
-        let (shown, svg) = (size.0.min(740.0), run.draw(n, size, Detail::Simple).svg());
-        let time = format!("{:.3} s", step.key.0 as f64 / 1e6);
-        format!(
-            "<figure style='width:{shown}px'><figcaption><b>{}. {caption}</b><small>{time} · {detail}</small></figcaption>{svg}</figure>",
-            n + 1
-        )
-    };
-    page(&run.name, &format!("<main>{}</main>", run.tour.steps.iter().enumerate().map(figure).collect::<String>()))
+fn figure(stop: &Stop, screen: Screen) -> String {
+    let picture = stop.draw(screen);
+    let [name, caption, detail] = [&stop.name, &stop.text[0], &stop.text[1]]
+        .map(|it| picture.rename(it).replace('&', "&amp;").replace('<', "&lt;"));
+    let entries: String =
+        legend(&stop.cast).iter().map(|(name, mark)| format!("<span>{}{name}</span>", mark.svg())).collect();
+    let class = if matches!(stop.kind, StopKind::Step(_)) { "step" } else { "" };
+    format!(
+        "<figure class='{class}' style='width:{}px'><figcaption>{:.2} s <b>{name}: {caption}</b><small>{detail}</small>\
+         </figcaption>{}<footer>{entries}</footer></figure>",
+        picture.width.min(740.0),
+        stop.player.now() / 1e6,
+        picture.svg(),
+    )
 }
 
 fn page(title: &str, body: &str) -> String {

@@ -50,7 +50,11 @@ pub(super) fn frames(s: &mut Sketch, v: &View, l: &Layout) {
         }
     }
     for (rest, at) in &l.overflow {
-        s.label(Text::new(format!("+{rest} more"), Rank::Essential).bold("ink-2"), *at, Align::Center);
+        s.label(
+            Text::new(format!("+{rest} more"), Rank::Essential).bold("ink-2").omits("clients", *rest),
+            *at,
+            Align::Center,
+        );
     }
 }
 

@@ -298,7 +298,8 @@ fn chips(s: &mut Sketch, v: &View, all: &[Shown], row: Rect) {
         let width = marks::chip_area((0.0, 0.0), shown.tp.partition).w + 4.0;
         if n == 12 || x + name_width + width > end - if n + 1 < all.len() { 62.0 } else { 0.0 } {
             return s.label(
-                Text::new(format!("+{} more", all.len() - n), Rank::Status),
+                Text::new(format!("+{} more", all.len() - n), Rank::Status)
+                    .omits("partitions", all[n..].iter().filter(|it| !it.is_internal).count()),
                 (x, row.middle()),
                 Align::Left,
             );

@@ -96,9 +96,11 @@ pub(super) fn ledger(s: &mut Sketch, v: &View, l: &Layout, area: Rect) {
     }
     if repeats > 0 {
         let text = Text::new(format!("{repeats} processed twice"), Rank::Essential).pill("shelf", "bad");
+        let id = v.teams.iter().find_map(|team| team.id.as_deref()).unwrap_or_default();
+        let text = text.reads(format!("duplicates({id})"), repeats);
         s.label(text, (area.right() - 10.0, area.y + 6.0), Align::Right);
     }
     for id in v.teams.iter().filter_map(|team| team.id.as_ref()) {
-        s.shows(&["duplicates", "unprocessed", "skipped"], id);
+        s.shows(&["unprocessed", "skipped"], id);
     }
 }

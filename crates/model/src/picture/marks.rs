@@ -59,6 +59,7 @@ pub(super) fn key_path(token: Token) -> &'static str {
 /// A record. It's outlined until the high watermark passes it, and solid afterward.
 pub(super) fn tile(s: &mut Sketch, token: Token, at: Point, size: f64, solid: bool) {
     let (color, path) = (key_color(token), key_path(token));
+    s.picture.tiles += 1;
     if size < SMALL_TILE {
         return if solid {
             s.fill(glyph(path, at, size * 0.44), color);

@@ -4,6 +4,7 @@
 //! the timestamps in the scene.
 
 mod annotations;
+mod audit;
 mod clients;
 mod cluster;
 mod coordinators;
@@ -21,6 +22,7 @@ mod tubes;
 mod view;
 mod wires;
 
+pub use audit::flaws;
 pub use marks::legend;
 pub use shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
 pub use sketch::has_words;
@@ -100,6 +102,19 @@ pub struct Label {
     pub area: Rect,
     /// The glossary term that explains it.
     pub term: Option<&'static str>,
+    /// Whether it was shortened to fit.
+    pub is_cut: bool,
+    pub is_error: bool,
+}
+
+/// A number that can be read from a picture. `lesson check` compares these with the world and the captions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reading {
+    /// The value of a script function, such as `leo(orders-0)`.
+    Value(String, String),
+    Offset(i64),
+    /// A "+N" that stands for this many of something.
+    Omitted(String, usize),
 }
 
 /// One frame of the stage.
@@ -119,7 +134,7 @@ pub struct Picture {
     pub rows: Vec<Vec<Selection>>,
     /// Every label that stays in place.
     pub labels: Vec<Label>,
-    /// Essential labels that were left out for lack of room. Tests expect none.
+    /// Names, faults, and statuses that were left out for lack of room. Tests expect none.
     pub dropped: Vec<String>,
     /// The actors that are drawn, by their names in scripts: `checkout`, `orders`, `orders-0`, `broker 1`, `controller`,
     /// `zookeeper`, `coordinator`, `registry`, and group IDs.
@@ -127,9 +142,31 @@ pub struct Picture {
     /// The script functions whose values can be read from the picture, with their first argument: `acked(checkout)`,
     /// `leader(orders-0)`, `controller()`.
     pub readable: Vec<String>,
+    pub readings: Vec<Reading>,
+    /// How many records are drawn, including those in flight and on cards.
+    pub tiles: usize,
+    /// The partitions that go by a shorter name here, such as `orders-0` and `P0`.
+    pub aliases: Vec<(String, String)>,
 }
 
 impl Picture {
+    /// Returns every piece of text, with its area.
+    pub fn texts(&self) -> impl Iterator<Item = (&str, Rect)> {
+        self.ops.iter().filter_map(|op| match &op.shape {
+            Shape::Text { text, area, font, .. } => {
+                Some((&**text, Rect { y: area.middle() - font.size / 2.0, h: font.size, ..*area }))
+            }
+            _ => None,
+        })
+    }
+
+    /// Makes a caption call each partition what the picture calls it.
+    pub fn rename(&self, caption: &str) -> String {
+        let replace =
+            |text: String, (name, alias): &(String, String)| text.replace(&format!("`{name}`"), &format!("`{alias}`"));
+        self.aliases.iter().fold(caption.to_owned(), replace)
+    }
+
     /// Returns the frontmost selectable thing at a position.
     pub fn actor_at(&self, x: f64, y: f64) -> Option<&Selection> {
         self.actors.iter().rev().find(|(_, area)| area.holds(x, y)).map(|(actor, _)| actor)

@@ -1,7 +1,7 @@
 //! Collects shapes and labels, and places the labels so that none of them overlap.
 
 use super::shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
-use super::{Label, Picture, TEXT};
+use super::{Label, Picture, Reading, TEXT};
 use crate::base::Sort;
 use crate::stage::{Rect, Selection};
 
@@ -30,12 +30,25 @@ pub(super) struct Text {
     padding: f64,
     rank: Rank,
     term: Option<&'static str>,
+    is_cut: bool,
+    /// What it says, once it has been placed.
+    readings: Vec<Reading>,
 }
 
 impl Text {
     pub(super) fn new(text: impl ToString, rank: Rank) -> Self {
         let font = Font { family: "font-ui", size: TEXT, bold: false };
-        Self { text: text.to_string(), font, color: "ink-2", back: None, padding: 0.0, rank, term: None }
+        Self {
+            text: text.to_string(),
+            font,
+            color: "ink-2",
+            back: None,
+            padding: 0.0,
+            rank,
+            term: None,
+            is_cut: false,
+            readings: Vec::new(),
+        }
     }
 
     pub(super) fn bold(mut self, color: Color) -> Self {
@@ -71,12 +84,31 @@ impl Text {
         Self { term: Some(term), ..self }
     }
 
+    /// Notes that it gives the value of a script function.
+    pub(super) fn reads(mut self, call: String, value: impl ToString) -> Self {
+        self.readings.push(Reading::Value(call, value.to_string()));
+        self
+    }
+
+    /// Notes that it gives an offset.
+    pub(super) fn offset(mut self, offset: i64) -> Self {
+        self.readings.push(Reading::Offset(offset));
+        self
+    }
+
+    /// Notes that it counts things that aren't drawn.
+    pub(super) fn omits(mut self, what: &str, count: usize) -> Self {
+        self.readings.push(Reading::Omitted(what.into(), count));
+        self
+    }
+
     /// Makes the text fit: first by going down to the smallest size, and then by cutting out its middle.
     pub(super) fn within(mut self, width: f64) -> Self {
         self.font.size = (self.font.size * width / self.width()).floor().clamp(TEXT, self.font.size);
         if self.width() <= width {
             return self;
         }
+        self.is_cut = true;
         let letters: Vec<char> = self.text.chars().collect();
         let mut kept = letters.len().min((width / 4.0) as usize);
         // Names differ at their ends, and sentences at their starts.
@@ -212,6 +244,9 @@ impl Sketch {
 
     fn emit(&mut self, area: Rect, align: Align, text: Text) {
         let padding = text.padding;
+        for reading in text.readings {
+            self.read(reading);
+        }
         if let Some(back) = text.back {
             self.fill(rounded(area, area.h), back);
         }
@@ -253,6 +288,13 @@ impl Sketch {
         self.picture.readable.extend(functions.iter().map(|function| format!("{function}({argument})")));
     }
 
+    pub(super) fn read(&mut self, reading: Reading) {
+        if let Reading::Value(call, _) = &reading {
+            self.picture.readable.push(call.clone());
+        }
+        self.picture.readings.push(reading);
+    }
+
     /// Everything drawn from now on goes in front of the labels.
     pub(super) fn begin_foreground(&mut self) {
         self.behind = Some(self.picture.ops.len());
@@ -273,7 +315,13 @@ impl Sketch {
             match places.into_iter().find(is_free) {
                 Some((area, align)) => {
                     words += counts;
-                    self.picture.labels.push(Label { text: text.text.clone(), area, term: text.term });
+                    self.picture.labels.push(Label {
+                        text: text.text.clone(),
+                        area,
+                        term: text.term,
+                        is_cut: text.is_cut,
+                        is_error: text.color == "bad" || text.back == Some("bad"),
+                    });
                     self.emit(area, align, text);
                 }
                 None if text.rank == Rank::Essential => self.picture.dropped.push(text.text),

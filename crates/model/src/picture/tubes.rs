@@ -170,6 +170,7 @@ fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowled
         match cell.filter(|_| offset >= replica.start) {
             Some(cell) => {
                 record(s, v, cell, at, size, water > offset as f64 + 0.5);
+                s.shows(&["record"], &format_args!("{tp}, {offset}"));
                 s.picture.records.push(((tp.clone(), tube.broker, offset), square(at, size)));
                 if replica.diverges.is_some_and(|from| offset >= from) && !v.cast.from_outside {
                     s.dash(rounded(square(at, size + 5.0), size * 0.28), "bad", 2.0, [4.0, 4.0]);
@@ -218,7 +219,7 @@ fn named(v: &View, offset: i64, words: &str, rank: Rank) -> Text {
         return Text::new(words, rank);
     }
     let colon = if words.starts_with(|first: char| first.is_ascii_digit()) { ":" } else { "" };
-    Text::new(format!("{offset}{colon} {words}"), rank)
+    Text::new(format!("{offset}{colon} {words}"), rank).offset(offset)
 }
 
 /// A record's offset, with its key or value if every record in the tube has room for one.
@@ -229,7 +230,7 @@ fn label(s: &mut Sketch, v: &View, tube: &Tube, offset: i64, words: Option<Arc<s
     if let Some(words) = words {
         s.label(named(v, offset, &words, if is_main { Rank::Extra } else { Rank::Minor }), at, Align::Center);
     }
-    let number = Text::new(number, Rank::Minor);
+    let number = Text::new(number, Rank::Minor).offset(offset);
     if number.width() < tube.pitch {
         s.label(number, at, Align::Center);
     }

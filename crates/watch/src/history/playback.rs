@@ -42,6 +42,10 @@ impl Playback {
         &self.player
     }
 
+    pub(crate) fn world(&self) -> &crate::sim::World {
+        self.watch.session().world()
+    }
+
     pub fn player_mut(&mut self) -> &mut Player {
         &mut self.player
     }

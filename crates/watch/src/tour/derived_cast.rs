@@ -24,14 +24,23 @@ pub(crate) struct Premise {
     pub(crate) has_racks: bool,
 }
 
-/// The function calls in an expression, each with its first argument.
-pub(crate) fn calls_in(expression: &str) -> Vec<(String, String)> {
+/// The function calls in an expression, as they're written.
+pub(crate) fn whole_calls_in(expression: &str) -> Vec<&str> {
     let call = |(at, _): (usize, &str)| {
         let name = expression[..at].rsplit(|c: char| !c.is_ascii_alphabetic() && c != '-').next()?;
-        let argument = expression[at + 1..].split([',', ')']).next()?.trim();
-        crate::script::all_functions().any(|it| it.name == name).then(|| (name.to_owned(), argument.to_owned()))
+        let end = at + expression[at..].find(')')?;
+        crate::script::all_functions().any(|it| it.name == name).then(|| &expression[at - name.len()..=end])
     };
     expression.match_indices('(').filter_map(call).collect()
+}
+
+/// The same calls, as each function's name and first argument.
+pub(crate) fn calls_in(expression: &str) -> Vec<(String, String)> {
+    let split = |call: &str| {
+        let (name, rest) = call.split_once('(')?;
+        Some((name.to_owned(), rest.split([',', ')']).next()?.trim().to_owned()))
+    };
+    whole_calls_in(expression).into_iter().filter_map(split).collect()
 }
 
 impl Premise {
