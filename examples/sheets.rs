@@ -4,7 +4,6 @@
 
 use kafka_terrarium::session::Session;
 use std::{env, fs, io};
-use terrarium_model::picture::legend;
 use terrarium_model::scenarios::{SCENARIOS, STORY_SEED, Scenario};
 use terrarium_watch::history::Watch;
 use terrarium_watch::lesson::{Lesson, Screen, Stop, StopKind, check_stops};
@@ -50,7 +49,7 @@ fn stops(name: &str) -> Result<(String, Vec<Stop>), Box<dyn std::error::Error>> 
     }
     let text = terrarium_course::text_of(name).map_or_else(|| fs::read_to_string(name), |text| Ok(text.into()))?;
     let lesson = Lesson::named(&text, 1)?;
-    Ok((lesson.heading.id.clone(), Stop::of_lesson(&lesson, 1, true)?))
+    Ok((lesson.heading.id.clone(), Stop::of_lesson(&lesson, 1)?))
 }
 
 fn figure(stop: &Stop, screen: Screen) -> String {
@@ -58,7 +57,7 @@ fn figure(stop: &Stop, screen: Screen) -> String {
     let [name, caption, detail] = [&stop.name, &stop.text[0], &stop.text[1]]
         .map(|it| picture.rename(it).replace('&', "&amp;").replace('<', "&lt;"));
     let entries: String =
-        legend(&stop.cast).iter().map(|(name, mark)| format!("<span>{}{name}</span>", mark.svg())).collect();
+        picture.legend.iter().map(|mark| format!("<span>{}{}</span>", mark.picture().svg(), mark.name())).collect();
     let class = if matches!(stop.kind, StopKind::Step(_)) { "step" } else { "" };
     format!(
         "<figure class='{class}' style='width:{}px'><figcaption>{:.2} s <b>{name}: {caption}</b><small>{detail}</small>\

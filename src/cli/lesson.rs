@@ -150,7 +150,12 @@ fn findings(text: &str, seeds: u64) -> (Vec<LessonFinding>, Vec<LessonFinding>) 
     }
     let mut checking = LessonCheck::new(text, seeds);
     while checking.go_on() {}
-    (checking.found, checking.warnings.into_iter().map(unseeded).collect())
+    let (mut errors, mut warnings) = (checking.found, checking.warnings.into_iter().map(unseeded).collect());
+    // The course's own lessons have to meet every rule.
+    if terrarium_course::lessons().iter().any(|lesson| text_of(&lesson.id) == Some(text)) {
+        errors.append(&mut warnings);
+    }
+    (errors, warnings)
 }
 
 fn as_json(found: &LessonFinding) -> serde_json::Value {

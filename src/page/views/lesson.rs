@@ -176,7 +176,7 @@ impl LessonView {
             Some(lesson) if next => {
                 slide.step == Step::Task || slide.step == Step::Why && slide.reasons == lesson.reasons().count()
             }
-            Some(_) => slide.step == Step::SetUp && !self.learner.is_resuming(),
+            Some(_) => slide.step == Step::SetUp && self.learner.paragraph == 0 && !self.learner.is_resuming(),
             None => false,
         };
         presentation::neighbor(&self.cluster.route, next).filter(|_| is_at_edge)

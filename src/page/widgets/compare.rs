@@ -28,6 +28,7 @@ use terrarium_model::playback::Goal;
 use terrarium_model::presentation::Subject;
 use terrarium_model::route::{Dialog, Route, View};
 use terrarium_model::scene::Tone;
+use terrarium_model::tour::Cast;
 use web_sys::{Element, HtmlElement, HtmlInputElement};
 use yew::prelude::*;
 
@@ -183,7 +184,7 @@ impl Component for Compare {
             None => (self.refused.as_deref().unwrap_or("Running both to the end…"), ""),
         };
         let comparison = html! {
-            <div class={classes!("compare", around.present.then_some("presented"))}>
+            <div class={classes!("compare", around.present.then_some("presented"), matches!(around.sides, Sides::Bet(_)).then_some("of-lesson"))}>
                 <main>
                     if self.shares { { link(around) } }
                     <div class="says" aria-live="polite">
@@ -246,17 +247,11 @@ impl Compare {
         let played = player.playing();
         player.tick(ms).into_iter().for_each(|action| ctx.props().session.ask_pair(action));
         let around = &ctx.props().around;
-        // Next to the consumers, the brokers would have no room for their numbers.
-        let is_crowded = around.detail == Detail::Expert && (768.0..1_600.0).contains(&around.size.0);
         let look = Look {
-            // Each side gets half of the window.
-            text: text_size((around.size.0, around.size.1 * 0.8), false, around.present),
+            text: text_size(around.size, false, around.present),
             zoom: 1.0,
             detail: around.detail,
-            casting: match player.comparison.subject.clone() {
-                Some(subject @ Subject::Partition(_)) if around.present || is_crowded => Casting::Narrow(subject),
-                subject => Casting::Around(subject),
-            },
+            casting: casting(ctx.props(), player),
             still: around.still,
             ..Look::default()
         };
@@ -325,6 +320,29 @@ fn link(around: &CompareSettings) -> Html {
     }
     let onfocus = Callback::from(|event: FocusEvent| event.target_unchecked_into::<HtmlInputElement>().select());
     html! { <label class="its-link">{ "Link to this comparison" }<input class="mono" readonly=true {value} {onfocus} /></label> }
+}
+
+/// Chooses who is on both stages. Each gets only half of the window.
+fn casting(Props { session, around, .. }: &Props, pair: &PairPlayer) -> Casting {
+    let subject = pair.comparison.subject.as_ref();
+    if session.lesson().is_some_and(|lesson| Some(&lesson.stage) == subject)
+        && let Some(cast) = session.with(|player| Some(player.tour()?.cast.for_comparison())).flatten()
+    {
+        return Casting::Fixed(cast);
+    }
+    let is_tiny = around.present || around.size.0 < 768.0;
+    // Next to the consumers, the brokers would have no room for their numbers.
+    let is_crowded = is_tiny || around.detail == Detail::Expert && around.size.0 < 1_600.0;
+    let Some(subject @ Subject::Partition(_)) = subject.filter(|_| is_crowded) else {
+        return Casting::Around(subject.cloned());
+    };
+    let (mut cast, scene) = (Cast::around(subject), pair.players()[0].scene());
+    cast.hidden.extend(scene.consumers.keys().cloned());
+    match around.sides {
+        Sides::Modes if is_tiny => cast.hidden.extend(scene.producers.keys().cloned()),
+        _ => cast.controller = !is_tiny,
+    }
+    Casting::Fixed(cast)
 }
 
 fn keys(ctx: &Context<Compare>) -> EventListener {

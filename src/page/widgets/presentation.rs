@@ -64,8 +64,10 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
             </>
         }
     };
+    // The other slides need the room for their text.
+    let has_legend = !cluster.session.is_for_lessons() || matches!(cluster.lesson.step, Step::Run | Step::Task);
     let answers = || html! { if cluster.route.detour { { suggestions::answers(cluster) } } };
-    let stage = || html! { <>{ stage::stage(cluster) }{ tools::hint(cluster) }{ trouble(cluster) }{ branches::bar(cluster) }{ answers() }</> };
+    let stage = || html! { <>{ stage::stage(cluster) }if has_legend { { stage::legend::legend(cluster) } }{ tools::hint(cluster) }{ trouble(cluster) }{ branches::bar(cluster) }{ answers() }</> };
     html! {
         <main key="hall" class="hall">
             { if cluster.session.phase() == Phase::Open { notices::crash(cluster) } else { cluster.notices() } }

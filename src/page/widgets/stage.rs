@@ -8,6 +8,7 @@ pub(crate) mod choice;
 mod damage;
 pub(crate) mod export;
 pub(crate) mod guarantees;
+pub(crate) mod legend;
 pub(crate) mod lesson;
 mod long_press;
 pub(crate) mod menu;
@@ -116,9 +117,11 @@ impl Cluster {
         let casting = self.session.lesson().map_or_else(
             || self.canvas.casting.clone(),
             |lesson| {
-                let own =
-                    lesson.tasks.iter().find_map(|task| task.stage.clone()).filter(|_| self.lesson.step == Step::Task);
-                if own.is_some() { Casting::Around(own) } else { Casting::Lesson(lesson.stage.clone()) }
+                let own = lesson.tasks.iter().find_map(|task| task.stage.as_ref());
+                let cast =
+                    || self.session.with(|player| Some(player.tour()?.cast.for_challenge(own, lesson.moments.end)))?;
+                let challenge = (self.lesson.step == Step::Task).then(cast).flatten();
+                challenge.map_or_else(|| Casting::Lesson(lesson.stage.clone()), Casting::Fixed)
             },
         );
         // The toolbox and the inspector work on a default selection, so they need it to be visible.

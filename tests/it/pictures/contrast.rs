@@ -34,7 +34,7 @@ pub(super) fn too_faint(picture: &Picture) -> Vec<String> {
             matches!(op.shape, Shape::Box(..) | Shape::Circle(..)) && op.bounds().holds(area.center(), area.middle())
         };
         let behind: Vec<&Op> = picture.ops[..n].iter().filter(covers).collect();
-        if behind.iter().any(|op| op.fill == Some(Fill::Solid("bg")) && op.alpha == 0.5) {
+        if behind.iter().any(|op| op.fill == Some(Fill::Solid("bg")) && op.alpha == 0.3) {
             continue;
         }
         for is_dark in [false, true] {

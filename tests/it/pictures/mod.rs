@@ -3,6 +3,7 @@
 #![expect(clippy::disallowed_methods, reason = "the thumbnails are a file, and the switch is an environment variable")]
 
 mod contrast;
+mod evidence;
 mod previews;
 mod runs;
 mod shares;
@@ -12,7 +13,7 @@ use kafka_terrarium::session::Session;
 use runs::{Run, SIZES, seek, watch};
 use std::sync::LazyLock;
 use std::{fs, path::Path};
-use terrarium_model::picture::{Detail, Moment, Picture, Setup, Shape, TEXT, draw, has_words, legend};
+use terrarium_model::picture::{Detail, Moment, Picture, Setup, Shape, TEXT, draw, has_words};
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
 use terrarium_model::scenarios::{HOME, STORY_SEED, Scenario};
@@ -188,7 +189,7 @@ fn an_eager_rebalance_unplugs_every_partition_and_the_others_only_those_that_mov
 
 fn check_labels(picture: &Picture, detail: Detail, what: &str) {
     assert_eq!(picture.dropped, [""; 0], "{what}");
-    let words = picture.labels.iter().filter(|label| has_words(&label.text)).count();
+    let words = picture.labels.iter().filter(|label| label.is_prose).count();
     assert!(words <= detail.most_words(), "{what}: {words} labels");
     for (n, label) in picture.labels.iter().enumerate() {
         let area = label.area;
@@ -218,7 +219,6 @@ fn check_run(run: &Run) {
 #[test]
 fn every_step_fills_the_stage_and_has_room_for_its_labels() {
     RUNS.iter().for_each(check_run);
-    assert!(RUNS.iter().all(|run| (3..=6).contains(&legend(&run.tour.cast).len())));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The key frames of every lesson and gallery scenario. The picture tests and the contact sheets share this file.
+//! The key frames of every lesson and gallery scenario.
 
 use kafka_terrarium::base::SimTime;
 use kafka_terrarium::session::Session;
@@ -10,8 +10,8 @@ use terrarium_model::tour::Tour;
 use terrarium_watch::history::Watch;
 use terrarium_watch::lesson::Lesson;
 
-/// The stage of each layout, in the picture's units: a lesson at 1440x900, a presentation at 1280x720, the sandbox at
-/// 1440x900, and a phone at 390x664.
+/// The stage of each layout, in the picture's units: a large lesson, a wide slide, the sandbox, and a phone. `lesson
+/// check` has its own sizes, and only draws the Simple level.
 pub(crate) const SIZES: [(&str, f64, f64); 4] =
     [("lesson", 1040.0, 654.0), ("presenter", 924.0, 420.0), ("sandbox", 1440.0, 746.0), ("phone", 422.0, 520.0)];
 
@@ -22,7 +22,6 @@ pub(crate) struct Run {
     /// A player at each step's key frame.
     pub(crate) frames: Vec<Player>,
     /// A built-in lesson's text, and a player at the moment of its prediction.
-    #[allow(dead_code, reason = "the contact sheets don't show it")]
     pub(crate) setup: Option<(ResolvedLesson, Player)>,
 }
 

@@ -42,7 +42,7 @@ mod worker;
 
 pub use config::WorkerConfig;
 pub use sql::Sql;
-pub use systems::{Feed, FeedTarget, Systems};
+pub use systems::{Feed, FeedTarget, Systems, last_rows};
 pub use worker::{Worker, worker_memory};
 
 /// The Kafka version that workers report.

@@ -94,6 +94,18 @@ impl Table {
     }
 }
 
+/// Returns the last `count` rows of each table, as the table's name and the row's text values.
+pub fn last_rows(systems: &Systems, count: usize) -> Vec<(Arc<str>, String)> {
+    let text = |row: &Row| match &**row {
+        Json::Object(fields) => fields.iter().filter_map(|(_, value)| value.text()).collect::<Vec<_>>().join(", "),
+        _ => String::new(),
+    };
+    let rows = systems.tables.iter().flat_map(|(name, table)| {
+        table.rows.iter().skip(table.rows.len().saturating_sub(count)).map(move |(_, row)| (name.clone(), text(row)))
+    });
+    rows.collect()
+}
+
 impl Systems {
     /// Returns a table's row count, or `None` if it doesn't exist.
     pub fn row_count(&self, table: &str) -> Option<usize> {

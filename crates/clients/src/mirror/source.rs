@@ -30,6 +30,8 @@ pub(super) struct SourceTask {
     positions_reader: Reader,
     reader: Reader,
     writer: Writer,
+    /// How many records it has copied, not counting heartbeats.
+    copied: u64,
     positions_writer: Writer,
     syncs_writer: Writer,
     syncs: OffsetSyncWriter,
@@ -82,6 +84,7 @@ impl SourceTask {
             syncs_writer: Writer::new(source, &syncs_id, &ProducerConfig::default(), ctx),
             syncs: OffsetSyncWriter::default(),
             assigned: Vec::new(),
+            copied: 0,
             next: Offsets::new(),
             unflushed: Offsets::new(),
             in_flight: SortedMap::new(),
@@ -203,6 +206,9 @@ impl SourceTask {
         let Some((from, waiting)) = self.in_flight.get_mut(&to) else { return Ok(()) };
         let offsets: Vec<i64> = waiting.drain(..outcome.records.len().min(waiting.len())).collect();
         let (from, flow) = (from.clone(), self.flow.clone());
+        if !topics::is_heartbeats(&from.topic) {
+            self.copied += offsets.len() as u64;
+        }
         for run in offsets.chunk_by(|a, b| a + 1 == *b) {
             ctx.fact(Fact::Mirror(MirrorFact::Copied {
                 from: flow.source.partition(&from),
@@ -316,12 +322,7 @@ impl SourceTask {
     }
 
     pub(super) fn report(&self) -> TaskReport {
-        let detail = format!(
-            "{} copied · {} · partitions: {}",
-            self.writer.client.acked(),
-            self.flow.name(),
-            self.assigned.len()
-        );
+        let detail = format!("{} copied · {} · partitions: {}", self.copied, self.flow.name(), self.assigned.len());
         let is_ready = !self.assigned.is_empty() || matches!(self.stage, Stage::Rests);
         let report = task_report("source".into(), is_ready, detail, self.error());
         match &self.stage {

@@ -4,12 +4,14 @@
 //! are for people who have never seen Kafka, but they use Kafka's own terms. Tests limit each sentence to 15 words.
 
 mod calm;
+mod challenge;
 mod news;
 mod telling;
 mod waiting;
 mod words;
 mod zookeeper;
 
+pub use challenge::latest_event;
 pub use telling::Captioner;
 pub(crate) use words::{is_internal, name, seconds};
 

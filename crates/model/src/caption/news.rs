@@ -27,7 +27,7 @@ pub(super) fn news(now: &CaptionContext<'_>) -> Option<Caption> {
     let caption = match kind {
         MarkKind::Broken => Some(broken(now, last)),
         MarkKind::Cut => cut(now, last.about.as_ref()?),
-        MarkKind::UncleanElection | MarkKind::Election => elected(now, &tps),
+        MarkKind::UncleanElection | MarkKind::Election => elected(now, &tps, kind == MarkKind::UncleanElection),
         MarkKind::IsrShrinks => out_of_sync(now, &tps),
         MarkKind::IsrGrows => in_sync(now, &tps),
         MarkKind::Moving => moving(now, &tps),
@@ -138,18 +138,18 @@ fn brokers(all: &[&Mark]) -> Vec<i32> {
     out
 }
 
-fn elected(now: &CaptionContext<'_>, all: &[TopicPartition]) -> Option<Caption> {
+fn elected(now: &CaptionContext<'_>, all: &[TopicPartition], is_unclean: bool) -> Option<Caption> {
     let view = |tp: &TopicPartition| now.scene.partitions.get(tp);
     let led: Vec<(&TopicPartition, i32)> = all.iter().filter_map(|tp| Some((tp, view(tp)?.leader?))).collect();
     let (first, id) = *led.first()?;
     let partition = view(first)?;
     if led.iter().any(|(_, leader)| *leader != id) {
         let what = capital(&partitions(all));
-        return Some(Caption::new(
-            CaptionWeight::News,
-            format!("{what} have *new leaders*."),
-            "They were elected from the in-sync replicas.",
-        ));
+        let detail = match is_unclean {
+            true => "No in-sync replica was available, so the elections were unclean.",
+            false => "They were elected from the in-sync replicas.",
+        };
+        return Some(Caption::new(CaptionWeight::News, format!("{what} have *new leaders*."), detail));
     }
     let what = partitions(all);
     if now.scene.leads_with_old_copy(first) {
@@ -167,6 +167,7 @@ fn elected(now: &CaptionContext<'_>, all: &[TopicPartition]) -> Option<Caption> 
         !partition.isr.contains(&id) && host.is_some_and(|host| host.dirs.iter().any(|dir| dir.offline))
     };
     let (is_back, why) = match (partition.replicas.first() == Some(&id), from) {
+        _ if is_unclean => (false, "It wasn’t in sync, so the election was unclean.".to_owned()),
         (_, Some(from)) if has_lost_disk(from) => (false, format!("Broker {from} lost a disk.")),
         (true, Some(from)) if is_heard(from) => (true, "It’s the preferred leader.".to_owned()),
         (true, None) => (true, String::new()),
@@ -340,6 +341,11 @@ fn resumed(now: &CaptionContext<'_>, all: &[TopicPartition]) -> Option<Caption> 
     let outage =
         |tp: &TopicPartition| Some((now.chronicle.outages(tp).iter().rfind(|it| it.to <= now.at)?, tp.clone()));
     let (outage, tp) = all.iter().filter_map(outage).max_by_key(|(outage, _)| outage.to.since(outage.from))?;
+    if let Some(held) = all.iter().find(|tp| now.scene.hw_held(tp)) {
+        let detail = format!("{} still has too few in-sync replicas for `acks=all`.", name(held));
+        let caption = Caption::new(CaptionWeight::News, "Only `acks=1` writes have *resumed*.", detail);
+        return Some(caption.about(Some(Selection::Partition(held.clone()))));
+    }
     let span = seconds(outage.to.since(outage.from));
     // A producer can keep waiting for a dead broker's response long after other producers could write again.
     let changed = now.chronicle.leaderships(&tp).iter().rfind(|it| it.at <= outage.to);

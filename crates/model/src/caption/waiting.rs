@@ -44,7 +44,10 @@ fn waited(now: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
         }
         WaitKind::BrokerSilent { broker } => {
             let ids: Vec<i32> = silent(now).collect();
-            let detail = format!("The controller waits {span} for a heartbeat.");
+            let detail = match has_majority(now, *broker) {
+                true => format!("The controller waits {span} for a heartbeat."),
+                false => "The controllers have no majority, so they can’t elect new leaders.".into(),
+            };
             (Some(seen_at(now.scene, *broker)), format!("{} *not responding*.", brokers_are(&ids)), detail)
         }
         WaitKind::NoLeader { partition, candidates } => return leaderless(now, partition, candidates),
@@ -105,10 +108,10 @@ fn waited(now: &CaptionContext<'_>, wait: &Wait) -> Option<Caption> {
     Some(Caption::new(CaptionWeight::Wait, headline, detail).about(about))
 }
 
-/// Returns `true` if a majority of the controllers in this controller's cluster are running.
-fn has_majority(now: &CaptionContext<'_>, controller: i32) -> bool {
+/// Returns `true` if a majority of the controllers in this node's cluster are running.
+fn has_majority(now: &CaptionContext<'_>, node: i32) -> bool {
     let scene = now.scene;
-    let all = || scene.controllers.keys().filter(|id| scene.side_of_node(**id) == scene.side_of_node(controller));
+    let all = || scene.controllers.keys().filter(|id| scene.side_of_node(**id) == scene.side_of_node(node));
     all().filter(|id| scene.controller_process(**id) == Process::Running).count() * 2 > all().count()
 }
 
@@ -132,7 +135,7 @@ fn leaderless(now: &CaptionContext<'_>, partition: &TopicPartition, candidates: 
     let detail = match candidates {
         [] => "No replica is eligible to lead.".into(),
         [one] if !now.scene.broker_process(*one).is_up() => {
-            format!("Only broker {one} has all the records, and it’s down.")
+            format!("Only broker {one} was still in sync, and it’s down.")
         }
         some => format!("The controller is waiting for {} to return.", any_broker(some)),
     };

@@ -30,10 +30,13 @@ pub fn sample_times(from: SimTime, until: SimTime) -> impl Iterator<Item = SimTi
 impl Attempt {
     /// Updates the attempt with the cluster's state at `now`. `holds` says whether a predicate is true.
     pub fn observe(&mut self, task: &ResolvedTask, now: SimTime, holds: impl Fn(&str) -> bool) {
-        if self.solved || self.broken.is_some() {
+        if self.solved {
             return;
         }
-        self.broken = task.goals.iter().position(|goal| goal.lasts.is_none() && !holds(&goal.predicate));
+        // A failed attempt keeps its verdict, but its checklist has to keep agreeing with the picture.
+        let was_broken = self.broken.is_some();
+        self.broken =
+            self.broken.or_else(|| task.goals.iter().position(|goal| goal.lasts.is_none() && !holds(&goal.predicate)));
         let timed = task.goals.iter().enumerate().filter_map(|(n, goal)| Some((n, &goal.predicate, goal.lasts?)));
         let mut is_complete = self.broken.is_none();
         for (n, predicate, lasts) in timed.skip(self.done.len()) {
@@ -46,7 +49,9 @@ impl Attempt {
             self.since = None;
         }
         self.solved = is_complete && holds(&task.predicate);
-        self.slip = task.slips.iter().position(|(slip, _)| !self.solved && holds(slip));
+        if !was_broken {
+            self.slip = task.slips.iter().position(|(slip, _)| !self.solved && holds(slip));
+        }
     }
 
     /// What went wrong, if anything has.
@@ -101,6 +106,7 @@ mod tests {
     fn a_broken_goal_ends_the_attempt_but_a_wrong_move_does_not() {
         let attempt = play(&["ka", "b", "kb", "kbt"]);
         assert_eq!((attempt.solved, attempt.broken), (false, Some(1)));
+        assert_eq!(attempt.done.len(), 2, "a goal that was reached is still checked off");
         assert_eq!(play(&["ks"]).slip, Some(0));
         let attempt = play(&["ks", "kab", "kb", "kbt", ""]);
         assert_eq!((attempt.solved, attempt.broken, attempt.slip), (true, None, None));

@@ -1,14 +1,14 @@
-//! The marks around a tube: who is waiting for what, how far consumers have read, and what was lost.
+//! The marks around a tube: who is waiting for what, what is wrong, and what was lost.
 
 use super::layout::Tube;
-use super::marks::{self, CHECK, FLAG, POINTER, Ring};
+use super::marks::{self, CHECK, Ring};
 use super::shapes::{Align, Color, Shape};
 use super::shelving::FIELDS;
-use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded, square};
+use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded};
 use super::view::{Client, Team, View};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::inspector::rough;
-use crate::scene::{Change, Health, Held, ReplicaKnowledge, ReplicaStatus, ReplicaView, Role};
+use crate::scene::{Health, Held, ReplicaKnowledge, ReplicaStatus, ReplicaView, Role};
 use crate::stage::Rect;
 use crate::text::count;
 
@@ -16,19 +16,13 @@ use crate::text::count;
 const CUT_SHOWN: f64 = 10e6;
 
 /// Whether a tube is the one that clients use.
-fn is_main(v: &View, tube: &Tube) -> bool {
-    tube.shown.home == tube.broker && (v.leads(tube.shown.tp, tube.broker) || tube.shown.health == Health::Offline)
+pub(super) fn is_main(tube: &Tube) -> bool {
+    tube.shown.home == tube.broker && tube.tall > 0.5
 }
 
 /// Where each consumer of a partition will read next.
-fn positions<'a>(v: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (&'a Client, i64)> {
+pub(super) fn positions<'a>(v: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (&'a Client, i64)> {
     v.readers().filter_map(move |client| Some((client, v.consumer(client)?.positions.iter().find(|it| it.0 == *tp)?.1)))
-}
-
-/// Each consumer group on the stage that has committed an offset for a partition.
-fn commits<'a>(v: &'a View, tp: &'a TopicPartition) -> impl Iterator<Item = (&'a str, i64)> {
-    let ids = v.teams.iter().filter(|team| !v.is_share(team)).filter_map(|team| team.id.as_ref());
-    ids.filter_map(move |id| Some((&**id, v.scene.groups.get(id)?.committed(tp)?)))
 }
 
 /// Whether a group that reads a partition's topic has no live consumer for the partition.
@@ -48,36 +42,6 @@ pub(super) fn is_unread(v: &View, tp: &TopicPartition) -> bool {
     })
 }
 
-/// The offset of a partition's slowest consumer, and whether it's far enough behind to point out.
-fn slowest(v: &View, tube: &Tube, replica: &ReplicaView) -> Option<(i64, bool)> {
-    let (tp, is_unread) = (tube.shown.tp, is_unread(v, tube.shown.tp));
-    let readers = positions(v, tp).map(|(client, at)| {
-        // Kafka's tools measure lag from the committed offset, which a worker thread's queue can trail.
-        if (v.cast.commits || v.knowledge(client).is_some_and(|it| it.queued > 0))
-            && let Some(group) = v.consumer(client).and_then(|it| v.scene.groups.get(it.group.as_ref()?))
-            && let Some(committed) = group.committed(tp)
-        {
-            return committed;
-        }
-        // Records that were polled but not processed count as lag too.
-        let backlog = v.knowledge(client).map_or(0, |it| it.backlog as i64);
-        if v.single { at - backlog } else { at }
-    });
-    let committed = commits(v, tp).map(|(_, offset)| offset).filter(|_| is_unread || v.cast.commits);
-    let at = readers.chain(committed).min().filter(|_| is_main(v, tube))?;
-    Some((at, replica.hw - at > if is_unread { 0 } else { 2 }))
-}
-
-/// Colors the water amber from the slowest consumer to the high watermark, which is at `level`.
-pub(super) fn lag(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, level: f64) {
-    if let Some((at, true)) = slowest(v, tube, replica) {
-        let x = tube.inside(at as f64).min(level);
-        let area = Shape::Box(Rect::new(x, tube.body.y, level - x, tube.body.h), [0.0; 4]);
-        s.fill(area.clone(), "warn-soft");
-        s.faded(0.28, |s| s.fill(area, "amber"));
-    }
-}
-
 pub(super) fn annotate(
     s: &mut Sketch,
     v: &View,
@@ -93,13 +57,13 @@ pub(super) fn annotate(
     }
     super::shares::draw(s, v, tube, replica);
     if leads && is_up && v.single && v.cast.followers && tube.shown.replicas.len() > 1 {
-        replication(s, v, tube, replica, knowledge, level);
+        replication(s, tube, replica, knowledge, level);
     }
-    if is_main(v, tube) {
-        consumption(s, v, tube, replica);
+    if is_main(tube) {
         if replica.is_held() {
             gate(s, v, tube, replica);
         }
+        super::offsets::draw(s, v, tube, replica);
         if v.cast.segments && v.single {
             segments(s, v, tube, replica, knowledge);
         }
@@ -142,7 +106,7 @@ fn held(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge:
     offsets.dedup();
     let is_in_view = |at: f64| at >= tube.first && (tube.locks.h == 0.0 || at < tube.first + tube.slots);
     for offset in offsets.into_iter().filter(|at| is_in_view(*at as f64) && tube.size >= 15.0) {
-        marks::slot(s, tube.slot(offset as f64), tube.size + if offset < replica.leo { 5.0 } else { -2.0 });
+        marks::slot(s, tube.slot(offset as f64), tube.size + if offset < replica.leo { 3.0 } else { -2.0 });
     }
     let mut writers = v.writers.iter().filter(|client| v.believed_leader(client, tp) == Some(tube.broker));
     if replica.leads
@@ -161,72 +125,27 @@ fn held(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge:
 }
 
 /// The high watermark, and each in-sync follower's progress as the leader knows it.
-fn replication(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge: &ReplicaKnowledge, level: f64) {
+fn replication(s: &mut Sketch, tube: &Tube, replica: &ReplicaView, knowledge: &ReplicaKnowledge, level: f64) {
     let y = below(tube);
     s.stroke(Shape::Line(vec![(level, tube.body.bottom()), (level, y + 6.0)]), "hw", 3.0);
-    let mut end = level;
-    for (n, (id, offset)) in knowledge.followers.iter().enumerate().filter(|(_, (_, offset))| *offset >= 0) {
-        let before = knowledge.followers[..n].iter().filter(|(_, other)| other == offset).count();
-        let at = ((tube.inside(*offset as f64) + 13.0 + before as f64 * 19.0).min(tube.body.right() - 9.0), y);
-        s.fill(rounded(square(at, 17.0), 5.0), marks::broker_color(*id));
-        s.label(Text::new(id, Rank::Status).bold("brk-ink"), at, Align::Center);
-        end = end.max(at.0 + 14.0);
+    // The chips stay in the order of their offsets, and share the room that's left at the tube's end.
+    let mut followers: Vec<(i32, i64)> = knowledge.followers.iter().copied().filter(|it| it.1 >= 0).collect();
+    followers.order_by_key(|(_, offset)| *offset);
+    let (mut start, mut end) = (level, f64::MIN);
+    for (n, (id, offset)) in followers.iter().enumerate() {
+        let pitch = 16.0 + 8.5 * id.to_string().len() as f64;
+        let x =
+            (tube.inside(*offset as f64) + 3.0).min(tube.body.right() - pitch * (followers.len() - n) as f64).max(end);
+        marks::follower(s, *id, (x + pitch / 2.0, y));
+        (start, end) = (start.min(x), x + pitch);
     }
-    let name = if v.has_numbers() { format!("High watermark {}", replica.hw) } else { "High watermark".into() };
-    let text = Text::new(name, Rank::Tag).bold("hw").term("high watermark");
+    let (level, end) = (start, end.max(level));
+    let text = Text::new(format!("High watermark: {}", replica.hw), Rank::Tag).bold("hw").term("high watermark");
+    let text = text.offset(replica.hw).of_record();
     let text = if tube.locks.h > 0.0 { text.on("shelf") } else { text };
     let fits = level - 7.0 - text.width() >= tube.body.x;
     let (at, align) = if fits { ((level - 7.0, y), Align::Right) } else { ((end + 4.0, y), Align::Left) };
     s.label(text, at, align);
-}
-
-/// Consumers' positions and their groups' committed offsets.
-fn consumption(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
-    let (tp, body) = (tube.shown.tp, tube.body);
-    let has_line = v.single && !v.cast.segments && !(v.cast.followers && tube.shown.replicas.len() > 1);
-    for (client, offset) in positions(v, tp) {
-        let polled = v.knowledge(client).and_then(|it| it.polled.iter().rfind(|record| record.partition == *tp));
-        let change = polled.filter(|it| it.offset + 1 == offset).map(|it| Change { at: it.at, from: it.offset });
-        let x = tube.inside(super::tubes::eased(v, offset, change, 0.3));
-        s.paint(glyph(POINTER, (x, body.bottom() - 1.0), if v.single { 7.5 } else { 6.0 }), "ink", "shelf", 1.0);
-        if has_line {
-            let (name, y) = (Text::new(&client.name, Rank::Extra).within(130.0), body.bottom() + 15.0);
-            s.label_among(name, &[((x, y), Align::Center), ((x, y + 14.0), Align::Center)]);
-        }
-        s.shows(&["position"], &client.name);
-    }
-    for (group, offset) in commits(v, tp).filter(|_| v.cast.commits || v.has_numbers()) {
-        let x = tube.inside(offset as f64);
-        let size = ((body.y - tube.row.y) * 0.3).clamp(5.0, 11.0);
-        if v.single && v.cast.commits {
-            s.stroke(Shape::Line(vec![(x, body.y - size), (x, body.bottom())]), "ink", 2.2);
-            let text = Text::new("Committed offset", Rank::Tag).bold("ink").on("shelf").term("committed offset");
-            let y = body.y - 9.0;
-            let places = [((x - 6.0, y), Align::Right), ((x + size * 2.0, y), Align::Left)];
-            let fits = x - 6.0 - text.width() >= body.x;
-            s.label_among(text, &places[usize::from(!fits)..]);
-        }
-        s.fill(glyph(FLAG, (x + size * 0.57, body.y - size), size), "ink");
-        s.shows(&["committed", "lag"], &group);
-    }
-    // A missing flag says that the group hasn't committed.
-    v.teams
-        .iter()
-        .filter_map(|team| team.id.as_ref())
-        .filter(|_| v.cast.commits)
-        .for_each(|id| s.shows(&["committed"], id));
-    if let Some((at, true)) = slowest(v, tube, replica) {
-        let text = Text::new(format!("lag {}", replica.hw - at), Rank::Tag).bold("warn").term("lag");
-        let is_covered = tube.inside(replica.leo as f64) > body.right() - 14.0 - text.width();
-        if v.single || v.has_numbers() && !v.phone || is_covered && body.y - tube.row.y >= 15.0 {
-            s.label(text.on("shelf"), (body.right() - 4.0, body.y - 9.0), Align::Right);
-        } else {
-            s.label(text, (body.right() - if v.phone { 8.0 } else { 14.0 }, body.middle()), Align::Right);
-        }
-    }
-    if is_unread(v, tp) && v.is_broker_up(tube.broker) {
-        marks::unread(s, (body.right() + 1.0, tube.mouth().1), if v.phone { 7.0 } else { 9.0 });
-    }
 }
 
 /// A panel below the tube with the fields of its newest record.
@@ -253,9 +172,13 @@ fn gate(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
     let bottom = tube.body.bottom() + 2.0;
     s.stroke(Shape::Line(vec![(x, tube.body.y - 4.0), (x, bottom)]), "amber", 5.0);
     let text = Text::new("Last stable offset", Rank::Tag).bold("warn").on("shelf").term("last stable offset");
-    let places = [((x + 8.0, tube.body.y - 10.0), Align::Left), ((x + 8.0, below(tube)), Align::Left)];
+    let places = [
+        ((x + 8.0, tube.body.y - 10.0), Align::Left),
+        ((x - 8.0, tube.body.y - 10.0), Align::Right),
+        ((x + 8.0, below(tube)), Align::Left),
+    ];
     if v.single || tube.body.y - tube.row.y >= 15.0 {
-        s.label_among(text, &places[..1 + usize::from(v.single)]);
+        s.label_among(text, &places[..2 + usize::from(v.single)]);
     }
 }
 
@@ -272,11 +195,12 @@ fn segments(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowle
             if let Some(part) = left_over.filter(|_| right - left > 2.0 * half + 36.0) {
                 marks::ring(s, Ring::Late(part), (middle - half - 11.0, y + 17.0), 6.0, "");
             }
-            s.label(text, (middle, y + 17.0), Align::Center);
+            s.label_among(text, &[((middle, y + 17.0), Align::Center), ((left, y + 17.0), Align::Left)]);
         }
     };
     bracket(0, replica.start, "Deleted".into(), "ink-2", None);
     let configs = v.scene.topics.get(&tube.shown.tp.topic).map(|topic| &topic.configs);
+    let is_compacted = super::tubes::is_compacted(v, tube.shown.tp);
     let retention: Option<f64> = configs.and_then(|it| it.get("retention.ms")?.value.parse().ok());
     for (n, (base, expires)) in knowledge.segments.iter().enumerate() {
         let next = knowledge.segments.get(n + 1).map(|(base, _)| *base);
@@ -285,6 +209,8 @@ fn segments(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowle
         let words = match (left.map(|seconds| rough(SimDuration((seconds * 1e6) as u64))), next) {
             (Some(left), None) => format!("Active, expires in {left}"),
             (Some(left), _) => format!("Expires in {left}"),
+            (None, None) if is_compacted => "Active: not compacted".into(),
+            (None, _) if is_compacted => "Closed".into(),
             (None, None) => "Active segment".into(),
             (None, _) => "Segment".into(),
         };
@@ -309,24 +235,17 @@ fn numbers(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, leads: 
     }
     let text = |words: String| Text::new(words, Rank::Extra);
     if v.single {
-        if tube.row.bottom() - body.bottom() > 10.0 {
-            s.label(leo, (body.right() - 4.0, below(tube)), Align::Right);
-        }
         let places = [4.0, 130.0].map(|shift| ((body.right() - shift, body.y - 9.0), Align::Right));
         return s.label_among(text(words).term("ISR").on("shelf"), &places);
     }
-    let mut offsets = format!("HW {}", replica.hw);
-    let has_all = v.is_expert() && tube.is_wide();
-    if has_all {
+    if v.is_expert() && tube.is_wide() {
         words += &format!(" · e{}", replica.epoch);
-        offsets += &format!(" · LEO {}", replica.leo);
     }
-    if let Some((at, false)) = slowest(v, tube, replica) {
-        offsets += &format!(" · lag {}", (replica.hw - at).max(0));
-    }
-    let (x, room) = (body.right() - 10.0, if has_all { 160.0 } else { 112.0 });
-    s.label(text(words).term("ISR").within(room), (x, body.middle() - 7.0), Align::Right);
-    s.label(text(offsets).color("hw").term("high watermark").within(room), (x, body.middle() + 7.0), Align::Right);
+    let watermark = text(format!("HW {}", replica.hw)).color("hw").term("high watermark").of_record();
+    let (x, y) = (body.right() - 10.0, body.middle() - 7.0);
+    let at = if super::offsets::is_below(tube) { (x, y + 14.0) } else { (x - watermark.width() - 7.0, y) };
+    s.label(watermark, (x, y), Align::Right);
+    s.label(text(words).term("ISR"), at, Align::Right);
 }
 
 /// What is wrong with a replica, in the free end of its tube.
@@ -340,7 +259,10 @@ fn note(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
         _ if replica.on_failed_disk && tube.shown.health == Health::Offline => ("Disk failed, no leader".into(), "bad"),
         _ if replica.on_failed_disk => ("Disk failed".into(), "bad"),
         _ if is_home && tube.shown.health == Health::Offline => ("No leader".into(), "bad"),
-        ReplicaStatus::Leads if tube.shown.health == Health::BelowMinIsr => ("Below min ISR".into(), "warn"),
+        ReplicaStatus::Leads if tube.shown.health == Health::BelowMinIsr => {
+            let in_sync = v.scene.partitions.get(tp).map_or(0, |it| it.isr.len());
+            (format!("Below min ISR: {in_sync} of {}", v.scene.min_isr(tp)), "warn")
+        }
         ReplicaStatus::Deposed => ("Stale leader".into(), "warn"),
         _ if let Some(percent) = v.scene.copied(tp, tube.broker) => (format!("{percent}% copied"), "warn"),
         _ if let Some(from) = replica.diverges.filter(|_| v.single) => {
@@ -358,16 +280,16 @@ fn note(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
         }
         _ => return,
     };
-    let text = Text::new(words, Rank::Status).bold(color);
-    let is_free = body.right() - 12.0 - text.width() > tube.inside(replica.leo as f64);
-    if is_free && body.h >= 12.0 {
-        s.label(text, (body.right() - 12.0, body.middle()), Align::Right);
+    let text = Text::new(words, if color == "ink-2" { Rank::Tag } else { Rank::Status }).bold(color);
+    // The main tube keeps the next slot free for a fetch, and has its numbers at its end.
+    let used = tube.inside(replica.leo as f64 + f64::from(is_home)) + 12.0;
+    let right = body.right() - 12.0 - if is_main(tube) || v.has_numbers() { tube.free } else { 0.0 };
+    if right - text.width() > used {
+        s.label(text, (right, body.middle()), Align::Right);
     } else if tube.tall > 0.5 || v.single {
-        let pill = text.pill(color, if color == "bad" { "bad-soft" } else { "warn-soft" });
-        s.label_among(
-            pill,
-            &[((body.right(), body.y - 6.0), Align::Right), ((body.right(), body.bottom() + 4.0), Align::Right)],
-        );
+        let at = |y: f64| [0.0, 50.0, 110.0, 170.0].map(|shift| ((body.right() - shift, y), Align::Right));
+        let places = [at(body.y - 8.0), at(body.bottom() + 8.0)].concat();
+        s.label_among(text.on(if color == "bad" { "bad-soft" } else { "warn-soft" }), &places);
     }
 }
 
@@ -379,14 +301,15 @@ fn truncation(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
     let is_told =
         tube.shown.replicas.iter().any(|id| v.scene.cuts.get(&(tp.clone(), *id)).is_some_and(|it| it.lost > 0));
     let y = body.y - if v.single { 11.0 } else { 3.0 };
-    let Some(cut) =
-        cut.filter(|cut| cut.lost > 0 || v.now < cut.at.0 as f64 + CUT_SHOWN && cut.from as f64 >= tube.first)
+    let Some(cut) = cut
+        .filter(|cut| Some(cut.at) > v.cast.judged_from)
+        .filter(|cut| cut.lost > 0 || v.now < cut.at.0 as f64 + CUT_SHOWN && cut.from as f64 >= tube.first)
     else {
         // While the records are still on some broker's disk, the diverged tube tells the story.
         let is_pending = tube.shown.replicas.iter().filter_map(|id| v.scene.replicas.get(&(tp.clone(), *id)));
-        if lost > 0 && !is_told && is_main(v, tube) && is_pending.clone().all(|it| it.diverges.is_none()) {
+        if lost > 0 && !is_told && is_main(tube) && is_pending.clone().all(|it| it.diverges.is_none()) {
             let words = format!("{} lost", count(lost as i64, "acknowledged record"));
-            let places = [((body.x, y), Align::Left), ((body.x, body.bottom() + 8.0), Align::Left)];
+            let places = [y, body.bottom() + 8.0, body.bottom() + 28.0].map(|y| ((body.x, y), Align::Left));
             s.label_among(Text::new(words, Rank::Status).pill("shelf", "bad"), &places);
         }
         return;
@@ -406,7 +329,7 @@ fn truncation(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
         marks::lost_tile(s, token, at, size, tipped * 0.26);
     }
     let words = match (cut.lost, cut.to - cut.from) {
-        (0, all) => format!("{} truncated", count(all, "record")),
+        (0, all) => format!("{all} truncated, no acked write lost"),
         (1, _) => "Acknowledged, then lost".to_owned(),
         (lost, _) => format!("{lost} acknowledged, then lost"),
     };
@@ -417,6 +340,7 @@ fn truncation(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
         (first - size * 0.8 - text.width() >= body.x - 20.0).then_some(((first - size * 0.8, y), Align::Right)),
         (after + text.width() <= body.right()).then_some(((after, y), Align::Left)),
         Some(((first, body.bottom() + 8.0), Align::Center)),
+        Some(((body.x, body.bottom() + 26.0), Align::Left)),
     ];
     s.label_among(text, &beside.into_iter().flatten().collect::<Vec<_>>());
 }

@@ -1,15 +1,17 @@
 //! The cards of producers, consumers, applications, and tools, and the frames of their groups.
 
 use super::layout::{Card, Layout};
+use super::legend::Mark;
 use super::marks::{self, CHECK};
 use super::shapes::{Align, Color, Point, Shape};
-use super::sketch::{Rank, Sketch, Text, glyph, rounded};
-use super::view::{Client, View};
+use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
+use super::status::{status, subtitle};
+use super::view::{Client, View, is_same_client};
 use crate::base::reports::{ProcessReport, TaskHealth, TaskReport};
 use crate::base::{Sort, TopicPartition};
-use crate::scene::{ConsumerView, Handled, Process, ProducerView, Role, Signal, Token, TransactionStage, is_real};
+use crate::scene::{Handled, Process, Role, Signal};
 use crate::stage::{Rect, Selection};
-use crate::text::{capital, count};
+use crate::text::count;
 
 const STORE: &str = "M-.8-.6C-.8-1.1 .8-1.1 .8-.6V.6C.8 1.1-.8 1.1-.8 .6zM-.8-.6C-.8-.1 .8-.1 .8-.6";
 
@@ -61,10 +63,18 @@ pub(super) fn frames(s: &mut Sketch, v: &View, l: &Layout) {
 /// Where each of a consumer's partitions is plugged in. The flag is false if there is no room for their chips.
 pub(super) fn ports<'a>(v: &View<'a>, card: &Card) -> (Vec<(&'a TopicPartition, Point)>, bool) {
     let mut own = v.assigned(&card.client);
+    // A consumer that is down keeps its partitions until the coordinator removes it.
+    if card.client.host.is_some_and(|host| !v.process(host).is_up()) {
+        let members = v.group_of(&card.client).into_iter().flat_map(|group| &group.members);
+        own = members.filter(|it| is_same_client(&it.client, &card.client.name)).flat_map(|it| &it.assigned).collect();
+    }
     own.retain(|tp| v.shown(tp).is_some_and(|it| !it.is_internal));
     let (area, count) = (card.area, own.len() as f64);
-    let (room, pitch) = if v.phone { (area.w - 16.0, 29.0) } else { (area.h - 6.0, 23.0) };
-    let is_wanted = v.cast.coordinator || !v.single || v.share_group(&card.client).is_some();
+    let (room, pitch) = if v.phone { (area.w - 16.0, 29.0) } else { (area.h + 6.0, 21.0) };
+    let is_wanted = v.cast.coordinator
+        || own.iter().any(|tp| v.is_stale(&card.client, tp))
+        || !v.single
+        || v.share_group(&card.client).is_some();
     let has_chips = count * pitch <= room + 1.0 && is_wanted && !v.cast.from_outside;
     let pitch = if has_chips { pitch } else { (room * 0.6 / count).min(6.0) };
     let port = |(n, tp)| {
@@ -96,15 +106,16 @@ pub(super) fn card(s: &mut Sketch, v: &View, card: &Card) {
         marks::wreck(s, area, r, process == Process::Crashed);
     }
     let (ports, has_chips) = ports(v, card);
-    let x = area.x + if card.team.is_some() && !v.phone { 21.0 } else { 10.0 };
-    let room = area.right() - x - 6.0;
+    let x = area.x + if card.team.is_some() && !v.phone { 19.0 } else { 8.0 };
+    let room = area.right() - x - 4.0;
     let short = client.name.strip_prefix("kafka-").filter(|_| client.role == Role::Tool && client.name.len() > 16);
-    let name = Text::new(short.unwrap_or(&client.name), Rank::Essential).bold("ink");
+    let name = Text::new(short.unwrap_or(&client.name), Rank::Essential);
+    let name = if client.role == Role::Tool { name.color("ink") } else { name.bold("ink") };
     let status =
-        if color == "ink-2" { Text::new(status, Rank::Tag) } else { Text::new(status, Rank::Status).bold(color) };
+        if color == "ink-2" { Text::new(status, Rank::Status) } else { Text::new(status, Rank::Status).bold(color) };
     let report =
         client.host.and_then(|host| v.scene.processes.get(&host)).filter(|_| process.is_some_and(Process::is_up));
-    if area.h < 40.0 {
+    if area.h < 32.0 {
         // A row has room for its status only if something is wrong.
         let status = (color != "ink-2").then(|| status.within(room * 0.55));
         let taken = status.as_ref().map_or(0.0, |text| text.width() + 4.0);
@@ -117,12 +128,15 @@ pub(super) fn card(s: &mut Sketch, v: &View, card: &Card) {
         let is_below = !has_list && !is_beside && area.h >= 66.0;
         let lifted = if v.phone && card.team.is_some() { 4.0 } else { 0.0 };
         let top = lifted
-            + if is_below || has_list { area.y + if is_tall { 19.0 } else { 14.0 } } else { area.middle() - 9.0 };
+            + if is_below || has_list { area.y + if is_tall { 19.0 } else { 14.0 } } else { area.middle() - 8.0 };
         let room = if is_beside { room - 104.0 } else { room };
         let name = name.size(if is_tall { 16.0 } else { 14.0 }).within(room);
         let (subtitle, after) = (subtitle(v, client), name.width() + 8.0);
         if area.h < 124.0 && !has_list && after + subtitle.width() <= room {
             s.label(subtitle.clone(), (x + after, top), Align::Left);
+        } else if area.h < 124.0 && v.producer(client).is_some_and(|it| it.acks != -1) {
+            // A weak `acks` changes what the check marks mean, so it goes on the card's edge.
+            s.label(subtitle.clone().on("shelf"), (area.right() - 6.0, area.bottom() + 3.0), Align::Right);
         }
         s.label(name, (x, top), Align::Left);
         let mut y = top + if is_tall { 19.0 } else { 16.0 };
@@ -143,7 +157,7 @@ pub(super) fn card(s: &mut Sketch, v: &View, card: &Card) {
         }
     }
     for (tp, at) in ports.into_iter().filter(|_| has_chips) {
-        marks::chip(s, tp.partition, at);
+        if v.is_stale(client, tp) { marks::stale_chip(s, tp.partition, at) } else { marks::chip(s, tp.partition, at) }
     }
     client.host.into_iter().for_each(|host| s.actor(Selection::Client(host), area));
     s.name(&client.name);
@@ -154,7 +168,7 @@ pub(super) fn card(s: &mut Sketch, v: &View, card: &Card) {
         Role::Tool => {}
         role => {
             if role.writes() {
-                s.shows(&["acked", "failed", "slowest-ack", "lost", "last-error"], &client.name);
+                s.shows(&["acked", "failed", "lost", "last-error"], &client.name);
             }
             if role.reads() {
                 s.shows(&["delivered", "worked", "assigned", "last-error"], &client.name);
@@ -163,149 +177,9 @@ pub(super) fn card(s: &mut Sketch, v: &View, card: &Card) {
     }
 }
 
-/// What kind of client it is, with the setting or the count that matters most.
-fn subtitle(v: &View, client: &Client) -> Text {
-    let program = client.host.and_then(|host| v.scene.hosts.get(&host)?.program.as_ref()?.line);
-    let text = match (v.producer(client), v.consumer(client)) {
-        _ if let Some(line) = program => format!("Code, line {line}"),
-        (None, None) if client.host.is_some_and(is_real) => "Client".to_owned(),
-        (Some(producer), _) if v.has_numbers() => format!("acks={} · {} acked", producer.acks_label(), producer.acked),
-        (Some(producer), _) if producer.acks != -1 || v.cast.followers => format!("acks={}", producer.acks_label()),
-        (_, Some(consumer)) if consumer.read_committed && !v.cast.from_outside => "read_committed".to_owned(),
-        (_, Some(consumer)) if v.has_numbers() => format!("{} received", consumer.delivered),
-        _ if v.share_group(client).is_some() => "Share consumer".to_owned(),
-        _ if client.role == Role::Copier => "Application".to_owned(),
-        _ => capital(client.role.word()),
-    };
-    // `acks` explains what a producer's check marks mean, so it outlasts the other subtitles.
-    let rank = if text.starts_with("acks=") { Rank::Status } else { Rank::Extra };
-    Text::new(text, rank).color("ink-3")
-}
-
-fn status(v: &View, client: &Client) -> (String, Color) {
-    let Some(host) = client.host else { return ("Not running".into(), "ink-2") };
-    let process = v.process(host);
-    if let Some(words) = process_words(process) {
-        let color = match process {
-            Process::Crashed => "bad",
-            Process::Paused => "warn",
-            _ => "ink-2",
-        };
-        let error = v.knowledge(client).and_then(|it| it.error.as_deref()).filter(|_| process == Process::Crashed);
-        return (error.unwrap_or(words).into(), color);
-    }
-    if let Some(real) = v.scene.real.get(&host) {
-        let member = v.consumer(client).filter(|it| it.group.is_some());
-        let (words, color) = match member {
-            _ if real.brokers.is_empty() => ("Disconnected", "warn"),
-            Some(it) if it.rebalances => ("Joining", "warn"),
-            Some(it) if it.assigned.is_empty() => ("Idle", "ink-2"),
-            _ if client.role == Role::Tool => ("Connected", "ink-2"),
-            _ => return (real.rate(), "ink-2"),
-        };
-        return (words.into(), color);
-    }
-    let has_failed = v.producer(client).is_some_and(|it| it.failed > 0 && it.pending == 0);
-    if v.knowledge(client).is_some_and(|it| it.unreachable.is_some()) && !has_failed && !v.cast.from_outside {
-        return ("Can't connect".into(), "bad");
-    }
-    match (v.scene.processes.get(&host), v.consumer(client), v.producer(client)) {
-        (Some(report), ..) => (capital(&report.state.to_lowercase()), health_color(report.health)),
-        (_, _, Some(producer)) if client.role != Role::Copier || producer.transaction.is_some() => {
-            producer_status(v, client, producer)
-        }
-        (_, Some(consumer), _) => consumer_status(v, client, consumer),
-        _ => match &v.scene.registry {
-            Some(registry) if registry.host == host && registry.is_ready => {
-                (format!("Port {}", registry.port), "ink-2")
-            }
-            Some(registry) if registry.host == host => ("Starting".into(), "warn"),
-            _ if v.cast.from_outside => (String::new(), "ink-2"),
-            _ => ("Running".into(), "ink-2"),
-        },
-    }
-}
-
-fn producer_status(v: &View, client: &Client, producer: &ProducerView) -> (String, Color) {
-    let waited = producer.oldest.as_ref().map(|(tp, wait)| (tp, (v.now - wait.since.0 as f64) / 1e6));
-    let is_stranded = |tp| v.believed_leader(client, tp).is_none_or(|leader| !v.is_broker_up(leader));
-    let is_sending = v.flights.iter().any(|it| it.from == producer.host && &*it.api == "Produce");
-    // A program doesn't report its batches.
-    let is_program = v.scene.hosts.get(&producer.host).is_some_and(|it| it.program.is_some());
-    let produced_at = v.knowledge(client).and_then(|it| it.produced_at);
-    let is_buffered = producer.oldest.as_ref().is_some_and(|(_, wait)| produced_at < Some(wait.since));
-    match (producer.transaction, waited) {
-        _ if producer.failed > 0 && (producer.pending == 0 || v.cast.from_outside) => {
-            (format!("{} failed", count(producer.failed as i64, "record")), "bad")
-        }
-        _ if v.cast.from_outside => (format!("{} written", producer.acked), "ink-2"),
-        (Some(TransactionStage::Fenced), _) => ("Fenced".into(), "bad"),
-        (Some(TransactionStage::Failed), _) => ("Must abort".into(), "bad"),
-        (Some(TransactionStage::Commits), _) => ("Committing".into(), "ink-2"),
-        (Some(TransactionStage::Aborts), _) => ("Aborting".into(), "warn"),
-        (_, Some((_, seconds))) if seconds >= 1.0 => (format!("Waiting for {} s", seconds.floor()), "warn"),
-        (_, Some((tp, _))) if is_stranded(tp) && producer.acked > 0 && !is_sending => {
-            ("Waiting to retry".into(), "warn")
-        }
-        (Some(TransactionStage::Open), _) => ("In a transaction".into(), "ink-2"),
-        // A steady producer would flip between two states several times a second.
-        _ if producer.acked > 14 => ("Sending".into(), "ink-2"),
-        _ if is_buffered => (format!("{} buffered", producer.pending), "ink-2"),
-        (_, None) if producer.pending > 0 && !is_program => ("Waiting to send".into(), "ink-2"),
-        _ if producer.pending > 0 => ("Waiting for ack".into(), "ink-2"),
-        _ if producer.acked == 0 => ("Ready".into(), "ink-2"),
-        _ if producer.acks == 0 => (format!("{} sent", producer.acked), "ink-2"),
-        // The long form has room for only one digit.
-        _ if producer.acked > 9 => (format!("{} acked", producer.acked), "ink-2"),
-        _ => (format!("{} acknowledged", producer.acked), "ink-2"),
-    }
-}
-
-fn consumer_status(v: &View, client: &Client, consumer: &ConsumerView) -> (String, Color) {
-    let knowledge = v.knowledge(client);
-    let is_committing = v.flights.iter().any(|it| it.from == consumer.host && it.signal == Signal::Offsets);
-    let received = format!("{} received", consumer.delivered);
-    let (words, color) = match consumer.overworked {
-        _ if v.cast.from_outside => return (received, "ink-2"),
-        _ if consumer.is_closing => ("Closing", "ink-2"),
-        Some(wait) if v.seconds_to(wait.until) > 0.0 => {
-            return (format!("Poll due in {} s", v.seconds_to(wait.until).ceil()), "warn");
-        }
-        Some(_) => ("Too slow to poll", "bad"),
-        _ if consumer.assigned.is_empty() && consumer.positions.is_empty() && consumer.group.is_some() => {
-            match (knowledge.is_some_and(|it| !it.revoked.is_empty()), consumer.rebalances || consumer.member.is_none())
-            {
-                (true, true) => ("Stopped", "warn"),
-                (false, true) => ("Joining", "ink-2"),
-                (_, false) => ("Idle", "ink-2"),
-            }
-        }
-        _ if consumer.group.is_some() && !consumer.assigned.is_empty() && consumer.member.is_none() => {
-            ("Left the group", "warn")
-        }
-        _ if let Some(locks @ 1..) = v.share_group(client).map(|group| group.locks(Some(&client.name))) => {
-            return (if v.phone { count(locks, "lock") } else { format!("Holds {}", count(locks, "lock")) }, "ink-2");
-        }
-        _ if let Some(queued @ 1..) = knowledge.map(|it| it.queued) => return (format!("{queued} queued"), "accent"),
-        _ if knowledge.is_some_and(|it| it.backlog > 0) => ("Processing", "ink-2"),
-        _ if is_committing && v.cast.commits => ("Committing", "ink-2"),
-        _ if consumer.rebalances && v.cast.coordinator => ("Still reading", "accent"),
-        _ if v.is_guided() && consumer.delivered <= 14 && v.cast.records > 0 => return (received, "ink-2"),
-        _ => ("Reading", "ink-2"),
-    };
-    (words.into(), color)
-}
-
-/// The token of a record that a consumer handled, while a log's tail still has it.
-pub(super) fn token_of(v: &View, record: &Handled) -> Option<Token> {
-    let tail = &v.scene.foremost_replica(&record.partition)?.tail;
-    let older = super::shares::shown(v, &record.partition).into_iter().flat_map(|(_, share)| &share.cells);
-    older.chain(tail).rfind(|cell| cell.offset == record.offset).map(|cell| v.token(cell.key.as_ref()))
-}
-
 /// The last records that a client sent or received.
 fn tray(s: &mut Sketch, v: &View, client: &Client, area: Rect) {
-    let Some(knowledge) = v.knowledge(client) else { return };
+    let Some(knowledge) = v.knowledge(client).filter(|_| !v.hides_progress(client)) else { return };
     let size = ((area.w - 14.0) / 3.0).min(area.h - 3.0).min(34.0);
     let at = |n: usize| (area.x + size / 2.0 + n as f64 * (size + 6.0), area.middle());
     let is_up = client.host.is_some_and(|host| v.process(host).is_up());
@@ -317,13 +191,28 @@ fn tray(s: &mut Sketch, v: &View, client: &Client, area: Rect) {
         for (n, record) in own.iter().enumerate() {
             let is_done = (own.len() - n) as u64 > knowledge.backlog;
             let size = size * (0.5 + 0.5 * v.ease(Some(record.at), 0.25));
-            token_of(v, record).into_iter().for_each(|token| marks::tile(s, token, at(n), size, is_done));
+            let cell = v.cell(&record.partition, record.offset);
+            let is_same =
+                |it: &Handled| (it.offset, &it.partition) == (record.offset, &record.partition) && it.at >= record.at;
+            // A poll can be dropped in a rebalance, and that isn't a failure.
+            if is_done && knowledge.can_fail && !knowledge.processed.iter().any(is_same) {
+                marks::failed_tile(s, cell.map(|cell| v.token(cell.key.as_ref())), at(n), size);
+            } else {
+                marks::handled_tile(s, v, cell, at(n), size, is_done);
+            }
+            s.badges.push(square(at(n), size));
         }
     } else {
         let is_replicated = v.producer(client).is_some_and(|it| it.acks == -1);
-        for (n, record) in knowledge.outbox.iter().enumerate().filter(|_| is_up) {
+        let has_failed = v.producer(client).is_some_and(|it| it.failed > 0);
+        let outbox = &knowledge.outbox[usize::from(has_failed && knowledge.outbox.len() == 3)..];
+        if has_failed {
+            marks::failed_tile(s, None, at(outbox.len()), size);
+        }
+        for (n, record) in outbox.iter().enumerate().filter(|_| is_up) {
             marks::tile(s, v.token(record.key.as_ref()), at(n), size, record.acked.is_some() && is_replicated);
             if record.acked.is_some() {
+                s.mark(Mark::Message(Signal::Ack));
                 let (x, y) = at(n);
                 let r = size * 0.24 * v.ease(record.acked, 0.18).max(0.1);
                 marks::badge(s, CHECK, (x + size * 0.38, y + size * 0.38), r, "accent");
@@ -332,7 +221,7 @@ fn tray(s: &mut Sketch, v: &View, client: &Client, area: Rect) {
     }
 }
 
-fn health_color(health: TaskHealth) -> Color {
+pub(super) fn health_color(health: TaskHealth) -> Color {
     match health {
         TaskHealth::Working | TaskHealth::Idle => "ink-2",
         TaskHealth::Waiting => "warn",
@@ -377,6 +266,9 @@ pub(super) fn task_lines(report: &ProcessReport) -> Vec<(&TaskReport, Option<&st
 /// The tasks of a Streams instance or a Connect worker. A task with a state store has a cylinder.
 fn tasks(s: &mut Sketch, report: &ProcessReport, area: Rect) {
     let mut all = task_lines(report);
+    if all.is_empty() && area.h >= 15.0 {
+        s.label(Text::new("No tasks", Rank::Tag), (area.x, area.y + 9.0), Align::Left);
+    }
     if all.len() as f64 * 15.0 > area.h {
         all.order_by_key(|(task, _)| {
             (task.health != TaskHealth::Failed, !has_store(task), task.detail.starts_with("connector"))
@@ -394,8 +286,8 @@ fn tasks(s: &mut Sketch, report: &ProcessReport, area: Rect) {
         }
         let detail = task.detail.split(" · ").next().unwrap_or_default();
         match task.health {
-            TaskHealth::Failed => marks::broken(s, (x + 5.0, y), 6.5),
-            TaskHealth::Waiting => marks::unread(s, (x + 5.0, y), 6.5),
+            TaskHealth::Failed => marks::failed_tile(s, None, (x + 5.0, y), 13.0),
+            TaskHealth::Waiting => s.fill(Shape::Circle((x + 5.0, y), 4.0), "amber"),
             _ if has_store(task) => s.paint(glyph(STORE, (x + 5.0, y), 6.5), "water-2", "hw", 1.2),
             TaskHealth::Idle => s.stroke(Shape::Circle((x + 5.0, y), 4.0), "line-3", 1.4),
             TaskHealth::Working => s.fill(Shape::Circle((x + 5.0, y), 4.0), "beat"),
@@ -411,23 +303,50 @@ fn tasks(s: &mut Sketch, report: &ProcessReport, area: Rect) {
     s.shows(&["counted", "rows", "restored", "state"], &report.application);
 }
 
-/// The database, with a line for each table. A short card has no room for a title.
-pub(super) fn database(s: &mut Sketch, v: &View, area: Rect) {
-    s.card(area, 12.0, "shelf", "line-2");
-    let has_title = area.h > 60.0;
-    let icon = (area.x + 16.0, if has_title { area.y + 18.0 } else { area.middle() });
+/// A line for each table, with its row count, followed by lines for its last rows.
+pub(super) fn table_lines<'a>(v: &View<'a>) -> Vec<(&'a str, Option<u64>)> {
+    let rows = |table: &'a str| v.details.into_iter().flat_map(|it| &it.rows).filter(move |it| *it.0 == *table);
+    let tables = v.scene.tables.iter();
+    tables
+        .flat_map(|(name, count)| [(&**name, Some(*count))].into_iter().chain(rows(name).map(|it| (&*it.1, None))))
+        .collect()
+}
+
+/// The database, wired to the producer above it. A phone has no room for its title.
+pub(super) fn database(s: &mut Sketch, v: &View, l: &Layout, area: Rect) {
+    if let Some(card) = l.cards.iter().rfind(|card| card.client.role == Role::Producer).map(|card| card.area) {
+        let ends = match v.phone {
+            true => [(card.right(), card.middle()), (area.x, card.middle())],
+            false => [(card.center(), card.bottom()), (card.center(), area.y)],
+        };
+        s.stroke(Shape::Line(ends.into()), "hw", 2.4);
+    }
+    s.card(area, 12.0, "shelf", "hw");
+    let icon = (area.x + 16.0, area.y + 16.0);
     s.paint(glyph(STORE, icon, 8.0), "water-2", "hw", 1.2);
-    if has_title {
+    if !v.phone {
         s.label(Text::new("Database", Rank::Essential).bold("ink"), (icon.0 + 14.0, icon.1), Align::Left);
     }
-    let (left, top) = if has_title { (10.0, 32.0) } else { (30.0, 4.0) };
-    let list = Rect::new(area.x + left, area.y + top, area.w - left - 4.0, area.h - top - 4.0);
-    lines(s, list, v.scene.tables.len(), |s, n, at| {
-        let (table, rows) = &v.scene.tables[n];
-        let text = Text::new(format!("{table}: {}", count(*rows as i64, "row")), Rank::Essential);
-        s.label(text.within(list.w), at, Align::Left);
-        s.name(table);
-        s.shows(&["rows"], table);
+    let (left, top) = if v.phone { (30.0, 4.0) } else { (6.0, 28.0) };
+    let (all, list) = (table_lines(v), Rect::new(area.x + left, area.y + top, area.w - left - 2.0, area.h - top - 4.0));
+    lines(s, list, all.len(), |s, n, (x, y)| match all[n] {
+        (table, Some(rows)) => {
+            let text = Text::new(format!("{table}: {}", count(rows as i64, "row")), Rank::Essential).color("hw");
+            s.label(text.within(list.w), (x, y), Align::Left);
+            s.name(table);
+            s.shows(&["rows"], &table);
+        }
+        (row, None) => {
+            // A row that starts with a record's key gets that key's shape.
+            if let Some((key, _)) = row.split_once(", ") {
+                marks::tile(s, v.token(Some(&key.into())), (x + 8.0, y), 14.0, true);
+            }
+            s.label(
+                Text::new(row, Rank::Status).color("ink").of_record().within(list.w - 19.0),
+                (x + 19.0, y),
+                Align::Left,
+            );
+        }
     });
     s.name("database");
 }

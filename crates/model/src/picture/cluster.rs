@@ -108,10 +108,11 @@ fn field(s: &mut Sketch, v: &View, glass: &Glass, area: Rect) {
     let all: Vec<&Shown> = v.partitions.iter().filter(|it| v.scene.side_of_name(&it.tp.topic) == glass.side).collect();
     let (summary, color) = trouble(all.iter().copied()).unwrap_or(("all healthy".into(), "ink-2"));
     let text = Text::new(format!("{}: {summary}", count(all.len() as i64, "partition")), Rank::Status).bold(color);
-    s.label(text.within(area.w), (area.x, area.y + 8.0), Align::Left);
     let dots = Rect::new(area.x, area.y + 20.0, area.w, area.h - 20.0);
     let pitch = ((dots.w * dots.h / all.len().max(1) as f64).sqrt() * 0.9).clamp(4.0, 20.0);
     let (columns, rows) = (((dots.w / pitch) as usize).max(1), (dots.h / pitch) as usize);
+    let hidden = all.iter().skip(columns * rows).filter(|it| !it.is_internal && Some(it.tp) != v.focus).count();
+    s.label(text.within(area.w).omits("partitions", hidden), (area.x, area.y + 8.0), Align::Left);
     let mut by_health = [const { Vec::new() }; 4];
     for (n, shown) in all.iter().enumerate().take(columns * rows) {
         let cell =
@@ -218,15 +219,19 @@ pub(super) fn shelf(s: &mut Sketch, v: &View, l: &Layout, shelf: &Shelf) {
         s.label(Text::new("Broker", Rank::Tag).color("brk-ink"), (x, y - size / 2.0 - 1.0), Align::Center);
         s.label(number, (x, y + 8.0), Align::Center);
     }
-    let top = if area.h > 110.0 && !v.phone { area.y + 15.0 } else { area.y - 1.0 };
+    let first = l.tubes.iter().find(|tube| tube.broker == id).map_or(area.y, |tube| tube.body.y);
+    let top = if first - area.y > 44.0 { area.y + 15.0 } else { (area.y - 1.0).min(first - 9.0) };
     let is_bare = shelf.items.is_empty();
     let mut right = area.right() - 16.0;
     let controls =
         (v.scene.is_controller(id) && !v.cast.from_outside).then_some(("Controller".into(), "gold-ink", "gold"));
     for (words, ink, back) in state(v, id).into_iter().chain(controls) {
-        let text = Text::new(words, Rank::Essential).pill(ink, back).within(area.w - shelf.spine - 24.0);
+        let text = Text::new(words, Rank::Status).pill(ink, back).within(area.w - shelf.spine - 24.0);
         let width = text.width();
-        s.label_among(text, &[((right, if is_bare { y } else { top }), Align::Right), ((right, y), Align::Right)]);
+        let heights = [if is_bare { y } else { top }, area.y + 1.0, y, area.bottom(), area.bottom() + 6.0];
+        let places =
+            [right, area.center() + width / 2.0, area.x + width].map(|x| heights.map(|y| ((x, y), Align::Right)));
+        s.label_among(text, places.as_flattened());
         right -= width + 6.0;
     }
     if v.scene.is_controller(id) {
@@ -240,6 +245,9 @@ fn state(v: &View, id: i32) -> Option<(String, Color, Color)> {
     let broker = v.scene.brokers.get(&id).filter(|_| !v.cast.from_outside)?;
     let host = v.scene.hosts.get(&broker.host)?;
     let words = match (host.process, broker.phase) {
+        (Process::Crashed, _) if v.scene.beliefs.iter().any(|((_, own), it)| *own == id && it.has_lost_power) => {
+            return Some(("Lost power".into(), "shelf", "bad"));
+        }
         (Process::Crashed, _) => return Some(("Crashed".into(), "shelf", "bad")),
         (Process::Stopped, _) => return Some(("Stopped".into(), "shelf", "ink-2")),
         (Process::Paused, _) => "Paused".into(),
@@ -255,8 +263,9 @@ fn header(s: &mut Sketch, v: &View, id: i32, row: Rect) {
     let broker = &v.scene.brokers[&id];
     let mut words = Vec::new();
     if let Some(listeners) = v.scene.listeners.get(&id) {
-        let named =
-            |(name, address): &(_, String)| if v.phone { address.clone() } else { format!("{address} on {name}") };
+        let named = |(name, address): &(_, String)| {
+            if row.w < 420.0 { address.clone() } else { format!("{address} on {name}") }
+        };
         let addresses: Vec<String> = listeners.iter().map(named).collect();
         words.push(format!("Advertises {}", addresses.join(", ")));
     }
@@ -293,7 +302,8 @@ fn chips(s: &mut Sketch, v: &View, all: &[Shown], row: Rect) {
     for (n, shown) in all.iter().enumerate() {
         let is_named =
             (shown.is_internal || has_names) && all[..n].last().is_none_or(|it| it.tp.topic != shown.tp.topic);
-        let topic = is_named.then(|| Text::new(v.scene.own_name(&shown.tp.topic), Rank::Extra).within(140.0));
+        let topic =
+            is_named.then(|| Text::new(v.scene.own_name(&shown.tp.topic), Rank::Status).of_record().within(190.0));
         let name_width = topic.as_ref().map_or(0.0, |text| text.width() + 8.0);
         let width = marks::chip_area((0.0, 0.0), shown.tp.partition).w + 4.0;
         if n == 12 || x + name_width + width > end - if n + 1 < all.len() { 62.0 } else { 0.0 } {
@@ -330,6 +340,9 @@ fn chips(s: &mut Sketch, v: &View, all: &[Shown], row: Rect) {
         s.name(shown.tp);
         s.name(&shown.tp.topic);
         s.shows(&["leader"], shown.tp);
+        s.picture
+            .aliases
+            .extend((!tubes::has_full_names(v)).then(|| (shown.tp.to_string(), format!("P{}", shown.tp.partition))));
         x = area.right() + 4.0;
     }
 }

@@ -4,8 +4,8 @@ use super::marks::{self, Ring};
 use super::shapes::{Align, Point};
 use super::sketch::{Rank, Sketch, Text, rounded};
 use super::view::{View, is_same_client};
-use crate::base::Countdown;
 use crate::base::reports::MemberInfo;
+use crate::base::{Countdown, Sort};
 use crate::scene::{GroupState, GroupView};
 use crate::stage::{Rect, Selection};
 use crate::text::count;
@@ -13,6 +13,10 @@ use std::sync::Arc;
 
 /// A heartbeat is overdue once it's this many microseconds late.
 const OVERDUE: f64 = 400_000.0;
+
+/// The width that a panel keeps for its title and status.
+const STATUS_WIDTH: f64 = 150.0;
+const LEAST_PITCH: f64 = 24.0;
 
 /// A member's place in its coordinator's panel.
 pub(super) struct Seat {
@@ -58,8 +62,15 @@ pub(super) fn seats(v: &View, id: &Arc<str>, row: Rect) -> Vec<Seat> {
     let others = group.members.iter().filter(|member| all.iter().all(|(_, it)| it.is_none_or(|it| it.id != member.id)));
     all.extend(others.map(|member| (member.client.clone(), Some(member))).collect::<Vec<_>>());
     let radius = ((row.h - 6.0) / 2.0 - if row.h > 50.0 { 9.0 } else { 4.0 }).min(if v.phone { 14.0 } else { 24.0 });
-    let pitch = 2.0 * radius + if v.phone { 7.0 } else { 14.0 };
-    all.truncate(((row.w - if v.phone { 150.0 } else { 170.0 }) / pitch).max(0.0) as usize);
+    let room = (row.w - STATUS_WIDTH).max(0.0);
+    let pitch =
+        (2.0 * radius + if v.is_small() { 7.0 } else { 14.0 }).min(room / all.len().max(1) as f64).max(LEAST_PITCH);
+    let radius = radius.min(pitch / 2.0 - 3.0);
+    if all.len() as f64 * pitch > room + 0.1 {
+        // One place goes to the count of the others. Members come before empty seats, and late members come first.
+        all.order_by_key(|(_, member)| member.map_or(2, |it| usize::from(!matches!(state(it), Ring::Late(_)))));
+        all.truncate(((room / pitch) as usize).saturating_sub(1));
+    }
     let first = row.right() - 10.0 - radius - (all.len() as f64 - 1.0) * pitch;
     let seat = |(n, (client, member)): (usize, (Arc<str>, Option<&MemberInfo>))| Seat {
         client,
@@ -97,10 +108,24 @@ pub(super) fn group_panel(s: &mut Sketch, v: &View, id: &Arc<str>, row: Rect) {
     }
     let is_only = v.teams.iter().filter(|team| team.id.is_some()).count() == 1;
     let title = if is_only { "Group coordinator".to_owned() } else { format!("Coordinator: {}", v.scene.own_name(id)) };
-    let end = seats.first().map_or(row.right(), |seat| seat.at.0 - seat.radius) - 6.0;
+    let mut end = seats.first().map_or(row.right(), |seat| seat.at.0 - seat.radius) - 6.0;
+    if let unseated @ 1.. =
+        group.members.len().saturating_sub(seats.iter().filter(|seat| seat.ring != Ring::Empty).count())
+    {
+        let text =
+            Text::new(format!("+{unseated}"), Rank::Essential).bold("ink").omits(&format!("members of {id}"), unseated);
+        end -= text.width() + 2.0;
+        s.label(text, (end + 3.0, row.middle()), Align::Left);
+    }
     panel(s, row, Text::new(title, Rank::Status).term("group coordinator"), status, is_busy, end);
     for seat in &seats {
-        let name = if seat.ring == Ring::Empty { String::new() } else { initial(&seat.client) };
+        let is_ambiguous =
+            seats.iter().any(|it| it.client != seat.client && initial(&it.client) == initial(&seat.client));
+        let name = match () {
+            () if seat.ring == Ring::Empty => String::new(),
+            () if is_ambiguous => seat.client.chars().take(2).collect(),
+            () => initial(&seat.client),
+        };
         marks::ring(s, seat.ring, seat.at, seat.radius, &name);
         if let Some(session) = seat.session {
             marks::ripple(s, seat.at, seat.radius, v.age(session.since) / 0.4, "beat");
@@ -114,34 +139,28 @@ pub(super) fn group_panel(s: &mut Sketch, v: &View, id: &Arc<str>, row: Rect) {
 /// What a coordinator is doing, and whether that deserves attention.
 fn status(v: &View, id: &str, group: &GroupView, seats: &[Seat]) -> (String, bool) {
     let (all, joined) = (group.members.len(), group.members.iter().filter(|member| member.awaits_join).count());
-    let late = seats.iter().find(|seat| matches!(seat.ring, Ring::Late(_))).and_then(|seat| seat.session);
+    let late = seats
+        .iter()
+        .find(|seat| matches!(seat.ring, Ring::Late(_)))
+        .and_then(|seat| Some((&seat.client, seat.session?)));
     let busy = match group.state {
         _ if !group.coordinator.is_some_and(|id| v.is_broker_up(id)) => "Unavailable".to_owned(),
         GroupState::Unknown if v.scene.consumers_of(id).any(|(_, it)| it.member.is_some()) => {
             "Loading the group".to_owned()
         }
         GroupState::Unknown => return ("No members".to_owned(), false),
-        _ if let Some(session) = late => {
+        _ if let Some((client, session)) = late => {
             let left = v.seconds_to(session.until).ceil();
-            format!("{} in {left} s", if v.phone { "Session expires" } else { "A member's session expires" })
+            let is_restarted = seats.iter().filter(|seat| seat.client == *client).count() > 1;
+            format!("{} times out in {left} s", if is_restarted { "Old member" } else { client })
         }
         GroupState::PreparingRebalance if group.gathers => "Waiting for members".to_owned(),
-        GroupState::PreparingRebalance if v.phone => format!("{joined} of {all} joined"),
         GroupState::PreparingRebalance => format!("Rebalancing: {joined} of {all} joined"),
-        GroupState::CompletingRebalance if v.phone => "Syncing".to_owned(),
         GroupState::CompletingRebalance => "Waiting for the assignment".to_owned(),
         GroupState::Assigning => "Computing the assignment".to_owned(),
         GroupState::Reconciling => "Moving partitions".to_owned(),
-        GroupState::Stable | GroupState::Empty => {
-            let calm = match &group.committed[..] {
-                [(_, offset)] if v.cast.commits && v.single && !group.is_share() => {
-                    format!("Committed offset: {offset}")
-                }
-                _ if all == 0 => "No members".to_owned(),
-                _ => format!("Stable, {}", count(all as i64, "member")),
-            };
-            return (calm, false);
-        }
+        GroupState::Stable | GroupState::Empty if all == 0 => return ("No members".to_owned(), false),
+        GroupState::Stable | GroupState::Empty => return (format!("Stable, {}", count(all as i64, "member")), false),
     };
     (busy, true)
 }
@@ -158,12 +177,12 @@ pub(super) fn transaction_panel(s: &mut Sketch, v: &View, id: &Arc<str>, row: Re
         "Ongoing" => ("open", true),
         "PrepareCommit" => ("committing", true),
         "PrepareAbort" | "PrepareEpochFence" => ("aborting", true),
-        "CompleteCommit" => ("committed", false),
-        "CompleteAbort" => ("aborted", false),
-        _ => ("no transaction", false),
+        "CompleteCommit" => ("last one committed", false),
+        "CompleteAbort" => ("last one aborted", false),
+        _ => ("no writes yet", false),
     };
-    let left = transaction.timeout.map(|it| format!(", times out in {} s", v.seconds_to(it.until).ceil()));
-    let status = format!("{id}: {state}{}", left.filter(|_| !v.phone).unwrap_or_default());
+    let left = transaction.timeout.map(|it| format!(", {} s left", v.seconds_to(it.until).ceil()));
+    let status = format!("ID {id}: {state}{}", left.unwrap_or_default());
     let (at, radius) = transaction_ring(row);
     let title = Text::new("Transaction coordinator", Rank::Status).term("transaction");
     panel(s, row, title, status, is_busy, at.0 - radius - 6.0);

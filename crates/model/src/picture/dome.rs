@@ -44,7 +44,7 @@ impl Dome {
         let pitch = 2.0 * radius + if height > 50.0 { 13.0 } else { 8.0 };
         let most = if dome.w < 500.0 { dome.w - 8.0 } else { dome.w - 50.0 };
         let words: f64 = if v.phone {
-            150.0
+            190.0
         } else if v.has_numbers() {
             290.0
         } else {
@@ -65,7 +65,7 @@ impl Dome {
             let n = n as f64;
             voter.area = if v.cast.voters {
                 let (x, height) = (dome.center() + (n - count / 2.0) * each, (height - 6.0).max(36.0));
-                Rect::new(x + 3.0, card.y - 16.0 - height, each - 6.0, height)
+                Rect::new(x + 3.0, card.y - if v.dense { 7.0 } else { 16.0 } - height, each - 6.0, height)
             } else if has_chips && n < 5.0 {
                 Rect::new(card.right() - chips - 10.0 + n * 42.0, card.middle() - 11.0, 38.0, 22.0)
             } else {
@@ -141,8 +141,7 @@ impl Dome {
         let own = || scene.brokers.iter().filter(|(id, _)| scene.side_of_node(**id) == self.side);
         let late = own().filter(|(id, _)| matches!(session(v, **id), Ring::Late(_)));
         if let Some((until, id)) = late.filter_map(|(id, broker)| Some((broker.session?.until, *id))).min() {
-            let who = if v.phone { "Expires".to_owned() } else { format!("Broker {id} times out") };
-            return (format!("{who} in {:.1} s", v.seconds_to(until)), "warn");
+            return (format!("Broker {id} times out in {:.1} s", v.seconds_to(until)), "warn");
         }
         if let Some(ensemble) = &scene.ensemble {
             return match ensemble.controller {
@@ -213,14 +212,14 @@ impl Dome {
         let since = v.scene.quorum_of(voter.id).leaderless_since;
         match (since.zip(voter.patience), voter.leads) {
             _ if !is_up => marks::broken(s, at, r),
-            (_, true) => marks::token(s, crate::scene::Signal::Leaders, at, r),
+            (_, true) => marks::badge(s, marks::CHECK, at, r, "ink"),
             (Some((since, until)), _) => {
                 let left = v.seconds_to(until) * 1e6 / until.since(since).0.max(1) as f64;
                 marks::ring(s, Ring::Late(left), at, r, "");
             }
             (None, _) => marks::ring(s, Ring::Running(1.0), at, r, ""),
         }
-        let (x, room) = (area.x + area.h - 2.0, area.w - area.h - 4.0);
+        let (x, room) = (area.x + area.h - 5.0, area.w - area.h + 2.0);
         let name = if room > 104.0 { capital(&format!("{kind} {}", voter.id)) } else { voter.id.to_string() };
         s.label(Text::new(name, Rank::Essential).bold("ink"), (x, area.middle() - 8.0), Align::Left);
         let role = Text::new(super::clients::process_words(process).unwrap_or(voter.role), Rank::Status);

@@ -6,6 +6,7 @@ use super::Detail;
 use super::shapes::Point;
 use super::shelving::{self, Fold, GAP, Item, PADDING, Span, Stock};
 use super::sketch::mix;
+use super::sketch::{Rank, Text};
 use super::view::{Client, Shown, View};
 use crate::base::TopicPartition;
 use crate::scene::Role;
@@ -13,6 +14,8 @@ use crate::stage::Rect;
 
 /// The maximum number of clients to list. The rest appear as a count.
 const MOST_CLIENTS: usize = 12;
+/// The least height of a client with its name, its status, and a gap.
+const CARD: f64 = 39.0;
 /// The size of a folded broker.
 pub(super) const CELL: (f64, f64) = (34.0, 22.0);
 
@@ -58,6 +61,8 @@ pub(super) struct Tube<'a> {
     pub(super) tall: f64,
     /// The width of the cap that shows its name.
     pub(super) cap: f64,
+    /// The width that its right end keeps free for numbers.
+    pub(super) free: f64,
     /// The distance between two records, and their size.
     pub(super) pitch: f64,
     pub(super) size: f64,
@@ -123,6 +128,8 @@ pub(super) struct Layout<'a> {
     pub(super) overflow: Vec<(usize, Point)>,
     /// The processing history.
     pub(super) ledger: Option<Rect>,
+    /// The top of the readouts.
+    pub(super) readouts: f64,
     /// The database's card, which goes with the producers.
     pub(super) database: Option<Rect>,
 }
@@ -156,17 +163,16 @@ impl<'a> Layout<'a> {
     /// Places everything, and returns how much more height it needs.
     fn arrange(&mut self, v: &View<'a>) -> f64 {
         let (width, short) = (v.setup.width, self.height < 560.0);
-        let (mut left, mut right, mut top, mut bottom) = (26.0, width - 26.0, 12.0, self.height - 18.0);
-        let rows = if v.cast.history && !v.cast.from_outside { super::ledger::row_count(v) } else { 0 };
-        let ledger = if rows == 0 { 0.0 } else { rows as f64 * if short || v.phone { 28.0 } else { 50.0 } + 26.0 };
-        bottom -= ledger;
+        self.readouts = self.height - super::readouts::height(v);
+        let ledger = if v.cast.from_outside { 0.0 } else { super::ledger::height(v, !short && !v.phone) };
+        let (mut left, mut right, mut top) = (26.0, width - 26.0, if v.dense && !v.phone { 8.0 } else { 12.0 });
+        let mut bottom = self.readouts - ledger - 18.0;
         let readers = v.readers().count();
         if v.phone {
             (left, right) =
                 (if v.writers.is_empty() { 8.0 } else { 22.0 }, width - if readers > 0 { 22.0 } else { 8.0 });
             if !v.writers.is_empty() || v.cast.database {
-                self.writers_above(v);
-                top += 54.0;
+                top += self.writers_above(v) + 8.0;
             }
             if readers > 0 {
                 bottom -= self.readers_below(v, bottom + 14.0) + 12.0;
@@ -178,7 +184,8 @@ impl<'a> Layout<'a> {
             if !v.writers.is_empty() || v.cast.database || is_reserved {
                 let mut column = Rect::new(12.0, top, card, bottom - top);
                 if v.cast.database {
-                    let height = 38.0 + 20.0 * v.scene.tables.len().clamp(2, 4) as f64;
+                    let lines = super::clients::table_lines(v).len().clamp(4, 8) as f64;
+                    let height = 32.0 + lines * if v.dense { 15.5 } else { 20.0 };
                     column.h -= height;
                     self.database = Some(Rect::new(column.x, column.bottom(), card, height));
                 }
@@ -186,16 +193,18 @@ impl<'a> Layout<'a> {
                 left = 12.0 + card + if v.scene.listeners.is_empty() { gap } else { 100.0 };
             }
             if readers > 0 {
-                let extra = if v.teams.iter().any(|team| v.is_share(team)) { 22.0 } else { 4.0 };
+                let extra = if v.teams.iter().any(|team| v.is_share(team)) { 22.0 } else { 8.0 };
                 let card = card + if v.scene.processes.is_empty() { extra } else { 40.0 };
-                self.readers_right(v, Rect::new(width - card - 20.0, top, card, self.height - top - 6.0));
+                // The sandbox has its zoom buttons in this corner.
+                let below = if v.is_guided() || v.dense { 0.0 } else { 40.0 };
+                self.readers_right(v, Rect::new(width - card - 14.0, top, card, self.readouts - top - below));
                 let lanes = if v.cast.coordinator { (readers.min(4) as f64 - 1.0) * lane_gap(v) } else { 0.0 };
-                right = width - card - 40.0 - gap - lanes;
+                right = width - card - 32.0 - gap - lanes;
             }
         }
         if ledger > 0.0 {
-            let (x, w) = if v.phone { (6.0, width - 12.0) } else { (left, right - left) };
-            self.ledger = Some(Rect::new(x, self.height - ledger, w, ledger - 4.0));
+            let (x, w) = if v.phone { (6.0, width - 12.0) } else { (12.0, right) };
+            self.ledger = Some(Rect::new(x, self.readouts - ledger - 2.0, w, ledger));
         }
         let sides = 1 + usize::from(v.scene.clusters.is_some());
         let each = (bottom - top + 34.0) / sides as f64;
@@ -203,16 +212,19 @@ impl<'a> Layout<'a> {
         (0..sides).map(|side| self.glass(v, side, area(side))).fold(0.0, f64::max) * sides as f64
     }
 
-    fn writers_above(&mut self, v: &View) {
+    /// Returns the height that the producers take.
+    fn writers_above(&mut self, v: &View) -> f64 {
         let database = usize::from(v.cast.database);
         let shown = v.writers.len().min(3 - database);
         let each = (v.setup.width - 32.0) / (shown + database) as f64;
-        self.database = v.cast.database.then(|| Rect::new(26.0 + shown as f64 * each, 3.0, each - 6.0, 46.0));
+        let height = (10.0 + 15.5 * (database * super::clients::table_lines(v).len().clamp(4, 6)) as f64).max(46.0);
+        let area = |n: usize| Rect::new(26.0 + n as f64 * each, 3.0, each - 6.0, height);
+        self.database = v.cast.database.then(|| area(shown));
         for (n, client) in v.writers.iter().take(shown).enumerate() {
-            let area = Rect::new(26.0 + n as f64 * each, 3.0, each - 6.0, 46.0);
-            self.cards.push(Card { client: client.clone(), area, team: None });
+            self.cards.push(Card { client: client.clone(), area: area(n), team: None });
         }
-        self.count_rest(v.writers.len() - shown, (v.setup.width - 44.0, 58.0));
+        self.count_rest(v.writers.len() - shown, (v.setup.width - 44.0, height + 12.0));
+        height
     }
 
     /// Returns the height that the consumers take.
@@ -221,8 +233,10 @@ impl<'a> Layout<'a> {
         let tasks = v.scene.processes.values().map(|it| super::clients::task_lines(it).len()).max().unwrap_or(0).min(4);
         let height = if tasks > 0 {
             54.5 + 15.0 * tasks as f64
-        } else if self.height < 600.0 {
-            50.0
+        } else if self.height < 600.0
+            && (all == 1 || v.partitions.len() > 3 || v.scene.brokers.len() > 1 || v.cast.history)
+        {
+            44.0
         } else {
             72.0
         };
@@ -251,9 +265,13 @@ impl<'a> Layout<'a> {
             self.cards.push(Card { client: (*tool).clone(), area, team: None });
         }
         // The page floats its suggestions over the bottom of this column.
-        let below = if v.is_guided() || others.len() > 3 || column.h < 480.0 { 40.0 } else { 190.0 };
-        let (top, room) = (column.y + 56.0, column.h - 56.0 - below);
-        let shown = others.len().min(MOST_CLIENTS).min(((room / 30.0) as usize).max(1));
+        let (above, below) = match () {
+            () if column.h < 300.0 => (28.0 * tools.len().min(2) as f64, 16.0),
+            () if v.is_guided() || others.len() > 3 || column.h < 480.0 => (56.0, 40.0),
+            () => (56.0, 190.0),
+        };
+        let (top, room) = (column.y + above, (column.h - above - below).max(CARD));
+        let shown = others.len().min(MOST_CLIENTS).min(((room / CARD) as usize).max(1));
         let each = (room / shown as f64).min(168.0);
         let (height, y) = (
             (each - (each * 0.12).max(4.0)).min(140.0),
@@ -270,13 +288,13 @@ impl<'a> Layout<'a> {
         const TITLE: f64 = 36.0;
         let all = v.readers().count();
         let span = |client: &Client| match client.host.and_then(|host| v.scene.processes.get(&host)) {
-            Some(report) => Span::new(28.0, 70.0 + 19.0 * super::clients::task_lines(report).len().clamp(2, 14) as f64),
-            None => Span::new(28.0, if all > 4 { 64.0 } else { 156.0 }),
+            Some(report) => Span::new(CARD, 70.0 + 19.0 * super::clients::task_lines(report).len().clamp(2, 14) as f64),
+            None => Span::new(CARD, if all > 4 { 64.0 } else { 156.0 }),
         };
         let (mut kept, mut shown, mut total) = (Vec::new(), 0, Span::new(18.0, 18.0));
         for (n, team) in v.teams.iter().enumerate() {
             let title = if has_frame(v, n) { TITLE + 6.0 } else { 0.0 };
-            let room = ((column.h - total.least - title) / 28.0) as usize;
+            let room = ((column.h - total.least - title) / CARD) as usize;
             let members = &team.members[..team.members.len().min(room).min(MOST_CLIENTS - shown)];
             if !members.is_empty() {
                 total = Span::sum(members.iter().map(span).chain([total, Span::new(title, title)]));
@@ -314,13 +332,19 @@ impl<'a> Layout<'a> {
         let tight = v.phone || area.h < 480.0;
         let has_dome = v.cast.controller && !v.cast.from_outside;
         let dome = match (has_dome, tight) {
+            (true, _) if v.dense => 54.0,
             (true, true) => 62.0,
             (true, false) => 88.0,
-            (false, true) => 10.0,
+            (false, true) => 8.0,
             (false, false) => 30.0,
-        } + if has_dome && v.cast.voters { if tight { 68.0 } else { 84.0 } } else { 0.0 };
+        } + match has_dome && v.cast.voters {
+            true if v.dense => 42.0,
+            true if tight => 68.0,
+            true => 84.0,
+            false => 0.0,
+        };
         let has_racks = v.cast.racks && brokers.iter().any(|id| v.scene.brokers[id].rack.is_some());
-        let gutter = |is_used: bool, wide: f64| match (is_used, v.phone) {
+        let gutter = |is_used: bool, wide: f64| match (is_used, v.is_small()) {
             (true, false) => wide,
             (true, true) => 20.0,
             (false, false) => 14.0,
@@ -329,7 +353,12 @@ impl<'a> Layout<'a> {
         let rack = if has_racks { if v.phone { 20.0 } else { 44.0 } } else { 0.0 };
         let replicates = v.cast.followers && v.partitions.iter().any(|it| it.replicas.len() > 1);
         let (left, right) = (gutter(has_dome, 42.0), gutter(replicates, 54.0));
-        let inside = Rect::new(area.x + left, area.y + dome, area.w - left - right, area.h - dome - 14.0);
+        let inside = Rect::new(
+            area.x + left,
+            area.y + dome,
+            area.w - left - right,
+            area.h - dome - if v.dense || v.phone { 7.0 } else { 14.0 },
+        );
         let (fold, stock) = shelving::stock(v, &brokers, inside.h);
         let folded: Vec<i32> = brokers.iter().copied().filter(|id| stock.iter().all(|(own, _)| own != id)).collect();
         let columns = ((inside.w / CELL.0) as usize).max(1);
@@ -364,8 +393,8 @@ impl<'a> Layout<'a> {
         let spare =
             if packed { 0.0 } else { ((room.h - total.at(stretch)) / stock.len().max(1) as f64).clamp(0.0, 190.0) };
         let is_narrow =
-            v.phone || stock.iter().any(|(_, items)| shelving::shelf_span(v, items).at(stretch) + spare < 46.0);
-        let (spine, margin) = if is_narrow { (26.0, 5.0) } else { (56.0, 9.0) };
+            v.is_small() || stock.iter().any(|(_, items)| shelving::shelf_span(v, items).at(stretch) + spare < 46.0);
+        let (spine, margin) = if is_narrow { (26.0, 5.0) } else { (48.0, 7.0) };
         let left_over = if packed { 0.0 } else { room.h - total.at(stretch) - spare * stock.len() as f64 };
         let mut y = room.y + left_over.max(0.0);
         for (broker, items) in stock {
@@ -393,6 +422,7 @@ impl<'a> Layout<'a> {
                         size,
                         first,
                         slots: 0.0,
+                        free: 0.0,
                         has_offsets: false,
                         is_left_behind: false,
                     });
@@ -410,52 +440,50 @@ impl<'a> Layout<'a> {
     fn fit_records(&mut self, v: &View) {
         let tallest = self.tubes.iter().map(|tube| tube.body.h).fold(0.0, f64::max);
         let is_replicated = self.tubes.iter().any(|tube| tube.shown.replicas.len() > 1) && v.cast.followers;
-        let cap = match (v.phone, v.single) {
-            _ if super::tubes::has_topic_names(v) => {
-                let longest =
-                    self.tubes.iter().map(|tube| super::tubes::name(v, tube.shown.tp).len()).max().unwrap_or(0);
-                (longest as f64 * 7.8 + if is_replicated { 32.0 } else { 12.0 }).min(if v.phone { 96.0 } else { 156.0 })
-            }
-            (true, _) => 30.0,
-            (false, true) => 74.0,
-            (false, false) => {
+        let crown = if is_replicated { 18.0 } else { 0.0 };
+        let name = |tube: &Tube| Text::new(super::tubes::name(v, tube.shown.tp), Rank::Status).bold("ink").width();
+        let longest = self.tubes.iter().map(name).fold(0.0, f64::max);
+        let cap = match (v.is_small(), v.single) {
+            (true, true) => {
                 if is_replicated {
-                    58.0
+                    28.0
                 } else {
-                    42.0
+                    12.0
                 }
             }
+            (false, true) if is_replicated => 74.0,
+            (is_small, _) => {
+                (longest + crown + if is_small { 10.0 } else { 16.0 }).min(if is_small { 116.0 } else { 176.0 })
+            }
         };
-        let has_offsets = |height: f64| {
-            height >= 40.0
-                && (v.single
-                    || v.cast.keys
-                    || (v.has_numbers() || v.cast.records > 0 && v.partitions.len() <= 3) && height >= 50.0)
+        let has_offsets = |height: f64| height >= 36.0;
+        let size = |height: f64| {
+            height - if has_offsets(height) { (height / 2.0).min(24.0) } else { (height * 0.22).clamp(2.0, 12.0) }
         };
-        let size = |height: f64| height - if has_offsets(height) { 24.0 } else { (height * 0.22).clamp(2.0, 12.0) };
         let ends: Vec<f64> =
             self.tubes.iter().map(|tube| super::tubes::log_end(v, tube.shown.tp, tube.broker)).collect();
         let shown: Vec<&TopicPartition> = self.tubes.iter().map(|tube| tube.shown.tp).collect();
+        let furthest = ends.iter().copied().fold(0.0, f64::max);
+        let inside = self.tubes.iter().filter(|tube| tube.tall > 0.5 && !super::offsets::is_below(tube));
+        let numbers = inside.map(|tube| super::offsets::width(v, tube, furthest)).fold(0.0, f64::max);
+        // A challenge adds records to the lesson's.
+        let records = if v.cast.records > 0 { f64::from(v.cast.records).max(furthest.ceil().min(14.0)) } else { 0.0 };
         for (tube, own) in self.tubes.iter_mut().zip(&ends) {
-            // Several partitions keep their right ends free for lag and other numbers.
             let free = match v.setup.detail {
-                _ if v.single => 0.0,
-                Detail::Simple if v.cast.records > 0 => 0.0,
-                _ if v.phone => 22.0,
-                Detail::Simple => 48.0,
-                Detail::Expert if tube.is_wide() => 150.0,
-                Detail::Standard | Detail::Expert => 104.0,
+                _ if v.single || v.cast.from_outside => 0.0,
+                _ if v.phone || !v.has_numbers() => numbers,
+                Detail::Expert if tube.is_wide() => numbers.max(160.0),
+                _ => numbers.max(124.0),
             };
-            let length = tube.body.w - cap - 8.0 - free;
-            let usual = if v.single {
-                if v.phone { 5.0 } else { 7.0 }
-            } else if v.phone {
-                7.0
-            } else {
-                9.0
+            tube.free = free;
+            let length = (tube.body.w - cap - 8.0 - free).max(0.0);
+            let usual = match (records > 0.0, v.single) {
+                (true, _) => 4.0,
+                (false, true) => 7.0,
+                (false, false) => 9.0,
             };
-            let usual: f64 = if v.cast.records > 0 { if v.single || v.phone { 5.0 } else { 7.0 } } else { usual };
-            let wanted = f64::from(v.cast.records + 1).min(length / 26.0).max(usual);
+            let wanted =
+                (records + 1.0).max(usual).min(length / if has_offsets(tallest) { 27.0 } else { 18.0 }).max(1.0);
             // A lesson's few records get room for their names.
             let named = if v.cast.records > 0 && has_offsets(tallest) { 66.0 } else { 0.0 };
             tube.pitch = (size(tallest) * 1.2).max(named).min(length / wanted).max(length / 24.0).max(14.0);

@@ -1,11 +1,11 @@
 //! The small marks that everything else is made of: tiles, tokens, rings, and chips.
 
+use super::legend::Mark;
 use super::shapes::{Align, Color, Point, Shape};
-use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
-use super::{Picture, shares};
-use crate::scene::{self, Signal, Token};
+use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded, smoothstep, square};
+use super::view::View;
+use crate::scene::{self, Cell, Signal, Token};
 use crate::stage::Rect;
-use crate::tour::Cast;
 use std::f64::consts::TAU;
 
 pub(super) const CROWN: &str = "M-.85 .7L-1.05-.55L-.42 0L0-.85L.42 0L1.05-.55L.85 .7z";
@@ -60,6 +60,11 @@ pub(super) fn key_path(token: Token) -> &'static str {
 pub(super) fn tile(s: &mut Sketch, token: Token, at: Point, size: f64, solid: bool) {
     let (color, path) = (key_color(token), key_path(token));
     s.picture.tiles += 1;
+    s.mark(match token.shape() {
+        _ if !solid => Mark::Pending,
+        scene::Shape::Bar => Mark::NoKey,
+        _ => Mark::Record,
+    });
     if size < SMALL_TILE {
         return if solid {
             s.fill(glyph(path, at, size * 0.44), color);
@@ -76,8 +81,97 @@ pub(super) fn tile(s: &mut Sketch, token: Token, at: Point, size: f64, solid: bo
     s.fill(glyph(path, at, size * 0.24), if solid { "on-key" } else { color });
 }
 
+/// A record outside its log, where its transaction's outcome doesn't show.
+pub(super) fn handled_tile(s: &mut Sketch, v: &View, cell: Option<&Cell>, at: Point, size: f64, solid: bool) {
+    match cell {
+        Some(cell) if cell.is_tombstone => tombstone(s, v.token(cell.key.as_ref()), at, size),
+        Some(cell) => tile(s, v.token(cell.key.as_ref()), at, size, solid),
+        None => old_tile(s, at, size),
+    }
+}
+
+pub(super) fn old_tile(s: &mut Sketch, at: Point, size: f64) {
+    s.mark(Mark::Old);
+    s.fill(rounded(square(at, size), size * 0.24), "line-3");
+}
+
+pub(super) fn tombstone(s: &mut Sketch, token: Token, at: Point, size: f64) {
+    s.mark(Mark::Tombstone);
+    s.fill(Shape::Box(square(at, size), [size / 2.0, size / 2.0, 2.0, 2.0]), "ink-2");
+    s.fill(glyph(key_path(token), (at.0, at.1 + size * 0.06), size * 0.22), "shelf");
+}
+
+/// A record that couldn't be sent or processed.
+pub(super) fn failed_tile(s: &mut Sketch, token: Option<Token>, at: Point, size: f64) {
+    s.mark(Mark::Failed);
+    s.paint(rounded(square(at, size - 2.0), size * 0.24), "bad-soft", "bad", 2.0);
+    if let Some(token) = token {
+        s.fill(glyph(key_path(token), at, size * 0.26), key_color(token));
+    }
+    s.stroke(glyph(CROSS, at, size * 0.5), "bad", 2.0);
+}
+
+/// The unused offset of a record that retention or compaction removed.
+pub(super) fn removed(s: &mut Sketch, at: Point, size: f64) {
+    s.mark(Mark::Removed);
+    s.stroke(Shape::Circle(at, size * 0.22), "line-3", 1.4);
+}
+
+/// The frame around a record that was processed more than once.
+pub(super) fn duplicate(s: &mut Sketch, area: Rect) {
+    s.mark(Mark::Duplicate);
+    s.paint(rounded(area, area.w * 0.28), "bad-soft", "bad", 2.0);
+}
+
+/// The gap of a record that was never processed.
+pub(super) fn skipped(s: &mut Sketch, at: Point, size: f64) {
+    s.mark(Mark::Skipped);
+    s.dash(Shape::Circle(at, size * 0.46), "bad", 1.8, [3.0, 4.0]);
+    s.stroke(glyph(ARROW, at, size * 0.32), "bad", 1.8);
+}
+
+pub(super) fn backlog(s: &mut Sketch, area: Rect) {
+    s.mark(Mark::Backlog);
+    s.fill(Shape::Box(area, [0.0; 4]), "warn-soft");
+    s.faded(0.28, |s| s.fill(Shape::Box(area, [0.0; 4]), "amber"));
+}
+
+/// An arc from a record to the newest one with the same key.
+pub(super) fn arc(s: &mut Sketch, token: Token, (from, to): (f64, f64), y: f64, height: f64) {
+    let point = |n: i32| {
+        let part = f64::from(n) / 16.0;
+        (mix(from, to, smoothstep(part)), y - height * 4.0 * part * (1.0 - part))
+    };
+    s.mark(Mark::NewerValue);
+    s.dash(Shape::Line((0..=16).map(point).collect()), key_color(token), 1.8, [3.0, 4.0]);
+    s.fill(Shape::Circle((to, y), 3.5), key_color(token));
+}
+
+/// How far a follower has fetched, as its leader knows it.
+pub(super) fn follower(s: &mut Sketch, broker: i32, at: Point) {
+    s.mark(Mark::Follower);
+    s.label(Text::new(format!("B{broker}"), Rank::Status).bold("brk-ink").on(broker_color(broker)), at, Align::Center);
+}
+
+/// Crosses out a message that can't get through.
+pub(super) fn blocked(s: &mut Sketch, at: Point, r: f64) {
+    s.mark(Mark::Blocked);
+    s.faded(0.6, |s| s.fill(Shape::Circle(at, r), "bad-soft"));
+    s.stroke(Shape::Circle(at, r), "bad", 2.4);
+    s.stroke(glyph(SLASH, at, r * 0.7), "bad", 2.4);
+}
+
+/// A partition that a consumer only believes it has.
+pub(super) fn stale_chip(s: &mut Sketch, partition: i32, at: Point) {
+    s.mark(Mark::Stale);
+    s.fill(rounded(chip_area(at, partition), 6.0), "warn-soft");
+    s.dash(rounded(chip_area(at, partition), 6.0), "warn", 1.5, [3.0, 3.5]);
+    s.write(Text::new(format!("P{partition}"), Rank::Essential).color("warn"), at);
+}
+
 /// A record of an aborted transaction.
 pub(super) fn aborted_tile(s: &mut Sketch, token: Token, at: Point, size: f64) {
+    s.mark(Mark::Aborted);
     s.fill(rounded(square(at, size), size * 0.24), "dead");
     s.fill(glyph(key_path(token), at, size * 0.24), "on-key");
     s.stroke(glyph(SLASH, at, size * 0.46), "ink", 2.0);
@@ -85,6 +179,7 @@ pub(super) fn aborted_tile(s: &mut Sketch, token: Token, at: Point, size: f64) {
 
 /// A truncated record that has tipped out of its tube.
 pub(super) fn lost_tile(s: &mut Sketch, token: Option<Token>, at: Point, size: f64, turn: f64) {
+    s.mark(Mark::Truncated);
     let turned = |path, scale| Shape::Glyph { path, at, scale, turn };
     s.paint(turned(TILE, size / 2.0), "bad-soft", "bad", 2.2);
     if let Some(token) = token {
@@ -95,6 +190,7 @@ pub(super) fn lost_tile(s: &mut Sketch, token: Option<Token>, at: Point, size: f
 
 /// A transaction marker, which takes an offset.
 pub(super) fn marker(s: &mut Sketch, commits: bool, (x, y): Point, size: f64) {
+    s.mark(Mark::Message(Signal::Marker(commits)));
     let capsule = rounded(Rect::new(x - size * 0.3, y - size / 2.0, size * 0.6, size), size);
     s.fill(capsule, if commits { "accent" } else { "ink-2" });
     s.stroke(glyph(if commits { CHECK } else { CROSS }, (x, y), size * 0.22), "shelf", (size * 0.07).max(1.5));
@@ -102,6 +198,7 @@ pub(super) fn marker(s: &mut Sketch, commits: bool, (x, y): Point, size: f64) {
 
 /// The dashed slot that a fetch is waiting in.
 pub(super) fn slot(s: &mut Sketch, at: Point, size: f64) {
+    s.mark(Mark::Message(Signal::Fetch));
     let (width, dash) = if size > 30.0 { (2.0, [5.0, 5.0]) } else { (1.4, [3.0, 3.5]) };
     s.dash(rounded(square(at, size), size * 0.25), "ink-2", width, dash);
 }
@@ -112,6 +209,7 @@ pub(super) fn chip_area((x, y): Point, partition: i32) -> Rect {
 }
 
 pub(super) fn chip(s: &mut Sketch, partition: i32, at: Point) {
+    s.mark(Mark::Assigned);
     s.paint(rounded(chip_area(at, partition), 6.0), partition_color(partition), "shelf", 1.5);
     s.write(Text::new(format!("P{partition}"), Rank::Essential).bold("part-ink"), at);
 }
@@ -124,11 +222,15 @@ pub(super) fn badge(s: &mut Sketch, path: &'static str, at: Point, r: f64, color
 
 /// Where a wire is broken.
 pub(super) fn broken(s: &mut Sketch, at: Point, r: f64) {
+    s.mark(Mark::Broken);
+    s.badges.push(square(at, 2.0 * r));
     badge(s, CROSS, at, r, "bad");
 }
 
 /// A partition that no consumer is reading.
 pub(super) fn unread(s: &mut Sketch, at: Point, r: f64) {
+    s.mark(Mark::Unread);
+    s.badges.push(square(at, 2.0 * r));
     badge(s, PAUSE, at, r, "amber");
 }
 
@@ -162,10 +264,12 @@ pub(super) fn ring(s: &mut Sketch, state: Ring, at: Point, r: f64, name: &str) {
             "bad"
         }
         Ring::Joined => {
+            s.mark(Mark::Joined);
             s.paint(circle, "ink", "ink", width);
             "shelf"
         }
         Ring::Running(left) | Ring::Late(left) => {
+            s.mark(Mark::Timer);
             let is_late = matches!(state, Ring::Late(_));
             s.paint(circle, if is_late { "warn-soft" } else { "shelf" }, "line", width);
             // Whole degrees keep a ring that drains slowly from being repainted in every frame.
@@ -196,7 +300,7 @@ pub(super) fn glow(s: &mut Sketch, rect: Rect, radius: f64, strength: f64) {
 
 /// Covers something that is down. A crash is hatched and gets a red outline.
 pub(super) fn wreck(s: &mut Sketch, rect: Rect, radius: f64, crashed: bool) {
-    s.faded(0.5, |s| s.fill(rounded(rect, radius), "bg"));
+    s.faded(0.3, |s| s.fill(rounded(rect, radius), "bg"));
     if crashed {
         let inner = rect.grown(-radius.min(rect.h / 2.0) * 0.3);
         let stripe = |n: usize| {
@@ -238,6 +342,7 @@ pub(super) fn signal_color(signal: Signal) -> Color {
 
 /// The mark of a message that carries no records and no partitions.
 pub(super) fn token(s: &mut Sketch, signal: Signal, at: Point, r: f64) {
+    s.mark(Mark::Message(if signal == Signal::Assignment { Signal::Sync } else { signal }));
     let color = signal_color(signal);
     let mut solid = |path, r: f64, ink| {
         s.paint(Shape::Circle(at, r), color, "shelf", 1.5);
@@ -269,45 +374,4 @@ pub(super) fn token(s: &mut Sketch, signal: Signal, at: Point, r: f64) {
         Signal::Leave | Signal::Call => badge(s, ARROW, at, r, color),
         Signal::Error => badge(s, BANG, at, r, color),
     }
-}
-
-/// Up to six marks that explain a cast's picture: each one's name, and a 28 by 28 picture of it.
-pub fn legend(cast: &Cast) -> Vec<(&'static str, Picture)> {
-    const AT: Point = (14.0, 14.0);
-    type Entry = (bool, &'static str, fn(&mut Sketch));
-    let rebalances = cast.coordinator && !cast.history;
-    let session = if cast.coordinator { "Session timer" } else { "A broker's session timer" };
-    let all: [Entry; 20] = [
-        (cast.shares, "Lock and its time left", |s| {
-            shares::lock(s, Rect::new(1.0, 4.0, 26.0, 20.0), 0.7, "amber");
-            s.fill(glyph(LOCK, AT, 6.0), "ink");
-        }),
-        (cast.shares, "Delivery count", |s| s.write(shares::deliveries(1), AT)),
-        (cast.shares, "Accepted", |s| token(s, Signal::Accept, AT, 11.0)),
-        (cast.shares, "Released", |s| token(s, Signal::Release, AT, 11.0)),
-        (cast.shares, "Start offset", |s| s.fill(glyph(FLAG, AT, 10.0), "ink")),
-        (cast.shares, "ShareFetch request", |s| token(s, Signal::Fetch, AT, 13.0)),
-        (cast.commits, "Committed offset", |s| token(s, Signal::Offsets, AT, 11.0)),
-        (cast.controller || cast.coordinator, "Heartbeat", |s| token(s, Signal::Heartbeat, AT, 12.0)),
-        (cast.controller || cast.history, session, |s| ring(s, Ring::Running(0.7), AT, 10.0, "")),
-        (cast.voters, "Vote", |s| token(s, Signal::Vote, AT, 11.0)),
-        (cast.controller, "Leader metadata", |s| token(s, Signal::Leaders, AT, 10.0)),
-        (rebalances, "Rebalance in progress", |s| token(s, Signal::Rebalancing, AT, 12.0)),
-        (cast.coordinator, "JoinGroup", |s| token(s, Signal::Join, AT, 11.0)),
-        (cast.coordinator, "Assigned partition", |s| chip(s, 0, AT)),
-        (rebalances, "No consumer", |s| unread(s, AT, 11.0)),
-        (cast.followers, "Not known to be replicated", |s| {
-            tile(s, Token::among(Some(""), &["".into()]), AT, 24.0, false)
-        }),
-        (!cast.followers, "Record", |s| tile(s, Token::among(Some(""), &["".into()]), AT, 24.0, true)),
-        (true, "Fetch request", |s| token(s, Signal::Fetch, AT, 13.0)),
-        (true, "Acknowledgment", |s| token(s, Signal::Ack, AT, 11.0)),
-        (true, "Consumer position", |s| s.fill(glyph(POINTER, AT, 8.0), "ink")),
-    ];
-    let drawn = |(_, name, draw): Entry| {
-        let mut sketch = Sketch::new(28.0, 28.0);
-        draw(&mut sketch);
-        (name, sketch.finish(0))
-    };
-    all.into_iter().filter(|entry| entry.0).take(6).map(drawn).collect()
 }

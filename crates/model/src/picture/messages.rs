@@ -7,7 +7,7 @@ use super::sketch::{Rank, Sketch, Text, mix, rounded, smoothstep, square};
 use super::view::View;
 use super::wires::{Wires, distance, portion};
 use crate::base::Sort;
-use crate::scene::{Channel, PacketView, Part, Process, Role, Signal, is_system_topic};
+use crate::scene::{Channel, PacketView, Part, Process, Role, Signal, TRAIN, is_system_topic};
 use crate::stage::{Rect, Route, Selection};
 use std::sync::Arc;
 
@@ -107,14 +107,14 @@ fn trips<'a>(w: &Wires, packet: &'a PacketView) -> Vec<Trip<'a>> {
                     }
                 };
                 let is_source = card.is_none_or(|it| super::wires::source(v, &it.client, tp) == target);
-                on_wire(&Part { partition: tp.clone(), value, keys: Vec::new(), records: 0 }).filter(|_| is_source)
+                on_wire(&Part::new(tp.clone(), value)).filter(|_| is_source)
             })
         }
         // So does a share session.
         Channel::Data if packet.parts.is_empty() && packet.api.starts_with("Share") => card.and_then(|card| {
             let is_source = |tp: &&_| super::wires::source(v, &card.client, tp) == target;
             let partition = v.assigned(&card.client).into_iter().find(is_source)?.clone();
-            on_wire(&Part { partition, value: -1, keys: Vec::new(), records: 0 })
+            on_wire(&Part::new(partition, -1))
         }),
         Channel::Replication => None,
         Channel::Data if !packet.parts.is_empty() && !packet.parts.iter().any(is_shown) => None,
@@ -140,9 +140,18 @@ pub(super) fn messages(s: &mut Sketch, w: &Wires) {
         is_carried(v, it) && if v.setup.blurred { it.signal == Signal::Error } else { !(streams && is_data(it)) }
     };
     let all: Vec<Trip> = v.flights.iter().filter(is_drawn).take(3 * BUSY).flat_map(|packet| trips(w, packet)).collect();
-    all.iter().for_each(|trip| trail(s, v, trip));
+    let mut taken = if all.is_empty() { Vec::new() } else { s.place_labels() };
+    taken.extend(s.picture.records.iter().map(|(_, area)| *area));
+    taken.extend(s.picture.texts().map(|(_, area)| area.grown(3.0)).chain(s.badges.iter().copied()));
+    let bounds = Rect::new(0.0, 0.0, s.picture.width, s.picture.height);
+    let spots: Vec<Spot> = all.iter().map(|trip| trip.spot(v, &mut taken, bounds)).collect();
+    for (trip, spot) in all.iter().zip(&spots) {
+        trail(s, v, trip, spot.along);
+    }
     s.begin_foreground();
-    let places: Vec<Point> = all.iter().map(|trip| message(s, v, trip)).collect();
+    for (trip, spot) in all.iter().zip(&spots) {
+        message(s, v, trip, spot);
+    }
     if !v.is_guided() && !v.has_numbers() {
         return;
     }
@@ -152,12 +161,12 @@ pub(super) fn messages(s: &mut Sketch, w: &Wires) {
     order.order_by_key(|n| (weight(all[*n].packet.signal), std::cmp::Reverse(all[*n].packet.sent)));
     for n in order {
         let channel = all[n].packet.channel;
-        let is_stuck = v.now > all[n].packet.arrives.0 as f64;
+        let is_stuck = v.now > all[n].packet.arrives.0 as f64 && all[n].packet.signal != Signal::Ack;
         // While a group is the subject, a steady producer's records are background.
         let is_background = is_data(all[n].packet) && v.is_guided() && v.cast.coordinator && v.cast.records == 0;
         if !is_stuck && !is_background && !labeled.contains(&channel) && (!v.phone || labeled.is_empty()) {
             labeled.push(channel);
-            tag(s, w, &all[n], places[n]);
+            tag(s, w, &all[n], spots[n].pieces[0], &taken);
         }
     }
 }
@@ -184,15 +193,73 @@ fn flying_size(v: &View) -> f64 {
     }
 }
 
+/// Where a message is drawn.
+struct Spot {
+    along: f64,
+    /// Its token, or its records or partitions from the first to the last. Any that don't fit become a count at the end.
+    pieces: Vec<Rect>,
+}
+
 impl Trip<'_> {
+    fn is_blocked(&self, v: &View) -> bool {
+        v.scene.links.get(&(self.packet.from, self.packet.to)).is_some_and(|it| it.cut)
+    }
+
+    /// How many records or partitions it carries, or 1 for a token.
+    fn load(&self) -> usize {
+        match (self.packet.signal, self.part) {
+            (Signal::Assignment, _) => self.packet.parts.len().max(1),
+            (Signal::Records, Some(part)) if !part.keys.is_empty() => (part.records as usize).max(1),
+            _ => 1,
+        }
+    }
+
+    /// Finds its place, and adds that to `taken`. When time is paused, that's the nearest free place on its wire, or
+    /// else next to the wire.
+    fn spot(&self, v: &View, taken: &mut Vec<Rect>, bounds: Rect) -> Spot {
+        let (route, length, along) = (Route::new(self.points.clone()), self.length(), self.along(v));
+        let is_wide = self.packet.signal == Signal::Assignment;
+        let size = if is_wide { 28.0 } else { flying_size(v) };
+        let at = |along: f64, count: usize, (dx, dy): Point| {
+            let piece = |n: usize| {
+                let place = route.at(along - n as f64 * (size + 3.0) / length);
+                square(((place.x + dx).min(bounds.w - size / 2.0).max(size / 2.0), place.y + dy), size)
+            };
+            Spot { along, pieces: (0..count).map(piece).collect() }
+        };
+        let is_free = |spot: &Spot| {
+            spot.pieces.iter().enumerate().all(|(n, piece)| {
+                (0.0..bounds.h - size).contains(&piece.y)
+                    && !taken.iter().any(|it| it.overlaps(piece))
+                    && !spot.pieces[..n].iter().any(|it| it.grown(-size * 0.25).overlaps(piece))
+            })
+        };
+        let whole = self.load().min(if is_wide { TRAIN } else { self.keys().len() } + 1);
+        // A message never slides past a cut.
+        let furthest = if self.is_blocked(v) { along } else { 1.0 };
+        let slides = || {
+            let steps = (0..(length / 6.0) as usize + 1).flat_map(|n| [-6.0, 6.0].map(|step| n as f64 * step / length));
+            steps.map(|shift| along + shift).filter(|it| (0.0..=furthest).contains(it))
+        };
+        let beside = [8.0, 18.0, 30.0, 46.0].into_iter().flat_map(|it| [(0.0, -it), (0.0, it), (-it, 0.0), (it, 0.0)]);
+        let attempts = [(whole, (0.0, 0.0))]
+            .into_iter()
+            .chain([(0.0, 0.0)].into_iter().chain(beside).map(|it| (whole.min(2), it)));
+        let mut free = attempts
+            .filter(|_| !v.setup.moving)
+            .flat_map(|(count, shift)| slides().map(move |it| at(it, count, shift)));
+        let spot = free.find(is_free).unwrap_or_else(|| at(along, whole, (0.0, 0.0)));
+        taken.extend(spot.pieces.iter().map(|piece| piece.grown(1.0)));
+        spot
+    }
+
     /// How much of its wire is behind it.
     fn along(&self, v: &View) -> f64 {
         let (packet, raw) = (self.packet, self.packet.progress(v.now));
         let along = if v.setup.still { 0.5 } else { mix(raw, smoothstep(raw), 0.6) };
         // A message that a cut link is holding up waits in front of the cut.
-        let is_cut = v.scene.links.get(&(packet.from, packet.to)).is_some_and(|it| it.cut);
         match packet.until != Some(packet.arrives) {
-            true if is_cut => along.min((0.5 - 26.0 / self.length()).max(0.1)),
+            _ if self.is_blocked(v) => along.min((0.5 - 26.0 / self.length()).max(0.1)),
             // One that a paused process hasn't read waits outside.
             true => along.min(0.55),
             false => along,
@@ -209,17 +276,18 @@ impl Trip<'_> {
 }
 
 /// The streak behind a message. With reduced motion, its whole wire is highlighted instead.
-fn trail(s: &mut Sketch, v: &View, trip: &Trip) {
+fn trail(s: &mut Sketch, v: &View, trip: &Trip, along: f64) {
     let (packet, points, size) = (trip.packet, &trip.points, flying_size(v));
-    let (along, length) = (trip.along(v), trip.length());
+    let length = trip.length();
     let color =
         trip.keys().first().map_or(marks::signal_color(packet.signal), |key| marks::key_color(v.token(key.as_ref())));
     if !trip.has_wire {
         s.faded(0.8, |s| s.dash(Shape::Line(points.clone()), "wire", 1.8, [0.1, 5.5]));
     }
     if v.setup.still {
-        s.faded(0.55, |s| s.stroke(Shape::Line(points.clone()), color, 4.0));
-        let tip = Route::new(points.clone()).at(0.75);
+        let reach = if trip.is_blocked(v) { along } else { 1.0 };
+        s.faded(0.55, |s| s.stroke(Shape::Line(portion(points, 0.0, reach)), color, 4.0));
+        let tip = Route::new(points.clone()).at(0.75 * reach);
         s.fill(
             Shape::Glyph { path: ARROWHEAD, at: (tip.x, tip.y), scale: 9.0, turn: libm::atan2(tip.dy, tip.dx) },
             color,
@@ -234,47 +302,38 @@ fn trail(s: &mut Sketch, v: &View, trip: &Trip) {
     }
 }
 
-/// Draws a message, and returns where it is.
-fn message(s: &mut Sketch, v: &View, trip: &Trip) -> Point {
-    let (packet, keys, route) = (trip.packet, trip.keys(), Route::new(trip.points.clone()));
-    let (along, length) = (trip.along(v), trip.length());
-    let behind = |distance: f64| {
-        let place = route.at(along - distance / length);
-        (place.x.min(v.setup.width - 16.0).max(16.0), place.y)
-    };
-    let (at, size) = (behind(0.0), flying_size(v));
+fn message(s: &mut Sketch, v: &View, trip: &Trip, spot: &Spot) {
+    let (packet, keys) = (trip.packet, trip.keys());
     let is_committed = packet.channel == Channel::Data && packet.response;
-    for (n, key) in keys.iter().rev().enumerate().rev() {
-        let at = behind(n as f64 * (size + 2.0));
-        s.actor(Selection::Packet(packet.id), square(at, size));
-        s.fill(rounded(square(at, size + 3.0), size * 0.3), "shelf");
-        marks::tile(s, v.token(key.as_ref()), at, size, is_committed);
-    }
-    let is_numbered = matches!(packet.signal, Signal::Offsets | Signal::Leaders) && v.single;
-    let number = trip.part.map(|part| part.value).filter(|value| is_numbered && *value >= 0);
-    if let Some(part) = trip.part.filter(|part| part.records as usize > keys.len() && !keys.is_empty()) {
-        let at = behind(keys.len() as f64 * (size + 2.0) + 8.0);
-        s.write(Text::new(format!("+{}", part.records as usize - keys.len()), Rank::Extra).pill("shelf", "ink"), at);
-        s.actor(Selection::Packet(packet.id), square(at, size));
-    }
-    if packet.signal == Signal::Assignment && !packet.parts.is_empty() {
-        for (n, part) in packet.parts.iter().take(6).enumerate() {
-            marks::chip(s, part.partition.partition, behind(n as f64 * 27.0));
-            s.actor(Selection::Packet(packet.id), square(behind(n as f64 * 27.0), 26.0));
+    let is_counted = trip.load() > spot.pieces.len() || spot.pieces.len() > keys.len() && !keys.is_empty();
+    let shown = spot.pieces.len() - usize::from(is_counted);
+    for (n, piece) in spot.pieces.iter().enumerate().rev() {
+        let (at, size) = ((piece.center(), piece.middle()), piece.w);
+        s.actor(Selection::Packet(packet.id), *piece);
+        if n == shown {
+            s.write(Text::new(format!("+{}", trip.load() - shown), Rank::Extra).bold("shelf").on("ink"), at);
+            s.picture.tiles += trip.load() - shown;
+        } else if let Some(part) = packet.parts.get(n).filter(|_| packet.signal == Signal::Assignment) {
+            marks::chip(s, part.partition.partition, at);
+        } else if let Some(key) = keys.get(shown - 1 - n) {
+            s.fill(rounded(square(at, size + 3.0), size * 0.3), "shelf");
+            match trip.part.and_then(|part| part.markers.iter().find(|(index, _)| *index == shown - 1 - n)) {
+                Some((_, commits)) => marks::marker(s, *commits, at, size),
+                None => marks::tile(s, v.token(key.as_ref()), at, size, is_committed),
+            }
+        } else {
+            marks::token(s, packet.signal, at, size * 0.47);
         }
-    } else if keys.is_empty() {
-        s.actor(Selection::Packet(packet.id), square(at, size));
-        marks::token(s, packet.signal, at, size * 0.47);
+        if n < shown && trip.is_blocked(v) {
+            marks::blocked(s, at, size / 2.0);
+        }
     }
-    if let Some(number) = number {
-        s.write(Text::new(number, Rank::Extra).pill("shelf", "ink"), (at.0 + size * 0.6, at.1 + size * 0.42));
-    }
-    at
 }
 
 fn words(v: &View, trip: &Trip) -> String {
     let packet = trip.packet;
-    let value = trip.part.map(|part| part.value).filter(|value| *value >= 0 && v.single);
+    let is_one_commit = packet.signal == Signal::Offsets && packet.parts.len() == 1;
+    let value = trip.part.map(|part| part.value).filter(|value| *value >= 0 && (v.single || is_one_commit));
     let name = || {
         if packet.response && !packet.is_http() {
             format!("{} response", packet.api)
@@ -286,7 +345,14 @@ fn words(v: &View, trip: &Trip) -> String {
         (Signal::Records, _) if v.scene.role(packet.from).is_some_and(Role::is_server) && !packet.response => {
             "Dead letter".into()
         }
-        (Signal::Records, _) if !packet.response => "Produce".into(),
+        (Signal::Records, _) if !packet.response => {
+            match trip.part.and_then(|it| it.sequence).filter(|_| v.cast.sequences) {
+                Some((id, sequence)) => format!("Produce: ID {id}, seq {sequence}"),
+                None => "Produce".into(),
+            }
+        }
+        (Signal::Ack, _) if trip.is_blocked(v) => "Ack can't get through".into(),
+        (Signal::Ack, Some(offset)) if v.cast.sequences => format!("Ack: stored at offset {offset}"),
         (Signal::Accept, _) => "Accept".into(),
         (Signal::Renew, _) => "Renew".into(),
         (Signal::Release, _) => "Release".into(),
@@ -317,53 +383,70 @@ fn words(v: &View, trip: &Trip) -> String {
         (Signal::Marker(true), _) if &*packet.api != "EndTxn" => "Commit marker".into(),
         (Signal::Marker(false), _) if &*packet.api != "EndTxn" => "Abort marker".into(),
         (Signal::Call, _) if &*packet.api == "Fetch" => "Metadata".into(),
-        (Signal::Error, _) => packet.error.clone().unwrap_or_else(|| format!("{} failed", packet.api)),
+        (Signal::Error, _) => {
+            let error = packet.error.clone().unwrap_or_else(|| format!("{} failed", packet.api));
+            // Producers' wires run side by side.
+            let is_unclear = v.scene.producers.len() > 1 && v.scene.role(packet.to) == Some(Role::Producer);
+            if is_unclear && !v.phone { format!("To {}: {error}", v.scene.host_name(packet.to)) } else { error }
+        }
         _ => name(),
     }
 }
 
 /// Names a message, in a place that covers no record and no card if there is one.
-fn tag(s: &mut Sketch, w: &Wires, trip: &Trip, (x, y): Point) {
+fn tag(s: &mut Sketch, w: &Wires, trip: &Trip, token: Rect, taken: &[Rect]) {
+    let (x, y) = (token.center(), token.middle());
     let (ink, back): (Color, Color) = match trip.packet.signal {
+        _ if trip.is_blocked(w.v) => ("shelf", "bad"),
         Signal::Leaders => ("gold-ink", "gold"),
         Signal::Rebalancing | Signal::IsrChange | Signal::Release | Signal::Renew => ("on-amber", "amber"),
         Signal::Diverged | Signal::Error | Signal::Reject => ("shelf", "bad"),
         Signal::Ack | Signal::Heartbeat | Signal::Granted | Signal::Accept => ("accent-ink", "accent"),
         _ => ("shelf", "ink"),
     };
-    let is_noise = weight(trip.packet.signal) >= 4;
-    let text =
-        Text::new(words(w.v, trip), if is_noise { Rank::Minor } else { Rank::Tag }).pill(ink, back).within(240.0);
+    let rank = match weight(trip.packet.signal) {
+        _ if back == "bad" && w.v.is_guided() => Rank::Status,
+        4.. => Rank::Minor,
+        _ => Rank::Tag,
+    };
+    let mut text = Text::new(words(w.v, trip), rank).pill(ink, back).within(300.0);
+    if let Some(part) = trip.part.filter(|_| trip.packet.signal == Signal::Offsets && trip.packet.parts.len() == 1) {
+        text = text.offset(part.value);
+    }
     let gap = flying_size(w.v) / 2.0 + 9.0;
     let around = |far: f64| {
         let (up, down) = (y - gap - 6.0 - far, y + gap + 6.0 + far);
         let beside = [((x - gap - far, y), Align::Right), ((x + gap + far + 6.0, y), Align::Left)];
         let rows =
-            [up, down].map(|y| [((x, y), Align::Center), ((x + gap, y), Align::Right), ((x - gap, y), Align::Left)]);
+            [up, down].map(|y| [((x, y), Align::Center), ((x + 8.0, y), Align::Right), ((x - 8.0, y), Align::Left)]);
         beside.into_iter().chain(rows.into_iter().flatten())
     };
-    let records = s.picture.records.iter().map(|(_, area)| *area);
     let cards = w.l.cards.iter().map(|card| card.area).chain(w.domes.iter().flatten().map(|dome| dome.card));
-    let packets =
-        s.picture.actors.iter().filter(|(it, _)| matches!(it, Selection::Packet(_))).map(|(_, area)| area.grown(4.0));
     let panels =
         w.l.shelves.iter().flat_map(|shelf| &shelf.items).filter(|(item, _)| matches!(item, Item::Coordinator(_)));
     // On another partition's tube, the label would seem to belong to that partition.
     let others = w.l.tubes.iter().filter(|tube| trip.part.is_some_and(|part| part.partition != *tube.shown.tp));
-    let taken: Vec<Rect> = records
-        .chain(others.map(|tube| tube.body))
+    let avoided: Vec<Rect> = others
+        .map(|tube| tube.body)
         .chain(w.l.tubes.iter().map(|tube| tube.locks).filter(|lane| lane.h > 0.0))
         .chain(cards)
         .chain(panels.map(|(_, row)| *row))
-        .chain(packets)
         .collect();
-    let is_free = |(at, align): &(Point, Align)| {
+    let is_clear = |(at, align): &(Point, Align), of: &[Rect]| {
         let area = text.area(*at, *align);
         area.x >= 2.0
             && area.right() <= s.picture.width - 2.0
             && area.y >= 0.0
-            && !taken.iter().any(|it| it.overlaps(&area))
+            && area.bottom() <= s.picture.height
+            && !of.iter().any(|it| it.overlaps(&area))
     };
-    let places: Vec<(Point, Align)> = [0.0, 22.0, 48.0].into_iter().flat_map(around).filter(is_free).collect();
+    let distances: &[f64] =
+        if rank == Rank::Status { &[0.0, 11.0, 22.0, 35.0, 48.0, 62.0, 76.0, 90.0, 110.0] } else { &[0.0, 22.0, 48.0] };
+    let mut places: Vec<(Point, Align)> =
+        distances.iter().copied().flat_map(around).filter(|it| is_clear(it, taken)).collect();
+    // An error is worth covering an empty part of something else.
+    if rank > Rank::Status || places.iter().any(|it| is_clear(it, &avoided)) {
+        places.retain(|it| is_clear(it, &avoided));
+    }
     s.label_among(text, &places);
 }

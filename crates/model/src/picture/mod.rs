@@ -11,19 +11,23 @@ mod coordinators;
 mod dome;
 mod layout;
 mod ledger;
+mod legend;
 mod marks;
 mod messages;
+mod offsets;
+mod readouts;
 mod shapes;
 mod shares;
 mod shelving;
 mod sketch;
+mod status;
 mod svg;
 mod tubes;
 mod view;
 mod wires;
 
 pub use audit::flaws;
-pub use marks::legend;
+pub use legend::Mark;
 pub use shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
 pub use sketch::has_words;
 
@@ -43,7 +47,7 @@ use wires::Wires;
 pub const TEXT: f64 = 13.0;
 
 /// The minimum width and height of a picture.
-const SMALLEST: f64 = 260.0;
+const SMALLEST: (f64, f64) = (260.0, 200.0);
 
 /// How much detail the stage shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -93,6 +97,8 @@ pub struct Setup {
     pub still: bool,
     /// Whether time is passing too fast to follow single messages, so that busy wires become streams.
     pub blurred: bool,
+    /// Whether time is passing. In a paused picture, a message slides along its wire until it covers nothing.
+    pub moving: bool,
 }
 
 /// A piece of text in a picture.
@@ -105,6 +111,8 @@ pub struct Label {
     /// Whether it was shortened to fit.
     pub is_cut: bool,
     pub is_error: bool,
+    /// Whether it counts toward [`Detail::most_words`].
+    pub is_prose: bool,
 }
 
 /// A number that can be read from a picture. `lesson check` compares these with the world and the captions.
@@ -143,6 +151,8 @@ pub struct Picture {
     /// `leader(orders-0)`, `controller()`.
     pub readable: Vec<String>,
     pub readings: Vec<Reading>,
+    /// The symbols that are drawn, in order.
+    pub legend: Vec<Mark>,
     /// How many records are drawn, including those in flight and on cards.
     pub tiles: usize,
     /// The partitions that go by a shorter name here, such as `orders-0` and `P0`.
@@ -179,7 +189,7 @@ impl Picture {
 }
 
 impl Detail {
-    /// Returns the maximum number of labels with words in one picture.
+    /// Returns the maximum number of different labels with words in one picture, besides those of records and offsets.
     pub fn most_words(self) -> usize {
         match self {
             Self::Simple => 25,
@@ -191,7 +201,7 @@ impl Detail {
 
 /// Draws one moment.
 pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
-    let setup = &Setup { width: setup.width.max(SMALLEST), height: setup.height.max(SMALLEST), ..setup.clone() };
+    let setup = &Setup { width: setup.width.max(SMALLEST.0), height: setup.height.max(SMALLEST.1), ..setup.clone() };
     let v = &View::new(moment, setup);
     let l = &Layout::new(v);
     let domes: Vec<Option<Dome>> = l.glasses.iter().map(|glass| Dome::new(v, glass)).collect();
@@ -206,13 +216,14 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     l.shelves.iter().for_each(|shelf| cluster::shelf(s, v, l, shelf));
     domes.iter().flatten().for_each(|dome| dome.draw(s, v));
     l.cards.iter().for_each(|card| clients::card(s, v, card));
-    l.database.into_iter().for_each(|area| clients::database(s, v, area));
-    l.ledger.into_iter().for_each(|area| ledger::ledger(s, v, l, area));
+    l.database.into_iter().for_each(|area| clients::database(s, v, l, area));
+    l.ledger.into_iter().for_each(|area| ledger::ledger(s, v, area));
+    readouts::draw(s, v, l.readouts);
     breaks.into_iter().for_each(|at| marks::broken(s, at, if v.phone { 7.0 } else { 9.0 }));
     wires.faults(s);
     messages::messages(s, &wires);
     if let Some(area) = setup.selected.as_ref().and_then(|selected| s.picture.area_of(selected)) {
-        s.stroke(rounded(area.grown(3.0), 14.0), "select", 2.5);
+        s.behind_labels(|s| s.stroke(rounded(area.grown(3.0), 14.0), "select", 2.5));
     }
     s.picture.rows = rows(v, l, &domes, &s.picture);
     sketch.finish(setup.detail.most_words())

@@ -2,13 +2,14 @@
 
 use super::coordinators::initial;
 use super::layout::Tube;
+use super::legend::Mark;
 use super::marks::{self, ARROW, CHECK, CROSS, FLAG, LOCK};
 use super::shapes::{Align, Color, Point, Shape};
 use super::shelving::Span;
 use super::sketch::{Rank, Sketch, Text, glyph, rounded, square};
 use super::view::{Shown, View};
 use crate::base::{Countdown, TopicPartition};
-use crate::scene::{Process, ReplicaView, ShareState, ShareView};
+use crate::scene::{Process, ReplicaView, ShareState, ShareView, Signal};
 use crate::stage::{Rect, Selection};
 use std::sync::Arc;
 
@@ -88,7 +89,8 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
             s.label(words, (at.0, y + 19.0), Align::Center);
         }
         if let Some(count @ 1..) = run.map(|it| it.deliveries).filter(|it| tube.pitch >= 28.0 || *it > 1) {
-            s.label(deliveries(count), (at.0 + (size / 2.0 - 11.0).max(0.0), at.1 - size / 2.0), Align::Center);
+            s.mark(Mark::Deliveries);
+            s.label(deliveries(count), (at.0 + (size / 2.0 - 11.0).max(0.0), at.1 - size / 2.0 - 3.0), Align::Center);
         }
     }
     if tube.cap > 56.0 {
@@ -113,6 +115,7 @@ pub(super) fn settled(s: &mut Sketch, state: ShareState, at: Point, r: f64) -> &
     let (path, color, word) = match state {
         ShareState::Available | ShareState::Acquired => {
             s.dash(Shape::Circle(at, r * 0.8), "line-3", 1.4, [2.0, 3.5]);
+            s.mark(Mark::Available);
             return "Available";
         }
         ShareState::Acknowledged => (CHECK, "accent", "Accepted"),
@@ -120,12 +123,18 @@ pub(super) fn settled(s: &mut Sketch, state: ShareState, at: Point, r: f64) -> &
         ShareState::Archived => (CROSS, "bad", "Archived"),
         ShareState::DeadLettered => (ARROW, "bad", "DLQ"),
     };
+    s.mark(match state {
+        ShareState::Acknowledged => Mark::Message(Signal::Accept),
+        ShareState::Archived => Mark::Archived,
+        _ => Mark::DeadLettered,
+    });
     marks::badge(s, path, at, r, color);
     word
 }
 
 /// A lock that drains from right to left. `left` is the fraction of its duration that remains.
 pub(super) fn lock(s: &mut Sketch, area: Rect, left: f64, line: Color) {
+    s.mark(Mark::Lock);
     s.fill(rounded(area, 6.0), "shelf");
     // Whole units keep a lock that drains slowly from being repainted in every frame.
     s.faded(0.45, |s| s.fill(rounded(Rect { w: (area.w * left).ceil().min(area.w), ..area }, 6.0), "amber"));
@@ -156,13 +165,18 @@ fn held(s: &mut Sketch, v: &View, name: &str, timer: Countdown, area: Rect) {
 /// The start offset's flag and the group's lag, above the tube.
 fn start_offset(s: &mut Sketch, v: &View, tube: &Tube, share: &ShareView, group: &str, lag: i64) {
     let (body, x) = (tube.body, tube.inside(share.start as f64));
-    let (size, y) = (((body.y - tube.row.y) * 0.3).clamp(5.0, 11.0), body.y - 10.0);
+    let (size, y) = (((body.y - tube.row.y) * 0.3).clamp(5.0, 11.0), body.y - 15.0);
     s.stroke(Shape::Line(vec![(x, body.y - size), (x, body.bottom())]), "ink", 2.2);
     s.fill(glyph(FLAG, (x + size * 0.57, body.y - size), size), "ink");
     let text = Text::new(format!("{group}lag {lag}"), Rank::Status).on("shelf").term("lag");
-    s.label(if lag > 2 { text.bold("warn") } else { text }, (body.right() - 4.0, y), Align::Right);
+    let left = if body.right() - x < text.width() + 24.0 { body.x } else { body.right() - 4.0 - text.width() };
+    s.label_among(
+        if lag > 2 { text.bold("warn") } else { text },
+        &[((left, y), Align::Left), ((body.x, y), Align::Left)],
+    );
     if body.y - tube.row.y >= 15.0 && (v.single || v.is_guided()) {
-        let text = Text::new(format!("Start offset {}", share.start), Rank::Tag).bold("ink").on("shelf");
+        let text =
+            Text::new(format!("Start offset {}", share.start), Rank::Tag).offset(share.start).bold("ink").on("shelf");
         let places = [((x - 6.0, y), Align::Right), ((x + size * 2.0, y), Align::Left)];
         let fits = x - 6.0 - text.width() >= body.x;
         s.label_among(text.term("share-partition start offset"), &places[usize::from(!fits)..]);

@@ -1,8 +1,10 @@
 //! Decides what goes on each broker's shelf, and folds detail away until the cluster fits.
 
+use super::Detail;
 use super::sketch::mix;
-use super::view::{Shown, View};
+use super::view::{Shown, View, is_written};
 use crate::base::Sort;
+use crate::scene::Health;
 use std::sync::Arc;
 
 /// How much of a cluster is folded, from least to most.
@@ -72,19 +74,19 @@ pub(super) fn tube_spans(v: &View, tall: f64, locks: Span) -> [Span; 4] {
     let fields = if v.cast.fields { FIELDS + 8.0 } else { 0.0 };
     let (thin, full) = match v.single {
         true => (
-            [Span::new(6.0, 40.0), Span::new(24.0, 88.0), Span::new(2.0, 26.0)],
+            [Span::new(2.0, 34.0), Span::new(22.0, 96.0), Span::new(2.0, 22.0)],
             [
-                Span::new(20.0, 40.0),
-                Span::new(32.0, if v.cast.followers { 96.0 } else { 120.0 }),
-                Span::new(fields + if v.cast.segments { 36.0 } else { 18.0 }, fields + 40.0),
+                Span::new(18.0, 40.0),
+                Span::new(39.0, if v.cast.followers { 96.0 } else { 120.0 }),
+                Span::new(fields + if v.cast.segments || v.cast.sequences { 33.0 } else { 18.0 }, fields + 40.0),
             ],
         ),
         false => (
-            [Span::default(), Span::new(9.0 + numbers, 20.0), Span::new(2.0, 3.0)],
+            [Span::default(), Span::new(13.0, 20.0), Span::new(1.0, 3.0)],
             [
-                Span::new(7.0, 24.0),
-                Span::new(21.0 + 2.0 * numbers, if v.cast.records > 0 { 90.0 } else { 68.0 }),
-                Span::new(3.0, 5.0),
+                Span::new(5.0, 22.0),
+                Span::new(21.0 + 2.0 * numbers, if v.cast.records > 0 { 96.0 } else { 76.0 }),
+                Span::new(2.0, if v.is_guided() { 36.0 } else { 5.0 }),
             ],
         ),
     };
@@ -97,7 +99,7 @@ pub(super) fn tube_spans(v: &View, tall: f64, locks: Span) -> [Span; 4] {
     let has_positions = v.readers().any(|client| v.consumer(client).is_some_and(|it| !it.positions.is_empty()));
     let has_followers = v.cast.followers && v.partitions.iter().any(|it| it.replicas.len() > 1);
     let is_used = v.single && (has_positions || has_followers || v.cast.segments || v.cast.fields);
-    let above = if v.is_guided() { Span::new(above.least.max(18.0), above.best.max(32.0)) } else { above };
+    let above = if v.is_guided() { Span::new(above.least.max(22.0), above.best.max(32.0)) } else { above };
     [above, body, if is_used { below } else { Span::new(1.0, 3.0) }, locks]
 }
 
@@ -152,7 +154,13 @@ pub(super) fn stock<'a>(v: &View<'a>, brokers: &[i32], room: f64) -> (Fold, Vec<
             };
             stock.iter_mut().for_each(|(_, items)| items.retain(|item| !is_extra(item)));
         }
-        if fits(&stock) || fold == Fold::Partitions && brokers.len() <= 4 {
+        // A lesson's partitions are its evidence, so its picture grows instead of folding them.
+        let is_last_with_tubes = fold == Fold::Followers || fold == Fold::Nothing && replicas == partitions;
+        let is_needed = v.cast.readouts.is_some()
+            && partitions <= most_leaders
+            && is_last_with_tubes
+            && v.setup.detail == Detail::Simple;
+        if fits(&stock) || is_needed || fold == Fold::Partitions && brokers.len() <= 4 {
             return (fold, stock);
         }
     }
@@ -178,7 +186,10 @@ fn items<'a>(v: &View<'a>, broker: i32, fold: Fold) -> Vec<Item<'a>> {
             let election =
                 v.scene.partitions.get(shown.tp).and_then(|it| it.election).filter(|it| it.from == Some(broker));
             let eased = v.ease(if v.is_broker_up(broker) || leads { switched } else { election.map(|it| it.at) }, 0.4);
-            let is_only = !has_followers || shown.replicas.len() == 1 || v.cast.from_outside && v.single;
+            let is_only = !has_followers
+                || shown.home == broker && !leads && !v.cast.from_outside
+                || shown.replicas.len() == 1
+                || v.cast.from_outside && v.single && !v.dense;
             let tall = if is_only { 1.0 } else { mix(1.0 - eased, eased, f64::from(leads)) };
             tubes.push(Item::Tube(*shown, tall, super::shares::lane_span(v, shown, broker)));
         }
@@ -188,7 +199,7 @@ fn items<'a>(v: &View<'a>, broker: i32, fold: Fold) -> Vec<Item<'a>> {
         items.push(Item::Header);
     }
     if !chips.is_empty() {
-        chips.order_by_key(|it| it.is_internal);
+        chips.order_by_key(|it| (it.is_internal, it.health == Health::Whole, !is_written(v.scene, &it.tp.topic)));
         items.push(Item::Chips(chips));
     }
     items.append(&mut tubes);

@@ -1,18 +1,51 @@
 //! Collects shapes and labels, and places the labels so that none of them overlap.
 
 use super::shapes::{Align, Color, Fill, Font, Op, Point, Shape, Stroke};
-use super::{Label, Picture, Reading, TEXT};
+use super::{Label, Mark, Picture, Reading, TEXT};
 use crate::base::Sort;
 use crate::stage::{Rect, Selection};
+
+/// What a label does without, in this order, before it gets cut.
+const SHORTER: &[(&str, &str)] = &[
+    ("acknowledged", "acked"),
+    ("Poll due in", "Poll in"),
+    ("Waiting for the assignment", "Syncing"),
+    ("Waiting for ack", "No ack yet"),
+    ("Waiting for members", "Forming"),
+    ("Waiting for ", "Waiting "),
+    ("Waiting to retry", "Retrying"),
+    ("Computing the assignment", "Assigning"),
+    ("Rebalancing: ", ""),
+    (" times out in ", ": "),
+    ("Not running", "Stopped"),
+    ("Left the group", "Left group"),
+    ("Too slow to poll", "Too slow"),
+    ("No offset found", "No offset"),
+    ("Can't deserialize", "Bad format"),
+    ("Not authorized", "Denied"),
+    ("No coordinator", "Stuck"),
+    ("Still reading", "Reading"),
+    (" per record", " each"),
+    (" records failed", " failed"),
+    (" record failed", " failed"),
+    ("Group coordinator", "Coordinator"),
+    ("Share consumer", "Consumer"),
+    ("Advertises ", ""),
+    (" written", ""),
+    ("heartbeat: ", "beats: "),
+    ("MirrorMaker ", ""),
+    ("Candidate", "Electing"),
+    (" copied", ""),
+];
 
 /// How much a label matters. When two labels want the same space, the lower rank gets it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
     /// A name or a fault. The layout must leave room for it.
     Essential,
-    /// An actor's status. This and the ranks after it are left out once the picture has enough words.
+    /// An actor's status, or a number. The layout must leave room for it too.
     Status,
-    /// The name of a message or a mark.
+    /// The name of a message or a mark. This and the ranks after it are left out once the picture has enough words.
     Tag,
     /// An explanation.
     Extra,
@@ -31,6 +64,7 @@ pub(super) struct Text {
     rank: Rank,
     term: Option<&'static str>,
     is_cut: bool,
+    is_of_record: bool,
     /// What it says, once it has been placed.
     readings: Vec<Reading>,
 }
@@ -47,6 +81,7 @@ impl Text {
             rank,
             term: None,
             is_cut: false,
+            is_of_record: false,
             readings: Vec::new(),
         }
     }
@@ -80,6 +115,11 @@ impl Text {
         Self { back: Some(back), padding: 2.0, ..self }
     }
 
+    /// The same without a margin, for lines of text that are close together.
+    pub(super) fn over(self, back: Color) -> Self {
+        Self { back: Some(back), ..self }
+    }
+
     pub(super) fn term(self, term: &'static str) -> Self {
         Self { term: Some(term), ..self }
     }
@@ -88,6 +128,24 @@ impl Text {
     pub(super) fn reads(mut self, call: String, value: impl ToString) -> Self {
         self.readings.push(Reading::Value(call, value.to_string()));
         self
+    }
+
+    /// Exempts a record's name or an offset from the limit on words.
+    pub(super) fn of_record(self) -> Self {
+        Self { is_of_record: true, ..self }
+    }
+
+    /// Breaks it into lines that fit a width.
+    pub(super) fn wrapped(self, width: f64) -> Vec<Self> {
+        let mut lines: Vec<Self> = Vec::new();
+        for word in self.text.split_whitespace() {
+            let longer = lines.last().map(|line| Self { text: format!("{} {word}", line.text), ..self.clone() });
+            match longer.filter(|line| line.width() <= width).zip(lines.last_mut()) {
+                Some((longer, last)) => *last = longer,
+                None => lines.push(Self { text: word.into(), ..self.clone() }.within(width)),
+            }
+        }
+        lines
     }
 
     /// Notes that it gives an offset.
@@ -102,9 +160,15 @@ impl Text {
         self
     }
 
-    /// Makes the text fit: first by going down to the smallest size, and then by cutting out its middle.
+    /// Makes the text fit: first by going down to the smallest size, then with shorter words, and then by cutting out its middle.
     pub(super) fn within(mut self, width: f64) -> Self {
         self.font.size = (self.font.size * width / self.width()).floor().clamp(TEXT, self.font.size);
+        let mut shorter = SHORTER.iter();
+        while self.width() > width
+            && let Some((long, short)) = shorter.next()
+        {
+            self.text = self.text.replace(long, short);
+        }
         if self.width() <= width {
             return self;
         }
@@ -159,6 +223,7 @@ pub fn has_words(text: &str) -> bool {
 struct Request {
     text: Text,
     places: Vec<(Rect, Align)>,
+    is_placed: bool,
 }
 
 /// A picture in the making.
@@ -166,6 +231,8 @@ pub(super) struct Sketch {
     pub(super) picture: Picture,
     alpha: f64,
     requests: Vec<Request>,
+    /// The marks that labels and paused messages avoid, besides records and text.
+    pub(super) badges: Vec<Rect>,
     /// How many ops go behind the labels. The rest are messages, which pass over them.
     behind: Option<usize>,
 }
@@ -197,6 +264,7 @@ impl Sketch {
             picture: Picture { width, height, ..Picture::default() },
             alpha: 1.0,
             requests: Vec::new(),
+            badges: Vec::new(),
             behind: None,
         }
     }
@@ -271,7 +339,7 @@ impl Sketch {
         };
         if !text.text.is_empty() {
             let places = places.iter().map(inside).collect();
-            self.requests.push(Request { text, places });
+            self.requests.push(Request { text, places, is_placed: false });
         }
     }
 
@@ -300,35 +368,71 @@ impl Sketch {
         self.behind = Some(self.picture.ops.len());
     }
 
-    /// Places the labels. Optional ones stop once `most_words` labels have words.
-    pub(super) fn finish(mut self, most_words: usize) -> Picture {
+    pub(super) fn behind_labels(&mut self, draw: impl FnOnce(&mut Self)) {
         let mut front = self.picture.ops.split_off(self.behind.unwrap_or(self.picture.ops.len()));
+        draw(self);
+        self.begin_foreground();
+        self.picture.ops.append(&mut front);
+    }
+
+    /// Adds a symbol to the legend.
+    pub(super) fn mark(&mut self, mark: Mark) {
+        if let Err(index) = self.picture.legend.binary_search(&mark) {
+            self.picture.legend.insert(index, mark);
+        }
+    }
+
+    /// Gives each label so far its first free place, by rank, and returns those places. They don't change afterward.
+    pub(super) fn place_labels(&mut self) -> Vec<Rect> {
+        self.requests.order_by_key(|request| (!request.is_placed, request.text.rank, request.places.len() > 1));
+        let mut taken: Vec<Rect> = Vec::new();
+        for request in &mut self.requests {
+            if !std::mem::replace(&mut request.is_placed, true) {
+                let mut free = request.places.iter().filter(|(area, _)| !taken.iter().any(|it| it.overlaps(area)));
+                let is_clear = |(area, _): &&(Rect, Align)| {
+                    let mut marks = self.picture.records.iter().map(|(_, tile)| tile).chain(&self.badges);
+                    request.places.len() == 1 || !marks.any(|mark| mark.grown(-3.0).overlaps(area))
+                };
+                request.places = free.clone().find(is_clear).or_else(|| free.next()).copied().into_iter().collect();
+            }
+            taken.extend(request.places.iter().map(|(area, _)| *area));
+        }
+        taken
+    }
+
+    /// Draws the labels. Optional ones stop once `most_words` different labels have words.
+    pub(super) fn finish(mut self, most_words: usize) -> Picture {
+        self.place_labels();
         let mut requests = std::mem::take(&mut self.requests);
         requests.order_by_key(|request| request.text.rank);
         let mut words = 0;
-        for Request { text, places } in requests {
-            let counts = usize::from(has_words(&text.text));
-            if text.rank > Rank::Essential && counts > 0 && words >= most_words {
-                continue;
-            }
-            let is_free = |(area, _): &(Rect, Align)| !self.picture.labels.iter().any(|it| it.area.overlaps(area));
-            match places.into_iter().find(is_free) {
-                Some((area, align)) => {
-                    words += counts;
-                    self.picture.labels.push(Label {
-                        text: text.text.clone(),
-                        area,
-                        term: text.term,
-                        is_cut: text.is_cut,
-                        is_error: text.color == "bad" || text.back == Some("bad"),
-                    });
-                    self.emit(area, align, text);
+        self.behind_labels(|s| {
+            for Request { text, places, .. } in requests {
+                let is_optional = text.rank > Rank::Status;
+                let is_prose = !text.is_of_record
+                    && has_words(&text.text)
+                    && s.picture.labels.iter().all(|it| it.text != text.text);
+                match places.first() {
+                    Some(_) if is_optional && is_prose && words >= most_words => {}
+                    Some(&(area, align)) => {
+                        words += usize::from(is_prose);
+                        let is_error = text.color == "bad" || text.back == Some("bad");
+                        let Text { term, is_cut, .. } = text;
+                        s.picture.labels.push(Label {
+                            text: text.text.clone(),
+                            area,
+                            term,
+                            is_cut,
+                            is_error,
+                            is_prose,
+                        });
+                        s.emit(area, align, text);
+                    }
+                    None if is_optional => {}
+                    None => s.picture.dropped.push(text.text),
                 }
-                None if text.rank == Rank::Essential => self.picture.dropped.push(text.text),
-                None => {}
             }
-        }
-        self.picture.ops.append(&mut front);
+        });
         self.picture
     }
 }

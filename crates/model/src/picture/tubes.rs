@@ -2,6 +2,7 @@
 
 use super::annotations;
 use super::layout::Tube;
+use super::legend::Mark;
 use super::marks::{self, CROWN, partition_color};
 use super::shapes::{Align, Fill, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded, square};
@@ -9,7 +10,6 @@ use super::view::View;
 use crate::base::TopicPartition;
 use crate::scene::{Cell, Change, ReplicaKnowledge, ReplicaView, TAIL, TransactionPart};
 use crate::stage::{Rect, Selection};
-use std::sync::Arc;
 
 /// Whether tubes have to name their topics, because one cluster shows several.
 pub(super) fn has_topic_names(v: &View) -> bool {
@@ -19,6 +19,11 @@ pub(super) fn has_topic_names(v: &View) -> bool {
         topics.next().is_some_and(|first| topics.next_back().is_some_and(|last| last != first))
     };
     differs(0) || v.scene.clusters.is_some() && differs(1)
+}
+
+/// Whether tubes have room for their partitions' full names, or need them.
+pub(super) fn has_full_names(v: &View) -> bool {
+    has_topic_names(v) || !v.single && v.setup.width > 1_100.0
 }
 
 /// A value on its way from the previous one.
@@ -48,7 +53,7 @@ pub(super) fn tube(s: &mut Sketch, v: &View, tube: &Tube) {
     let wet = Shape::Box(Rect::new(left, body.y, level - left, body.h), [0.0; 4]);
     if !v.cast.from_outside {
         s.faded(mix(0.6, 1.0, tube.tall), |s| s.put(wet, Some(Fill::Across("water-1", "water-2")), None));
-        annotations::lag(s, v, tube, replica, level);
+        super::offsets::shade_backlog(s, v, tube, replica, level);
         s.stroke(
             Shape::Line(vec![(level, body.y + 1.5), (level, body.bottom() - 1.5)]),
             "hw",
@@ -80,15 +85,16 @@ pub(super) fn name(v: &View, tp: &TopicPartition) -> String {
     let topic = v.scene.own_name(&tp.topic);
     // Streams puts the application's ID in front of its internal topics.
     let own = v.scene.processes.values().find_map(|it| topic.strip_prefix(&*it.application)?.strip_prefix('-'));
-    let is_long = v.phone && (own.is_some() || topic.starts_with("__"));
+    let is_long = v.is_small() && (own.is_some() || topic.starts_with("__"));
     let topic = own.unwrap_or(topic);
     let topic = if is_long { topic.rsplit(['-', '_']).next().unwrap_or(topic) } else { topic };
-    match (has_topic_names(v), v.single && !v.phone) {
+    match (has_topic_names(v), v.single && !v.is_small()) {
         (true, _) if v.scene.topics.get(&tp.topic).is_some_and(|it| it.partitions > 1) => {
             format!("{topic}-{}", tp.partition)
         }
         (true, _) | (_, true) => topic.to_owned(),
         (false, false) if v.single => String::new(),
+        (false, false) if has_full_names(v) => format!("{topic}-{}", tp.partition),
         (false, false) => format!("P{}", tp.partition),
     }
 }
@@ -99,21 +105,30 @@ fn cap(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, r: f64) {
     let area = Rect { w: tube.cap, ..tube.body };
     let (shape, (x, y)) = (Shape::Box(area, [r, 0.0, 0.0, r]), (area.center(), area.middle()));
     let has_roles = tube.shown.replicas.len() > 1 && v.cast.followers && !v.cast.from_outside;
-    let is_strong = leads || v.cast.from_outside;
+    let is_elected = v.scene.partitions.get(tp).is_some_and(|it| it.leader == Some(tube.broker));
+    let is_strong = leads || is_elected || v.cast.from_outside;
     if v.single && has_roles {
         s.fill(shape, if leads { "cap" } else { "bg" });
-        let has_epoch = v.has_numbers() && area.h > 60.0 && !v.phone;
+        let has_epoch = v.has_numbers() && area.h > 60.0 && !v.is_small();
         let y = if has_epoch { y - 8.0 } else { y };
-        let is_stacked = area.h > 44.0 && !v.phone;
+        let is_stacked = area.h > 44.0 && !v.is_small();
         if leads {
-            let (at, size) =
-                if is_stacked { ((x, y - 10.0), 12.0) } else { ((if v.phone { x } else { area.x + 13.0 }, y), 8.0) };
+            let (at, size) = if is_stacked {
+                ((x, y - 10.0), 12.0)
+            } else {
+                ((if v.is_small() { x } else { area.x + 13.0 }, y), 8.0)
+            };
             s.fill(glyph(CROWN, at, size), "gold");
+            if v.is_small() {
+                s.mark(Mark::Leader);
+            }
         }
         let (role, at) = match (leads, is_stacked) {
-            _ if v.phone => return,
+            _ if v.is_small() => return,
             (true, true) => (Text::new("Leader", Rank::Status).bold("part-ink").term("leader"), (x, y + 12.0)),
             (true, false) => (Text::new("Leader", Rank::Status).bold("part-ink").term("leader"), (x + 11.0, y)),
+            // The broker hasn't heard about its election yet.
+            _ if is_elected => (Text::new("Elected", Rank::Status).bold("ink").term("leader"), (x, y)),
             _ if v.is_broker_up(tube.broker) => (Text::new("Follower", Rank::Status).term("follower"), (x, y)),
             _ => (Text::new("Offline", Rank::Status).bold("ink-2"), (x, y)),
         };
@@ -127,15 +142,16 @@ fn cap(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, r: f64) {
     s.fill(shape.clone(), "tube");
     s.faded(if is_strong { 1.0 } else { 0.16 }, |s| s.fill(shape, partition_color(tp.partition)));
     let name = name(v, tp);
-    let crown = if has_roles && area.w > 50.0 { 20.0 } else { 0.0 };
-    if leads && crown > 0.0 {
-        s.fill(glyph(CROWN, (area.x + 14.0, y), 7.5), "gold");
+    let alias = if name.is_empty() { v.scene.own_name(&tp.topic).into() } else { name.clone() };
+    s.picture.aliases.push((tp.to_string(), alias));
+    let crown = if has_roles { 18.0 } else { 0.0 };
+    if leads && has_roles {
+        s.fill(glyph(CROWN, (area.x + 12.0, y), 7.0), "gold");
+        s.mark(Mark::Leader);
     }
-    if area.h >= 13.0 {
-        let name = Text::new(name, if is_strong { Rank::Status } else { Rank::Extra });
-        let name = if is_strong { name.bold("part-ink") } else { name };
-        s.label(name.within(area.w - crown - 4.0), (x + crown / 2.0, y), Align::Center);
-    }
+    let name = Text::new(name, Rank::Status).of_record();
+    let name = if is_strong { name.bold("part-ink") } else { name };
+    s.label(name.within(area.w - crown - 4.0), (x + crown / 2.0, y), Align::Center);
 }
 
 fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge: &ReplicaKnowledge, water: f64) {
@@ -144,18 +160,20 @@ fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowled
     let older = super::shares::shown(v, tp).map_or(&[][..], |(_, share)| &share.cells);
     let older = &older[..older.partition_point(|cell| replica.tail.first().is_some_and(|it| cell.offset < it.offset))];
     let visible = || older.iter().chain(&replica.tail).filter(|cell| (first..last).contains(&cell.offset));
-    // People are told apart by their keys, unless the keys repeat.
-    let keys_repeat = visible().any(|a| a.key.is_some() && visible().any(|b| a.offset < b.offset && a.key == b.key));
-    let caption = |cell: &Cell| match (&cell.key, &cell.text) {
-        (key, _) if v.cast.keys => key.clone(),
-        _ if cell.is_tombstone => Some("null".into()),
-        (Some(key), Some(_)) if !keys_repeat => Some(key.clone()),
-        (_, text) => text.clone(),
+    let words = |offset: i64, cell: Option<&Cell>| {
+        cell.or_else(|| v.cell(tp, offset)).and_then(|it| v.words(it)).map(str::to_owned)
     };
-    let fits = |cell: &Cell| {
-        caption(cell).is_none_or(|it| named(v, cell.offset, &it, Rank::Minor).width() <= tube.pitch - 2.0)
+    let fits = |text: String| Text::new(text, Rank::Minor).width() <= tube.pitch - 2.0;
+    let form = match () {
+        () if visible().all(|cell| fits(named(cell.offset, v.words(cell)))) => LabelForm::Both,
+        () if tube.size >= 18.0
+            && visible().any(|cell| v.words(cell).is_some())
+            && visible().all(|cell| v.words(cell).is_none_or(|it| fits(it.into()))) =>
+        {
+            LabelForm::Split
+        }
+        () => LabelForm::Offset,
     };
-    let has_words = tube.has_offsets && visible().all(fits);
     let mut cells = visible().peekable();
     for offset in first..replica.leo.min(last) {
         let (at, cell) = (tube.slot(offset as f64), cells.next_if(|cell| cell.offset == offset));
@@ -182,23 +200,37 @@ fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowled
                 && replica.tail.len() == TAIL
                 && offset < replica.tail[0].offset =>
             {
-                s.fill(rounded(square(at, size), size * 0.24), "line-3");
+                marks::old_tile(s, at, size);
             }
-            // Retention or compaction removed it, and its offset stays unused.
-            None => s.stroke(Shape::Circle(at, size * 0.22), "line-3", 1.4),
+            None => marks::removed(s, at, size),
         }
         if tube.has_offsets && presence > 0.9 {
-            let words = cell.filter(|_| has_words && offset >= replica.start).and_then(caption);
-            label(s, v, tube, offset, words, (at.0, at.1 + tube.size / 2.0 + 9.5));
+            label(s, tube, offset, words(offset, cell).as_deref(), form);
         }
     }
-    if v.scene.topics.get(&tp.topic).is_some_and(is_compacted) && tube.tall > 0.5 {
+    if is_compacted(v, tp) && tube.tall > 0.5 {
         replacements(s, v, tube, &visible().collect::<Vec<_>>());
+    }
+    if v.cast.sequences && v.single && v.teams.is_empty() && annotations::is_main(tube) {
+        sequences(s, v, tube);
     }
 }
 
-fn is_compacted(topic: &crate::scene::TopicView) -> bool {
-    topic.configs.get("cleanup.policy").is_some_and(|policy| policy.value.contains("compact"))
+/// Writes each record's producer ID and sequence number below it.
+fn sequences(s: &mut Sketch, v: &View, tube: &Tube) {
+    let all = v.details.iter().flat_map(|it| &it.sequences);
+    for (_, offset, (id, sequence)) in all.filter(|(tp, offset, _)| tp == tube.shown.tp && *offset as f64 >= tube.first)
+    {
+        for (words, below) in [(format!("ID {id}"), 11.0), (format!("seq {sequence}"), 25.0)] {
+            let text = Text::new(words, Rank::Tag).bold("ink").term("producer id").of_record();
+            s.label(text, (tube.slot(*offset as f64).0, tube.body.bottom() + below), Align::Center);
+        }
+    }
+}
+
+pub(super) fn is_compacted(v: &View, tp: &TopicPartition) -> bool {
+    let policy = v.scene.topics.get(&tp.topic).and_then(|topic| topic.configs.get("cleanup.policy"));
+    policy.is_some_and(|policy| policy.value.contains("compact"))
 }
 
 fn record(s: &mut Sketch, v: &View, cell: &Cell, at: Point, size: f64, is_committed: bool) {
@@ -206,33 +238,47 @@ fn record(s: &mut Sketch, v: &View, cell: &Cell, at: Point, size: f64, is_commit
     match cell.transaction {
         Some(TransactionPart::Marker { commits }) => marks::marker(s, commits, at, size),
         Some(TransactionPart::Aborted) => marks::aborted_tile(s, token, at, size),
-        _ if cell.is_tombstone => {
-            s.fill(Shape::Box(square(at, size), [size / 2.0, size / 2.0, 2.0, 2.0]), "ink-2");
-            s.fill(glyph(marks::key_path(token), (at.0, at.1 + size * 0.06), size * 0.22), "shelf");
+        _ => marks::handled_tile(s, v, Some(cell), at, size, is_committed),
+    }
+}
+
+/// How much of their labels a tube's records have room for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LabelForm {
+    /// The offset and the name, below the tile.
+    Both,
+    /// The offset on the tile's top edge, and the name below it.
+    Split,
+    Offset,
+}
+
+/// A record's offset and its name.
+pub(super) fn named(offset: i64, words: Option<&str>) -> String {
+    match words {
+        Some(words) if words.starts_with(|first: char| first.is_ascii_digit() || first == '-') => {
+            format!("{offset}: {words}")
         }
-        _ => marks::tile(s, token, at, size, is_committed),
+        Some(words) => format!("{offset} {words}"),
+        None => offset.to_string(),
     }
 }
 
-fn named(v: &View, offset: i64, words: &str, rank: Rank) -> Text {
-    if v.cast.keys {
-        return Text::new(words, rank);
-    }
-    let colon = if words.starts_with(|first: char| first.is_ascii_digit()) { ":" } else { "" };
-    Text::new(format!("{offset}{colon} {words}"), rank).offset(offset)
-}
-
-/// A record's offset, with its key or value if every record in the tube has room for one.
-fn label(s: &mut Sketch, v: &View, tube: &Tube, offset: i64, words: Option<Arc<str>>, at: Point) {
-    let number =
-        if offset < 1_000 || tube.pitch > 60.0 { offset.to_string() } else { format!("…{:02}", offset % 100) };
-    let is_main = v.leads(tube.shown.tp, tube.broker) || v.cast.from_outside;
-    if let Some(words) = words {
-        s.label(named(v, offset, &words, if is_main { Rank::Extra } else { Rank::Minor }), at, Align::Center);
-    }
-    let number = Text::new(number, Rank::Minor).offset(offset);
-    if number.width() < tube.pitch {
-        s.label(number, at, Align::Center);
+fn label(s: &mut Sketch, tube: &Tube, offset: i64, words: Option<&str>, form: LabelForm) {
+    let text = |text: String| Text::new(text, Rank::Tag).of_record();
+    let (x, y) = tube.slot(offset as f64);
+    let below = (x, y + tube.size / 2.0 + 9.0);
+    match form {
+        LabelForm::Split if tube.locks.h == 0.0 => {
+            s.label(text(words.unwrap_or_default().into()), below, Align::Center);
+            let edge = (x, y - tube.size / 2.0 - 3.0);
+            s.label(text(offset.to_string()).offset(offset).on("shelf"), edge, Align::Center);
+        }
+        LabelForm::Both => s.label(text(named(offset, words)).offset(offset), below, Align::Center),
+        // Long numbers take turns.
+        _ if offset % ((text(offset.to_string()).width() + 3.0) / tube.pitch).ceil() as i64 == 0 => {
+            s.label(text(offset.to_string()).offset(offset), below, Align::Center);
+        }
+        _ => {}
     }
 }
 
@@ -245,12 +291,6 @@ fn replacements(s: &mut Sketch, v: &View, tube: &Tube, cells: &[&Cell]) {
         };
         let (from, to) = (tube.slot(old.offset as f64).0, tube.slot(new.offset as f64).0);
         let height = (tube.body.y - tube.row.y - 2.0).min(8.0 + (to - from) * 0.1);
-        let point = |n: i32| {
-            let part = f64::from(n) / 16.0;
-            (mix(from, to, super::sketch::smoothstep(part)), top - height * 4.0 * part * (1.0 - part))
-        };
-        let color = marks::key_color(v.token(old.key.as_ref()));
-        s.dash(Shape::Line((0..=16).map(point).collect()), color, 1.8, [3.0, 4.0]);
-        s.fill(Shape::Circle((to, top), 3.5), color);
+        marks::arc(s, v.token(old.key.as_ref()), (from, to), top, height);
     }
 }

@@ -4,8 +4,8 @@ use super::sketch::smoothstep;
 use super::{Detail, Moment, Setup};
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{
-    ClientKnowledge, ConsumerView, GroupView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene, Token,
-    is_real, is_system_topic,
+    Cell, ClientKnowledge, ConsumerView, GroupView, Health, OUTSIDE, PacketView, Process, ProducerView, Role, Scene,
+    StageDetails, Token, is_real, is_system_topic,
 };
 use crate::stage::Selection;
 use crate::tour::Cast;
@@ -51,6 +51,9 @@ pub(super) struct View<'a> {
     /// The setup's cast, plus what the level of detail adds.
     pub(super) cast: Cast,
     pub(super) phone: bool,
+    /// Whether the picture is so short that its frame has to give way, as on a slide.
+    pub(super) dense: bool,
+    pub(super) details: Option<&'a StageDetails>,
     pub(super) partitions: Vec<Shown<'a>>,
     /// The partition that keeps its tubes when the others are folded.
     pub(super) focus: Option<&'a TopicPartition>,
@@ -76,15 +79,18 @@ impl<'a> View<'a> {
         let partitions = partitions(scene, &cast, setup);
         let own = || partitions.iter().filter(|it| !it.is_internal);
         let selected = setup.selected.as_ref().and_then(Selection::partition);
-        let focus = own().find(|it| Some(it.tp) == selected).or_else(|| own().next()).map(|it| it.tp);
+        let written = || own().find(|it| is_written(scene, &it.tp.topic));
+        let focus = own().find(|it| Some(it.tp) == selected).or_else(written).or_else(|| own().next()).map(|it| it.tp);
         let (writers, teams) = clients(scene, &cast);
         Self {
             scene,
             flights: moment.flights,
             now: moment.now,
             setup,
-            phone: setup.width < NARROW + if setup.height < 420.0 { 0.0 } else { 140.0 }
+            phone: setup.width < NARROW + if setup.height < 420.0 { 0.0 } else { 125.0 }
                 || setup.width < setup.height * 0.9,
+            dense: setup.height < 400.0,
+            details: StageDetails::of(scene),
             single: own().count() == 1,
             focus,
             partitions,
@@ -124,7 +130,50 @@ impl<'a> View<'a> {
         Token::among(key.map(|key| &**key), &self.scene.keys)
     }
 
-    /// Whether the picture has offsets, epochs, and other numbers.
+    /// Whether the cluster has little width, and so gets narrow spines, caps, and gutters.
+    pub(super) fn is_small(&self) -> bool {
+        self.phone || self.setup.width < 800.0 && !self.teams.is_empty()
+    }
+
+    /// A record, if the scene still has it.
+    pub(super) fn cell(&self, tp: &TopicPartition, offset: i64) -> Option<&'a Cell> {
+        let older = super::shares::shown(self, tp).into_iter().flat_map(|(_, share)| &share.cells);
+        let removed = self.details.into_iter().flat_map(|it| &it.removed).filter(|it| it.0 == *tp).map(|it| &it.1);
+        removed.chain(older).chain(&self.scene.foremost_replica(tp)?.tail).rfind(|cell| cell.offset == offset)
+    }
+
+    /// What a record is called. That depends only on the cast, so it never changes during a lesson.
+    pub(super) fn words<'c>(&self, cell: &'c Cell) -> Option<&'c str> {
+        match () {
+            () if self.cast.keys => cell.key.as_deref(),
+            () if cell.is_tombstone => Some("null"),
+            () => cell.text.as_deref(),
+        }
+    }
+
+    /// The value that a `duplicates` call had when the challenge started, or 0 outside a challenge.
+    pub(super) fn earlier_duplicates(&self, call: &str) -> u64 {
+        let own = self.cast.duplicates.iter().find(|(own, _)| own == call && self.cast.judged_from.is_some());
+        own.map_or(0, |(_, count)| *count)
+    }
+
+    pub(super) fn group_of(&self, client: &Client) -> Option<&'a GroupView> {
+        self.scene.groups.get(self.knowledge(client)?.group.as_ref()?)
+    }
+
+    /// Whether comparing a consumer with the others in its group would give away the cause of a problem.
+    pub(super) fn hides_progress(&self, client: &Client) -> bool {
+        self.cast.from_outside && self.group_of(client).is_some_and(|group| group.members.len() > 2)
+    }
+
+    /// Whether a consumer still believes that it has a partition, although the coordinator has moved on.
+    pub(super) fn is_stale(&self, client: &Client, tp: &TopicPartition) -> bool {
+        let Some((consumer, group)) = self.consumer(client).zip(self.group_of(client)) else { return false };
+        let is_taken = !group.is_share() && group.owner(tp).is_some_and(|it| Some(&it.id) != consumer.member.as_ref());
+        group.generation > 0 && consumer.assigned.contains(tp) && (self.scene.member_of(consumer).is_none() || is_taken)
+    }
+
+    /// Whether the picture has the ISR, epochs, and other details.
     pub(super) fn has_numbers(&self) -> bool {
         self.setup.detail > Detail::Simple && !self.cast.from_outside
     }
@@ -216,6 +265,10 @@ impl<'a> View<'a> {
         let (_, leaders) = self.knowledge(client)?.leaders.iter().find(|(topic, _)| *topic == tp.topic)?;
         leaders.get(tp.partition as usize).copied().filter(|leader| *leader >= 0)
     }
+}
+
+pub(super) fn is_written(scene: &Scene, topic: &str) -> bool {
+    scene.producers.values().any(|producer| *producer.topic == *topic)
 }
 
 /// Whether a `client.id` belongs to a process. Streams and Connect add suffixes to the process's name.

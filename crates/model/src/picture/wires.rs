@@ -356,9 +356,7 @@ impl Wires<'_> {
             s.faded(0.18, |s| s.stroke(line.clone(), color, 6.0));
             s.dash(flowing.unwrap_or(line), color, 3.2, [0.1, DOT_GAP]);
         } else {
-            s.faded(if v.single { 1.0 } else { 0.7 }, |s| {
-                s.stroke(line, color, if v.single && !v.phone { 2.4 } else { 1.8 })
-            });
+            s.stroke(line, color, if v.single && !v.phone { 2.4 } else { 1.6 });
         }
         None
     }
@@ -394,9 +392,7 @@ impl Wires<'_> {
             let Some(leader) = knowledge.and_then(|it| l.tube(tube.shown.tp, it.follows?)) else { continue };
             let Some(ends) = v.broker_host(tube.broker).zip(v.broker_host(leader.broker)) else { continue };
             let grown = v.ease(knowledge.and_then(|it| it.switched), 0.3);
-            s.faded(if v.single { 1.0 } else { 0.65 }, |s| {
-                breaks.extend(self.data(s, self.replicate(tube, leader), self.color(tube.shown.tp), ends, grown));
-            });
+            breaks.extend(self.data(s, self.replicate(tube, leader), self.color(tube.shown.tp), ends, grown));
         }
         // The members of a large group share their wires.
         let (mut folded, mut last_team) = (Vec::new(), None);
@@ -409,7 +405,11 @@ impl Wires<'_> {
                 folded.clear();
             }
             if let Some(points) = coordinator.filter(|_| !is_shared).and_then(|broker| self.membership(card, broker)) {
-                self.control(s, points, v.process(host) == Process::Running);
+                self.control(
+                    s,
+                    points,
+                    v.process(host) == Process::Running && coordinator.is_some_and(|id| v.is_broker_up(id)),
+                );
             }
             if v.process(host).is_up() {
                 breaks.extend(self.client(s, card, host, &mut folded));
@@ -449,7 +449,12 @@ impl Wires<'_> {
             let points =
                 if writes { self.produce(card, tp, broker, end) } else { self.consume(card, tp, broker, None) };
             let color = if tube.is_some() { self.color(tp) } else { "line-2" };
-            breaks.extend(points.and_then(|points| self.data(s, points, color, (host, server), v.ease(added, 0.35))));
+            let Some(points) = points else { continue };
+            if !writes && v.is_stale(client, tp) {
+                s.dash(Shape::Line(points), "warn", 1.4, [3.0, 5.0]);
+            } else {
+                breaks.extend(self.data(s, points, color, (host, server), v.ease(added, 0.35)));
+            }
         }
         breaks
     }
@@ -476,7 +481,7 @@ impl Wires<'_> {
         let to = (from.0, from.1 + down * if self.v.phone { 10.0 } else { 26.0 });
         s.dash(Shape::Line(vec![from, to]), "bad", 1.8, [4.0, 5.0]);
         let text = Text::new(address, Rank::Status).pill("bad", "bad-soft").within(220.0);
-        s.label(text, (to.0 + 12.0, to.1), Align::Left);
+        s.label_among(text, &[0.0, -14.0, 20.0, 40.0, 60.0].map(|shift| ((to.0 + 12.0, to.1 + shift), Align::Left)));
         to
     }
 
@@ -492,7 +497,10 @@ impl Wires<'_> {
                 s.faded(0.75, |s| s.dash(Shape::Line(points), "bad", 1.8, [5.0, 6.0]));
                 marks::broken(s, at, 9.0);
             } else if let Some(latency) = link.latency {
-                s.label(Text::new(long(latency), Rank::Status).pill("on-amber", "amber"), at, Align::Center);
+                let route = Route::new(points);
+                let places =
+                    [0.5, 0.35, 0.65, 0.2, 0.8].map(|part| ((route.at(part).x, route.at(part).y), Align::Center));
+                s.label_among(Text::new(long(latency), Rank::Tag).of_record().pill("on-amber", "amber"), &places);
             }
             s.actor(Selection::link(a, b), square(at, 26.0));
         }

@@ -2,7 +2,7 @@
 //!
 //! The stage animates from these timestamps, so they must be the same whether a moment was reached by playing or by seeking.
 
-use crate::base::{SimTime, TopicPartition};
+use crate::base::{SimDuration, SimTime, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ pub struct ClientKnowledge {
     pub group: Option<Arc<str>>,
     /// The last three records that `poll` returned, oldest first.
     pub polled: Vec<Handled>,
-    /// The last 16 records that the application processed, oldest first.
+    /// The last 24 records that the application processed, oldest first.
     pub processed: Vec<Handled>,
     /// How many polled records the application has yet to process.
     pub backlog: u64,
@@ -45,6 +45,13 @@ pub struct ClientKnowledge {
     pub produced_at: Option<SimTime>,
     /// The first broker addresses that were advertised to it.
     pub addresses: Vec<String>,
+    /// How long the application takes to process a record.
+    pub work: SimDuration,
+    /// Whether the application is set up to fail on some records.
+    pub can_fail: bool,
+    pub transactional_id: Option<String>,
+    /// Only the entry for [`super::DETAILS_HOST`] has these.
+    pub details: Option<Box<super::StageDetails>>,
 }
 
 /// A record that was passed to a producer.
@@ -65,6 +72,8 @@ pub struct Handled {
     pub at: SimTime,
     /// How many times the consumer had been restarted by then.
     pub restarts: u32,
+    /// The group that processed it. A restart can move a consumer to another group.
+    pub group: Option<Arc<str>>,
 }
 
 /// What a replica knows that isn't in its log.
@@ -84,6 +93,8 @@ pub struct ReplicaKnowledge {
     pub segments: Vec<(i64, Option<SimTime>)>,
     /// Whether it won't fetch until the user heals it. `false` while its broker is down.
     pub is_stalled: bool,
+    /// Whether its broker is down because the power failed.
+    pub has_lost_power: bool,
 }
 
 /// A request that a broker has not responded to yet: the broker's host, the sender's host, and the kind of request.

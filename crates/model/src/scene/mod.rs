@@ -8,6 +8,7 @@ mod clients;
 mod clusters;
 mod data;
 mod delta;
+mod details;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
 mod groups;
@@ -31,6 +32,7 @@ pub use data::{
     SetConfig, TAIL, TopicView, TransactionPart, is_system_topic,
 };
 pub use delta::{Delta, MapDelta};
+pub use details::{DETAILS_HOST, Readout, StageDetails};
 pub use groups::{AssignmentStatus, GroupState, GroupView};
 pub use hosts::{
     BrokerPhase, BrokerView, ControllerView, HostView, LinkView, Process, ProgramView, QuorumRecord, QuorumView,

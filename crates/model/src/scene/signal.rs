@@ -94,4 +94,15 @@ pub struct Part {
     pub keys: Vec<Option<Arc<str>>>,
     /// The number of records.
     pub records: u32,
+    /// The first batch's producer ID and sequence number, if its producer is idempotent.
+    pub sequence: Option<(i64, i32)>,
+    /// The positions in `keys` of transaction markers, and whether each one commits.
+    pub markers: Vec<(usize, bool)>,
+}
+
+impl Part {
+    /// Creates a part without records.
+    pub fn new(partition: TopicPartition, value: i64) -> Self {
+        Self { partition, value, keys: Vec::new(), records: 0, sequence: None, markers: Vec::new() }
+    }
 }

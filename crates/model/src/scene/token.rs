@@ -24,6 +24,15 @@ const COLOURS: usize = 7;
 /// The number of distinct tokens. Every index below this has a unique combination of shape and color.
 const KEYS: usize = SHAPES.len() * COLOURS;
 
+/// The course's customers. Each has the same token in every session.
+const CUSTOMERS: [&str; 15] = [
+    "alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi", "hotel", "maya", "noah", "lena", "omar",
+    "rosa", "priya",
+];
+
+/// The index of the first token for any other key.
+const FIRST_OTHER: usize = 18;
+
 /// A key's color index and shape.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Token(pub u8, Shape);
@@ -57,7 +66,8 @@ impl Token {
     pub fn among(key: Option<&str>, keys: &[Arc<str>]) -> Self {
         let Some(key) = key else { return Self(6, Shape::Bar) };
         let hashed = || murmur2(key.as_bytes()) as usize % KEYS;
-        let n = keys.iter().position(|known| &**known == key).unwrap_or_else(hashed);
+        let by_first_use = || keys.iter().position(|known| &**known == key).map_or_else(hashed, |n| n + FIRST_OTHER);
+        let n = CUSTOMERS.iter().position(|customer| *customer == key).unwrap_or_else(by_first_use);
         // The last color belongs to records without a key.
         Self((n % (COLOURS - 1)) as u8, SHAPES[(n + n / SHAPES.len()) % SHAPES.len()])
     }

@@ -1,6 +1,6 @@
 //! The cast: which actors and messages the stage shows.
 
-use crate::base::TopicPartition;
+use crate::base::{SimTime, TopicPartition};
 use crate::presentation::Subject;
 use crate::scene::{Channel, Signal};
 use serde::{Deserialize, Serialize};
@@ -41,18 +41,26 @@ pub struct Cast {
     /// Log segments, and when they expire.
     pub segments: bool,
     pub racks: bool,
-    /// The database, with each table's row count.
+    /// The database, with each table's last rows.
     pub database: bool,
-    /// Each record's key, in place of its offset and value.
-    pub keys: bool,
     /// The newest record's key, value, timestamp, and headers, if there is only one partition.
     pub fields: bool,
     /// Hides roles, groups, internal topics, faults, and messages, for a learner who is looking for the cause of a problem.
     pub from_outside: bool,
     /// How many records of a partition should fit, or 0 for the default.
     pub records: u32,
-    /// Whether a share consumer is in the cast, so that the legend has to explain its marks.
-    pub shares: bool,
+    /// The records that were sent, in order.
+    pub sent: bool,
+    /// Producer IDs and sequence numbers.
+    pub sequences: bool,
+    /// Whether records are labeled with their keys instead of their values.
+    pub keys: bool,
+    /// The time after which the scene's readouts appear. Before a prediction, they could give its answer away.
+    pub readouts: Option<SimTime>,
+    /// When the part of the run that gets a verdict started. Earlier losses and duplicates fade into the background.
+    pub judged_from: Option<SimTime>,
+    /// The value of each `duplicates` call at the end of the tour.
+    pub duplicates: Vec<(String, u64)>,
 }
 
 impl Cast {
@@ -71,6 +79,20 @@ impl Cast {
             Subject::Group(_) => Self { coordinator: true, commits: true, ..none },
             Subject::Topic(_) => none,
         }
+    }
+
+    /// Returns the cast for a lesson's challenge, which starts at `from` and may have its own subject.
+    pub fn for_challenge(&self, subject: Option<&Subject>, from: SimTime) -> Self {
+        Self {
+            judged_from: Some(from),
+            readouts: Some(SimTime::ZERO),
+            ..subject.map_or_else(|| self.clone(), Self::around)
+        }
+    }
+
+    /// Returns the cast for the two runs of "See when you'd be right".
+    pub fn for_comparison(&self) -> Self {
+        Self { duplicates: Vec::new(), ..self.for_challenge(None, SimTime::ZERO) }
     }
 
     /// Returns whether messages of this kind are drawn below the Expert level, given that both of their ends are on the

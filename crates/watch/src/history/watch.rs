@@ -531,7 +531,9 @@ impl HistoryCollector {
 
     /// Records one turn of the session. The first call must come before anything has happened.
     pub fn take_in(&mut self, session: &Session, events: Vec<TraceEvent>) {
-        self.recorder.get_or_insert_with(|| Recorder::of_script(session.source())).hear(session, &events);
+        let recorder = self.recorder.get_or_insert_with(|| Recorder::of_script(session.source()));
+        recorder.hear(session, &events);
+        self.annals.details.wanted.clone_from(&recorder.wanted);
         for event in events {
             self.annals.hear(&event);
             write_of(&event).into_iter().for_each(|(partition, write)| self.writes.add(partition, write));

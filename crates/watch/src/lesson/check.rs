@@ -6,10 +6,14 @@
 //! 4. A task starts out unsolved, and its solution solves it. Each slip ends in the state that it declares.
 //! 5. Its terms exist, and its text fits on a phone.
 //! 6. The prediction is fair, and a format 2 lesson has all its parts (see `fairness`).
-//! 7. All of this also holds with the alternate names (see `names`).
+//! 7. Every frame that a learner stops on proves its text (see `evidence`). These are warnings, so that a lesson that
+//!    passed once keeps passing. The course's own lessons must have no warnings.
+//! 8. All of this also holds with the alternate names (see `names`).
 
+use super::evidence::check_stops;
 use super::parts::{Choice, Lesson};
 use super::rehearse::Rehearsal;
+use super::stops::Stop;
 use super::text::Text;
 use crate::base::nearest;
 use crate::script::{Error, Position};
@@ -56,6 +60,8 @@ pub struct LessonCheck {
     /// Problems that are errors only in newer lessons, so they don't fail this check.
     pub warnings: Vec<Error>,
     pictures: PictureCheck,
+    /// Finds what's wrong with the frames that a learner stops on, given the seed.
+    stops: fn(&Lesson, u64) -> Vec<Error>,
     /// Whether a wrong option must have a `with` line.
     needs_variants: bool,
 }
@@ -66,7 +72,10 @@ type PictureCheck = fn(&Lesson, u64, &[String]) -> Vec<Error>;
 impl LessonCheck {
     /// Starts with the checks that don't need a run.
     pub fn new(text: &str, seeds: u64) -> Self {
-        Self { pictures: Lesson::check_pictures, needs_variants: true, ..Self::without_pictures(text, seeds) }
+        let stops = |lesson: &Lesson, seed| {
+            Stop::of_lesson(lesson, seed).map_or_else(|error| vec![error], |stops| check_stops(&stops))
+        };
+        Self { stops, pictures: Lesson::check_pictures, needs_variants: true, ..Self::without_pictures(text, seeds) }
     }
 
     /// Starts a check that skips the rules about pictures. The worker uses this, so that it doesn't need its own
@@ -84,6 +93,7 @@ impl LessonCheck {
             found,
             warnings: Vec::new(),
             pictures: |_, _, _| Vec::new(),
+            stops: |_, _| Vec::new(),
             needs_variants: false,
         }
     }
@@ -94,7 +104,15 @@ impl LessonCheck {
         let seed = self.done;
         // Use this seed's names, as the page does.
         let named = Lesson::named(&self.text, seed);
-        let wrong = named.map_or_else(|error| vec![error], |named| named.check_run(seed, self));
+        let wrong = named.as_ref().map_or_else(|error| vec![error.clone()], |named| named.check_run(seed, self));
+        // Later seeds would repeat the first one's warnings.
+        if let Ok(named) = named
+            && wrong.is_empty()
+            && (seed == 1 || self.warnings.is_empty())
+        {
+            let with_seed = |error: Error| Error { message: format!("{} on seed {seed}", error.message), ..error };
+            self.warnings.extend((self.stops)(&named, seed).into_iter().map(with_seed));
+        }
         // Stop at the first failing seed, because the others would repeat its errors.
         let is_over = !wrong.is_empty() || seed >= self.seeds;
         self.found.extend(wrong.into_iter().map(|error| LessonFinding { error, seed: Some(seed) }));

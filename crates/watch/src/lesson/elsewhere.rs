@@ -83,7 +83,7 @@ impl Lesson {
         let none = || "This lesson has no cluster where that answer is right.".to_owned();
         let choice = self.choices.get(option).filter(|choice| !choice.elsewhere.is_empty()).ok_or_else(none)?;
         let StartedLesson { told, watched, .. } = self.begin(seed).map_err(|error| error.to_string())?;
-        let mut history = HistoryCollector::default();
+        let mut history = HistoryCollector::with(self.recorder());
         let other =
             self.changed(&choice.elsewhere).and_then(|it| it.run(seed, |run, events| history.take_in(run, events)));
         let other = other.ok().filter(|run| choice.holds.holds(run.session.world())).ok_or_else(none)?;

@@ -139,6 +139,8 @@ fn missing_from_caption(stop: &Stop, picture: &Picture) -> Vec<String> {
         };
         let noun = words.get(n + 1).map_or("", |noun| noun.trim_end_matches('.'));
         let drawn = match noun {
+            // A rate isn't a count.
+            _ if words.get(n + 2).is_some_and(|next| ["a", "per"].contains(next)) => continue,
             "orders" | "records" => picture.tiles,
             "partitions" => partitions,
             "consumers" | "members" | "instances" => clients,

@@ -1,13 +1,14 @@
 //! Runs a lesson to decide the prediction and fill in the numbers in its text.
 
 use super::parts::{Choice, Lesson, Task};
+use super::stops::success_predicate;
 use super::text::Text;
 use crate::base::{EventId, SimDuration, SimTime};
 use crate::history::{HistoryCollector, Watch};
-use crate::script::{CommandResult, Error, Output, Position, Statement};
+use crate::script::{CommandResult, Error, Line, Output, Position, Statement};
 use crate::session::{Session, limits};
-use crate::sim::{TraceEvent, World};
-use crate::tour::{Premise, Recorder, calls_in};
+use crate::sim::{Command, TraceEvent, World};
+use crate::tour::{Premise, Recorder, calls_in, whole_calls_in};
 use crate::why::Causes;
 use terrarium_model::inspector::{Cause, CauseKind};
 use terrarium_model::lesson::{Check, Goal, Moments, ResolvedChoice, ResolvedLesson, ResolvedTask, ResolvedToolOutput};
@@ -78,13 +79,36 @@ impl Lesson {
 
     /// Returns a recorder for a run's tour.
     pub(super) fn recorder(&self) -> Recorder {
+        let predicted = self.choices.iter().map(|choice| (choice.holds.text.clone(), true));
+        let verdicts = self
+            .tasks
+            .iter()
+            .flat_map(|task| task.slips.iter().map(|slip| slip.ends.text.clone()).chain([success_predicate(task)]));
+        let mut judged = Vec::new();
+        for (predicate, is_predicted) in predicted.chain(verdicts.map(|predicate| (predicate, false))) {
+            judged.extend(whole_calls_in(&predicate).into_iter().map(|call| (call.to_owned(), is_predicted)));
+        }
         let premise = Premise {
+            judged,
+            has_distinct_keys: self.has_distinct_keys(),
             line: self.act,
             stage: self.heading.stage.clone(),
             calls: self.choices.iter().flat_map(|choice| calls_in(&choice.holds.text)).collect(),
             has_racks: ["--rack", "broker.rack"].iter().any(|word| self.script.contains(word)),
         };
         Recorder::of_lesson(self.plan.clone(), premise)
+    }
+
+    /// Returns whether every `send` has a key, and no key is sent with two different values.
+    fn has_distinct_keys(&self) -> bool {
+        let moves = self.tasks.iter().flat_map(|task| &task.offers).flat_map(|(_, commands)| commands.lines());
+        let send = |line: &str| match Line::parse(line).ok()?.kind {
+            Statement::Change(Command::Send { key, value, .. }) => Some((key, value)),
+            _ => None,
+        };
+        let sends: Vec<_> = self.script.lines().chain(moves).filter_map(send).collect();
+        !sends.is_empty()
+            && sends.iter().all(|(key, value)| key.is_some() && sends.iter().all(|it| it.0 != *key || it.1 == *value))
     }
 
     /// Runs the script to its end.

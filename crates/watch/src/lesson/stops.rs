@@ -38,7 +38,7 @@ impl Screen {
         let sizes = match kind {
             StopKind::Setup | StopKind::Check => [(888, 659), (820, 554), (756, 276), (422, 420)],
             StopKind::Step(_) => [(962, 659), (876, 554), (756, 316), (422, 520)],
-            StopKind::Alternate => [(690, 470), (614, 380), (756, 316), (390, 420)],
+            StopKind::Alternate => [(662, 440), (585, 380), (585, 380), (390, 250)],
             StopKind::Solved(_) | StopKind::Failed(_) => [(888, 589), (820, 479), (756, 316), (422, 490)],
         };
         let (width, height) = sizes[self as usize];
@@ -104,11 +104,11 @@ impl Stop {
         stops.collect()
     }
 
-    /// Returns a lesson's stops in order. Without `has_endings`, it leaves out the alternate runs and the challenges.
+    /// Returns a lesson's stops in order.
     ///
     /// # Errors
     /// Returns what fails with this seed, and where.
-    pub fn of_lesson(lesson: &Lesson, seed: u64, has_endings: bool) -> Result<Vec<Self>, Error> {
+    pub fn of_lesson(lesson: &Lesson, seed: u64) -> Result<Vec<Self>, Error> {
         let StartedLesson { told: resolved, watched: (watch, _), .. } = lesson.begin(seed)?;
         let Some(cast) = watch.tour().map(|tour| &tour.cast) else { return Ok(Vec::new()) };
         let mut playback = playback_of(watch.clone());
@@ -121,12 +121,9 @@ impl Stop {
             stops.push(Self { at: lesson.plan.caption_position(n).unwrap_or(lesson.deed.at), ..stop });
         }
         stops.push(end);
-        if !has_endings {
-            return Ok(stops);
-        }
         let choices = lesson.choices.iter().zip(&resolved.choices);
         for (choice, option) in choices.filter(|(_, option)| option.holds_elsewhere && !option.holds) {
-            let mut history = HistoryCollector::default();
+            let mut history = HistoryCollector::with(lesson.recorder());
             let run = lesson.changed(&choice.elsewhere)?.run(seed, |run, events| history.take_in(run, events))?;
             let playback = Playback::of(Watch::after(run.session, history));
             let name = format!("the run for \"{}\"", option.answer);
@@ -134,11 +131,11 @@ impl Stop {
                 text: [option.elsewhere.clone().unwrap_or_default(), String::new()],
                 at: choice.answer.at,
                 verdict: choice.holds.text.clone(),
-                ..Self::new(StopKind::Alternate, name, &playback, cast)
+                ..Self::new(StopKind::Alternate, name, &playback, &cast.for_comparison())
             });
         }
         for (n, (task, texts)) in lesson.tasks.iter().zip(&resolved.tasks).enumerate() {
-            let cast = task.stage.as_ref().map_or_else(|| cast.clone(), Cast::around);
+            let cast = cast.for_challenge(task.stage.as_ref(), resolved.moments.end);
             let ending = |kind, name, lines: &[String], text: &str| -> Result<Self, Error> {
                 let stop = Self::new(kind, name, &playback_of(after(&watch, lines)?), &cast);
                 Ok(Self { text: [text.into(), String::new()], ..stop })

@@ -42,13 +42,16 @@ mod full_tier {
 fn check_half(first: usize, seeds: u64) {
     let questions = ExamKind::Final.items().into_iter().filter(|id| ItemKind::of(id) != Some(ItemKind::Design));
     let all = lessons().iter().map(|lesson| lesson.heading.id.clone()).chain(questions);
-    all.skip(first).step_by(2).for_each(|id| keeps_its_rules(&id, seeds));
+    let found: Vec<String> = all.skip(first).step_by(2).flat_map(|id| problems(&id, seeds)).collect();
+    assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
-fn keeps_its_rules(id: &str, seeds: u64) {
-    let found = check(text_of(id).expect("the lesson has a file"), seeds).err().unwrap_or_default();
-    let found: Vec<String> = found.iter().map(|found| format!("{} (seed {:?})", found.error, found.seed)).collect();
-    assert!(found.is_empty(), "lesson {id}:\n{}", found.join("\n"));
+/// Returns a lesson's errors and warnings.
+fn problems(id: &str, seeds: u64) -> Vec<String> {
+    let mut checking = LessonCheck::new(text_of(id).expect("the lesson has a file"), seeds);
+    while checking.go_on() {}
+    let errors = checking.found.iter().map(|found| format!("{id}: {} (seed {:?})", found.error, found.seed));
+    errors.chain(checking.warnings.iter().map(|warning| format!("{id}: {}", warning.message))).collect()
 }
 
 #[test]

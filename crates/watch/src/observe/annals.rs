@@ -46,6 +46,7 @@ pub struct TraceDigest {
     pub(super) cuts: OrdMap<(TopicPartition, HostId), Arc<Cut>>,
     /// What clients did recently.
     pub(super) clients: ClientHistories,
+    pub(crate) details: super::details::DetailNotes,
     /// What share groups finished recently.
     pub(super) shares: ShareHistories,
     /// The requests that are waiting for a response.
@@ -131,6 +132,7 @@ impl TraceDigest {
         if !self.is_sampled {
             self.causes.hear(event);
             self.rebalances.hear(event);
+            self.details.hear(event);
             self.hear_traffic(event);
         }
         if let (TraceKind::Exited, Some(host)) = (&event.kind, event.host) {

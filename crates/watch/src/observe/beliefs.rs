@@ -37,6 +37,7 @@ impl Observer {
             switched: moves.switched,
             appended: moves.appended,
             watermark: moves.watermark,
+            has_lost_power: world.host_state(host) == "dark",
             ..ReplicaKnowledge::default()
         };
         let broker = world.broker_on(host);

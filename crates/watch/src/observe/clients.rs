@@ -15,7 +15,7 @@ use terrarium_model::scene::{ClientKnowledge, Delta, Handled, Outgoing, Role, is
 const RECENT: usize = 3;
 
 /// How many records the scene has of a consumer's processing history.
-const HISTORY: usize = 16;
+const HISTORY: usize = 24;
 
 /// How many advertised addresses the scene has for each client.
 const ADDRESSES: usize = 8;
@@ -53,7 +53,7 @@ struct History {
 
 impl History {
     fn handled(&self, partition: &TopicPartition, offset: i64, at: SimTime) -> Handled {
-        Handled { partition: partition.clone(), offset, at, restarts: self.restarts }
+        Handled { partition: partition.clone(), offset, at, restarts: self.restarts, group: None }
     }
 }
 
@@ -121,9 +121,9 @@ impl ClientHistories {
                 let last = history.handled(partition, *last_offset, event.at);
                 push_run(&mut history.polled, *first_offset, (last_offset - first_offset + 1) as u32, last);
             }
-            TraceKind::Fact(Fact::Processed { partition, first_offset, last_offset, records, .. }) => {
+            TraceKind::Fact(Fact::Processed { group, partition, first_offset, last_offset, records, .. }) => {
                 let history = self.of(host);
-                let last = history.handled(partition, *last_offset, event.at);
+                let last = Handled { group: Some(group.clone()), ..history.handled(partition, *last_offset, event.at) };
                 push_run(&mut history.processed, *first_offset, *records, last);
             }
             TraceKind::Fact(Fact::PartitionsRevoked { group, partitions, .. })
@@ -272,6 +272,10 @@ impl Observer {
             has_died: history.has_died,
             error: history.error.map(Into::into),
             produced_at: history.produced_at,
+            work: consumer.map(|it| it.config().application.work).unwrap_or_default(),
+            transactional_id: producer.and_then(|it| it.config().transactional_id.clone()),
+            can_fail: consumer.is_some_and(|it| it.config().application.fail_on.is_some()),
+            details: None,
         };
         delta.clients.put(&mut self.scene.clients, host.0, knowledge);
     }

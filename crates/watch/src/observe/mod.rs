@@ -6,6 +6,7 @@ mod cargo;
 mod clients;
 mod clusters;
 mod data;
+mod details;
 mod groups;
 mod held;
 mod hosts;
@@ -14,6 +15,7 @@ mod knowledge_tests;
 mod parts;
 mod produced;
 mod programs;
+mod readouts;
 mod real;
 mod records;
 mod registry;
@@ -32,6 +34,8 @@ use crate::script::{Fault, Line, Statement};
 use crate::storage::DiskFault;
 pub use annals::TraceDigest;
 pub(crate) use cargo::{api_word, is_metadata};
+pub(crate) use details::Wanted;
+pub(crate) use readouts::is_setting;
 pub use sampler::Sampler;
 pub(crate) use signal::classify;
 
@@ -43,7 +47,7 @@ use crate::sim::{Packet, TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message};
 use cargo::{TopicNames, cargo};
 use terrarium_model::playback::{Frame, NotableEvent, Position};
-use terrarium_model::scene::{Delta, HeldKey, LawView, PacketView, ReplicaKey, Scene, is_real};
+use terrarium_model::scene::{Delta, HeldKey, LawView, PacketView, Readout, ReplicaKey, Scene, is_real};
 use terrarium_model::timeline::Chapter;
 
 /// Maintains a simulation's scene and produces a frame for each step.
@@ -63,6 +67,8 @@ pub struct Observer {
     counters: SortedMap<HostId, clients::Counters>,
     /// The last write reflected in the scene's znodes.
     zxid: Option<i64>,
+    /// The readouts of the settings that a lesson shows.
+    settings: Vec<Readout>,
 }
 
 /// What a step may have changed.
@@ -162,6 +168,7 @@ impl Observer {
             self.scene.tables.clone_from(&tables);
             delta.tables = Some(tables);
         }
+        self.details(world, touched.topics || touched.clusters, &mut delta);
         let reports = world.laws();
         let held = |law: &&LawReport| self.scene.laws.iter().all(|known| known.name != law.name || known.holds);
         let mut broken = Chapter::default();
@@ -213,6 +220,7 @@ impl Observer {
             self.held(key, &mut delta);
         }
         self.transactions(world, &mut delta);
+        self.details(world, true, &mut delta);
         self.scene.tables = world.tables();
         self.scene.laws = world.laws().into_iter().map(law).collect();
         self.scene.losses = world.losses().to_vec();

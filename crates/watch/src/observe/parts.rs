@@ -6,6 +6,7 @@ use super::signal::metadata_records;
 use crate::base::TopicPartition;
 use crate::machine::qualified;
 use crate::wire::consumer_protocol::Assignment;
+use crate::wire::control;
 use crate::wire::controller_requests::ControlBody;
 use crate::wire::share::PartitionData;
 use crate::wire::{Message, MetadataRecord, RequestKind, ResponseKind, records};
@@ -60,7 +61,7 @@ impl Found<'_> {
             return None;
         }
         let partition = TopicPartition::new(topic.clone(), partition);
-        list.push(Part { partition, value, keys: Vec::new(), records: 0 });
+        list.push(Part::new(partition, value));
         list.last_mut()
     }
 
@@ -71,6 +72,10 @@ impl Found<'_> {
         for (header, batch) in records::split(bytes.clone()).unwrap_or_default() {
             if part.records == 0 {
                 part.value = header.base_offset;
+                part.sequence = (header.base_sequence >= 0).then_some((header.producer_id, header.base_sequence));
+            }
+            if header.is_control() && part.keys.len() < TRAIN {
+                part.markers.extend(control::end_of_transaction(&batch).map(|commits| (part.keys.len(), commits)));
             }
             part.records += header.record_count.max(0) as u32;
             if part.keys.len() < TRAIN {

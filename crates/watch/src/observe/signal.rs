@@ -211,6 +211,15 @@ fn of_response(api: ApiKey, body: &ResponseKind) -> Signal {
         ResponseKind::Vote(body) if body.topics.iter().flat_map(|it| &it.partitions).any(|it| it.vote_granted) => {
             Signal::Granted
         }
+        ResponseKind::CreateTopics(body) => unless(body.topics.iter().any(|it| it.error_code != 0), Signal::Call),
+        // A cluster's first lookup always finds no coordinator, because that's what creates its topic.
+        ResponseKind::FindCoordinator(body) => {
+            let mut codes = body.coordinators.iter().map(|it| it.error_code).chain([body.error_code]);
+            unless(
+                codes.any(|code| code != 0 && ErrorCode(code) != ErrorCode::COORDINATOR_NOT_AVAILABLE),
+                Signal::Routine,
+            )
+        }
         ResponseKind::EndTxn(body) => unless(body.error_code != 0, Signal::Call),
         ResponseKind::LeaveGroup(body) => unless(body.error_code != 0, Signal::Routine),
         ResponseKind::AddOffsetsToTxn(body) => unless(body.error_code != 0, Signal::Routine),

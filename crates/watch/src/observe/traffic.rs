@@ -121,7 +121,13 @@ impl Part {
         }
         self.seconds.pop_front_if(|(oldest, _)| *oldest + RATE_SECONDS < second);
         let offsets = (end - count.min(RECENT as i64)).max(0)..end;
-        self.recent.extend(offsets.map(|offset| Handled { partition: tp.clone(), offset, at, restarts: 0 }));
+        self.recent.extend(offsets.map(|offset| Handled {
+            partition: tp.clone(),
+            offset,
+            at,
+            restarts: 0,
+            group: None,
+        }));
         self.recent.drain(..self.recent.len().saturating_sub(RECENT));
     }
 

@@ -20,6 +20,10 @@ pub(crate) struct Premise {
     pub(crate) stage: Subject,
     /// The function calls in the options' predicates.
     pub(crate) calls: Vec<(String, String)>,
+    /// The calls that the prediction or a challenge depends on, each with whether the prediction does.
+    pub(crate) judged: Vec<(String, bool)>,
+    /// Whether keys are enough to tell its records apart, in the run and in the challenge.
+    pub(crate) has_distinct_keys: bool,
     /// Whether its brokers have racks.
     pub(crate) has_racks: bool,
 }
@@ -92,7 +96,6 @@ impl Premise {
             history: counts_work || asks(&["sequence"]),
             segments: highlights.has_cleaned() || asks(&["start", "size"]),
             racks: self.has_racks,
-            shares: roster.has_shares,
             ..Cast::default()
         };
         let subject = match &self.stage {

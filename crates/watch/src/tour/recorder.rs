@@ -9,10 +9,12 @@ use super::plan::{Plan, Step};
 use super::roster::Roster;
 use super::{commands, facts};
 use crate::base::{HostId, SimDuration, SimTime, SortedMap};
+use crate::observe::Wanted;
 use crate::observe::classify;
 use crate::script::Error;
 use crate::session::Session;
 use crate::sim::{Packet, TraceEvent, TraceKind, World};
+use std::sync::Arc;
 use terrarium_model::scene::{Channel, Signal};
 use terrarium_model::tour::{Cast, Flight, Pacing, Tour, TourStep};
 
@@ -44,6 +46,8 @@ pub struct Recording {
 pub struct Recorder {
     plan: Plan,
     premise: Option<Premise>,
+    /// What the stage needs besides the ordinary scene.
+    pub(crate) wanted: Option<Arc<Wanted>>,
     problems: Vec<Error>,
     roster: Roster,
     /// When the tour starts, once that's known.
@@ -76,7 +80,10 @@ impl Recorder {
     }
 
     fn new(plan: Plan, premise: Option<Premise>, problems: Vec<Error>) -> Self {
+        let words: Vec<String> = plan.cast.iter().map(|(word, _)| word.clone()).collect();
+        let is_wanted = premise.is_some() || !words.is_empty();
         Self {
+            wanted: is_wanted.then(|| Arc::new(Wanted::new(words, premise.as_ref().map_or(&[], |it| &it.judged)))),
             plan,
             premise,
             problems,
@@ -244,7 +251,7 @@ impl Recorder {
 
     /// The tour of the run that it has heard. `world` is the run's last state.
     pub fn finish(mut self, world: &World) -> Recording {
-        let cast = match &self.premise {
+        let mut cast = match &self.premise {
             _ if !self.plan.cast.is_empty() => {
                 // A script that was cut short may never have reached the lines that introduce a name.
                 let mut unknown = Vec::new();
@@ -255,6 +262,10 @@ impl Recorder {
             Some(premise) => premise.cast(&self.roster, &self.highlights, world),
             None => Cast::everyone(),
         };
+        cast.readouts = self.wanted.is_some().then_some(self.start.unwrap_or_default());
+        cast.keys |= self.premise.as_ref().is_some_and(|premise| premise.has_distinct_keys);
+        let duplicates = |group: &Arc<str>| (format!("duplicates({group})"), world.duplicates(group));
+        cast.duplicates = self.roster.groups.iter().filter(|_| self.premise.is_some()).map(duplicates).collect();
         if let Some(step) = self.next_step().filter(|_| self.end.is_some()) {
             let since = if self.anchored.is_empty() { "" } else { " after the previous step" };
             let message = format!("step \"{}\" never happens: {}{since}", step.title, step.anchor());

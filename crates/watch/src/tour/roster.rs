@@ -2,6 +2,7 @@
 
 use crate::base::{HostId, SortedMap, SortedSet, TopicPartition, nearest};
 use crate::machine::{Fact, qualified};
+use crate::observe::is_setting;
 use crate::script::{Error, Position};
 use crate::sim::{REGISTRY, TraceEvent, TraceKind, World, client_of, process_of};
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use terrarium_model::tour::{Actor, Cast};
 /// The most records of a partition that the stage makes room for.
 const MOST_RECORDS: i64 = 14;
 
-const KEYWORDS: [&str; 12] = [
+const KEYWORDS: [&str; 18] = [
     "controller",
     "voters",
     "followers",
@@ -24,6 +25,12 @@ const KEYWORDS: [&str; 12] = [
     "database",
     "keys",
     "fields",
+    "sent",
+    "sequences",
+    "hashes",
+    "work",
+    "preferred",
+    "flushes",
 ];
 
 /// What is known about a partition.
@@ -48,9 +55,7 @@ pub(super) struct Roster {
     pub(super) partitions: SortedMap<TopicPartition, Partition>,
     /// The topics that a client has written to or read from.
     pub(super) used: SortedSet<Arc<str>>,
-    groups: SortedSet<Arc<str>>,
-    /// Whether a share consumer has started.
-    pub(super) has_shares: bool,
+    pub(super) groups: SortedSet<Arc<str>>,
 }
 
 impl Roster {
@@ -87,7 +92,6 @@ impl Roster {
         self.hosts.insert(host, name.to_owned());
         self.processes.extend(process_of(name).map(|(_, name)| name.into()));
         let Some((kind, name)) = client_of(name) else { return };
-        self.has_shares |= world.consumer_on(host).is_some_and(crate::client::Consumer::is_share);
         let group = world.consumer_on(host).and_then(|consumer| consumer.group());
         let group = group.map(|group| qualified(world.prefix(world.cluster_of(host)), group));
         self.groups.extend(group.clone());
@@ -135,34 +139,21 @@ impl Roster {
     /// The cast that these words of `cast` lines declare.
     pub(super) fn cast(&self, words: &[(String, Position)], problems: &mut Vec<Error>) -> Cast {
         let has = |name: &str| words.iter().any(|(word, _)| word == name);
-        let [
-            controller,
-            voters,
-            followers,
-            metadata,
-            coordinator,
-            commits,
-            history,
-            segments,
-            racks,
-            database,
-            keys,
-            fields,
-        ] = KEYWORDS.map(has);
         let mut cast = Cast {
-            controller: controller || voters,
-            voters,
-            followers,
-            metadata,
-            coordinator,
-            commits,
-            history,
-            segments,
-            racks,
-            database,
-            keys,
-            fields,
-            shares: self.has_shares,
+            controller: has("controller") || has("voters"),
+            voters: has("voters"),
+            followers: has("followers"),
+            metadata: has("metadata"),
+            coordinator: has("coordinator"),
+            commits: has("commits"),
+            history: has("history"),
+            segments: has("segments"),
+            racks: has("racks"),
+            database: has("database"),
+            keys: has("keys"),
+            fields: has("fields"),
+            sent: has("sent"),
+            sequences: has("sequences"),
             ..Cast::default()
         };
         let names = self.names();
@@ -175,9 +166,14 @@ impl Roster {
                     cast.expected.push(client.clone());
                 }
             }
-            if !known.contains(&word.as_str()) {
+            if !known.contains(&word.as_str()) && !is_setting(word) {
                 let advice = nearest(word, &known).map_or_else(
-                    || format!("expected a client, topic, partition, or group, or one of `{}`", KEYWORDS.join("`, `")),
+                    || {
+                        format!(
+                            "expected a client, topic, partition, group, or config, or one of `{}`",
+                            KEYWORDS.join("`, `")
+                        )
+                    },
                     |near| format!("did you mean `{near}`?"),
                 );
                 problems.push(Error::new(*at, format!("unknown cast name `{word}`: {advice}")));

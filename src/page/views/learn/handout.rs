@@ -218,7 +218,7 @@ impl Handout {
 /// The stage at the player's current moment.
 pub(super) fn picture(player: &Player, lesson: &ResolvedLesson, from_outside: bool) -> Html {
     let look = Look { casting: Casting::Lesson(lesson.stage.clone()), from_outside, still: true, ..Look::default() };
-    let picture = look.draw(player, PICTURE.0, PICTURE.1);
+    let picture = look.draw(player, PICTURE.0, PICTURE.1, false);
     let words: Vec<&str> = picture.labels.iter().map(|label| label.text.as_str()).collect();
     html! {
         <div class="on-paper" role="img" aria-label={words.join(", ")}>{ Html::from_html_unchecked(picture.svg().into()) }</div>

@@ -24,7 +24,7 @@ pub(super) fn challenge(
     // An assessment gives no feedback.
     let attempt = learner.moves.attempts.get(index).filter(|_| learner.exam.is_none()).unwrap_or(&fresh);
     let is_busy = learner.moves.is_busy() || !view.cluster.session.is_lesson_open();
-    let is_over = attempt.solved || attempt.broken.is_some() && !is_busy;
+    let is_over = (attempt.solved || attempt.broken.is_some()) && !is_busy;
     let one = |(label, commands): &(String, String)| {
         let shown: Vec<&str> = commands.lines().filter(|line| !line.starts_with("run ")).collect();
         // A button that became `disabled` would lose the focus.
@@ -41,7 +41,7 @@ pub(super) fn challenge(
         html! { <p class="lesson-hint"><b>{ format!("Hint {} of {}", n + 1, task.hints.len()) }</b>{ prose(text, lesson) }</p> }
     };
     let outcome = match attempt.setback(task) {
-        _ if attempt.solved => verdict(true, "Solved!", html! { <p>{ prose(&task.success, lesson) }</p> }),
+        _ if attempt.solved && !is_busy => verdict(true, "Solved!", html! { <p>{ prose(&task.success, lesson) }</p> }),
         Some(text) if !is_busy => verdict(false, "Not yet", html! { <p>{ prose(text, lesson) }</p> }),
         _ if learner.progress.has_solved(&lesson.id) && !learner.moves.has_started() && learner.exam.is_none() => {
             html! { <p class="lesson-hint">{ "You’ve already solved this challenge, but you can try it again." }</p> }

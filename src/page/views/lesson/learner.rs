@@ -92,6 +92,8 @@ pub(crate) struct Learner {
     pub(super) is_counting: bool,
     /// Whether the slide with the question after the run shows its answer.
     pub(super) shows_answer: bool,
+    /// The paragraph of the setup that's on the slide.
+    pub(super) paragraph: usize,
     /// The place whose moment and slide to restore once the lesson is open.
     resumed: Option<Place>,
     /// Whether the user prefers reduced motion, which turns a run into a few still pictures.
@@ -208,6 +210,7 @@ impl Learner {
                 self.reading.turn(false, self.step, reasons);
             }
             self.shows_answer = place.shows_answer;
+            self.paragraph = place.paragraph;
         }
         match (self.step, place.at) {
             (Step::Run | Step::Look | Step::Why, Some(at)) => session.rest_at(at),
@@ -239,6 +242,7 @@ impl Learner {
                 at: (!session.playing()).then(|| SimTime(session.playhead() as u64)),
                 slide: is_presented.then(|| self.slide().0),
                 shows_answer,
+                paragraph: self.paragraph,
                 hands,
             };
             if place != self.place {
@@ -288,6 +292,9 @@ impl Learner {
             // A removed element doesn't need focus.
             let _ = heading.focus();
             window().scroll_to_with_x_and_y(0.0, 0.0);
+            if let Some(page) = dom::find(".lesson") {
+                page.set_scroll_top(0);
+            }
         }
     }
 
@@ -473,6 +480,11 @@ impl Learner {
         if !next && self.reading.text(self.step) == Step::Run && session.previous_step() {
             return;
         }
+        let paragraph = self.paragraph.checked_add_signed(if next { 1 } else { -1 }).filter(|n| *n < lesson.text.len());
+        if let Some(paragraph) = paragraph.filter(|_| self.reading.text(self.step) == Step::SetUp) {
+            self.paragraph = paragraph;
+            return;
+        }
         // The question after the run reveals its answer before the slide turns.
         if self.reading.text(self.step) == Step::Look && self.shows_answer != next {
             self.shows_answer = next;
@@ -524,11 +536,8 @@ impl Learner {
     /// Whether the challenge is solved or has gone wrong, and the message that says so.
     pub(crate) fn outcome<'a>(&self, lesson: &'a ResolvedLesson) -> Option<(bool, &'a str)> {
         let (task, attempt) = lesson.tasks.iter().zip(&self.moves.attempts).next().filter(|_| self.exam.is_none())?;
-        if attempt.solved {
-            Some((true, &task.success))
-        } else {
-            Some((false, attempt.setback(task).filter(|_| !self.moves.is_busy())?))
-        }
+        let text = if attempt.solved { Some(&*task.success) } else { attempt.setback(task) };
+        Some((attempt.solved, text.filter(|_| !self.moves.is_busy())?))
     }
 
     /// The label of the move that the learner made last.

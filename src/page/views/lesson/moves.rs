@@ -110,8 +110,9 @@ impl Moves {
         !self.lines.is_empty() || !self.earlier.is_empty() || self.waiting != Waiting::Nothing
     }
 
+    /// A verdict waits for the end of its move, where the picture has all of its evidence.
     pub(super) fn is_solved(&self) -> bool {
-        !self.attempts.is_empty() && self.attempts.iter().all(|attempt| attempt.solved)
+        !self.is_busy() && !self.attempts.is_empty() && self.attempts.iter().all(|attempt| attempt.solved)
     }
 
     pub(super) fn is_broken(&self) -> bool {
@@ -133,11 +134,11 @@ impl Moves {
     fn judge(&mut self, lesson: &ResolvedLesson, session: &Session) -> bool {
         self.attempts.resize_with(lesson.tasks.len(), Attempt::default);
         while let Some((at, results)) = session.take_sample() {
-            let was_broken = self.is_broken();
+            let was_over = self.is_broken() || self.is_solved();
             let holds = |predicate: &str| results.iter().any(|(text, holds)| text == predicate && *holds);
             self.attempts.iter_mut().zip(&lesson.tasks).for_each(|(attempt, task)| attempt.observe(task, at, holds));
             // A move plays to its end, so that the learner sees what it costs.
-            if self.is_broken() && !was_broken && !self.is_busy() {
+            if (self.is_broken() || self.is_solved()) && !was_over && !self.is_busy() {
                 session.play(false);
             }
         }

@@ -1,7 +1,7 @@
 //! A lesson's page: the layout, and the panel with its text, its questions, and its buttons.
 
 use super::explain::{RealKafka, explain, verdict};
-use super::watch::{self, Legend};
+use super::watch;
 use super::{Learner, LearnerAction, assessment, challenge, is_over, place, preview};
 use super::{LessonView, Msg};
 use crate::browser::icons::icon;
@@ -14,6 +14,7 @@ use crate::widgets::cluster::parts::Part;
 use crate::widgets::links;
 use crate::widgets::rail::{tools_button, use_popup};
 use crate::widgets::shell::Shell;
+use crate::widgets::stage::legend::legend;
 use crate::widgets::stage::lesson::stage;
 use crate::widgets::terms::named;
 use crate::widgets::text::{plain_prose, prose};
@@ -33,6 +34,11 @@ pub(crate) fn takes_turns(view: &LessonView) -> bool {
     view.cluster.canvas.width < SIDE_BY_SIDE
 }
 
+/// Whether a narrow window shows the picture inside the text that describes it.
+fn has_inline_picture(view: &LessonView) -> bool {
+    takes_turns(view) && !view.cluster.route.embed && matches!(view.learner.step, Step::SetUp | Step::Bet | Step::Look)
+}
+
 /// A callback for a learner's action.
 pub(super) fn act(ctx: &Context<LessonView>, action: LearnerAction) -> Callback<MouseEvent> {
     ctx.link().callback(move |_| Msg::Learn(action.clone()))
@@ -44,6 +50,7 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
     let (state, is_narrow) = (view.learner.step.word(), takes_turns(view));
     let on_stage = lesson.is_some() && is_narrow && view.learner.shows_stage();
     let turn = is_narrow.then_some(if on_stage { "stage-turn" } else { "text-turn" });
+    let inline = (lesson.is_some() && !on_stage && has_inline_picture(view)).then_some("inline-picture");
     // These two are too wide for the panel, so they go below the stage when there's room.
     let real = |lesson: &std::rc::Rc<ResolvedLesson>| html! { if view.learner.step == Step::Why && !lesson.real.is_empty() { <RealKafka lesson={lesson.clone()} /> } };
     let console = |lesson: &ResolvedLesson| html! { if challenge::has_console(view, lesson) { { challenge::console(view, ctx) } } };
@@ -61,7 +68,7 @@ pub(crate) fn lesson(view: &LessonView, ctx: &Context<LessonView>, id: &str) -> 
         }
     };
     html! {
-        <div class={classes!("lesson", turn, view.cluster.route.embed.then_some("embedded"))} data-state={state}>
+        <div class={classes!("lesson", turn, inline, view.cluster.route.embed.then_some("embedded"))} data-state={state}>
             if let Some(lesson) = &lesson {
                 // The panel contains the terminal.
                 { view.cluster.part(Part::Terminal, || panel(lesson)) }
@@ -211,11 +218,14 @@ fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
                 { choices(ctx, lesson, learner) }
                 <div role="status">{ checked(ctx, lesson, learner) }</div>
                 { tools(lesson, f64::MAX) }
+                { legend(&view.cluster) }
             </>
         },
         Step::Why => explain(view, ctx, lesson),
         Step::Task => {
-            lesson.tasks.iter().enumerate().map(|(n, task)| challenge::challenge(view, ctx, lesson, n, task)).collect()
+            let tasks =
+                lesson.tasks.iter().enumerate().map(|(n, task)| challenge::challenge(view, ctx, lesson, n, task));
+            tasks.chain([legend(&view.cluster)]).collect()
         }
     }
 }
@@ -320,20 +330,18 @@ fn running(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson
                 { for lesson.watch.iter().skip(1).map(|text| html! { <p class="text less">{ prose(text, lesson) }</p> }) }
             }
             { tools(lesson, now) }
-            if let Some(tour) = tour { <Legend cast={tour.cast} /> }
+            { legend(&view.cluster) }
         </>
     }
 }
 
 /// Renders the output of the Kafka tools that have run up to `now`.
 pub(super) fn tools(lesson: &ResolvedLesson, now: f64) -> Html {
-    // Sentences wrap, but tables don't.
-    let wraps = |said: &str| said.contains('\t') || said.starts_with("Error");
     let one = |tool: &ResolvedToolOutput| {
         html! {
             <figure class="tool-said">
                 <figcaption><code>{ format!("$ {}", tool.line) }</code></figcaption>
-                <pre class={wraps(&tool.said).then_some("wraps")} tabindex="0" translate="no">{ &tool.said }</pre>
+                { watch::output(&tool.said) }
             </figure>
         }
     };
@@ -385,7 +393,7 @@ fn foot(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
     html! {
         <div class="lesson-foot">
             { content }
-            if takes_turns(view) { <button class="flip" onclick={act(ctx, LearnerAction::Flip)}>{ icon("eye", 18) }{ "Stage" }</button> }
+            if takes_turns(view) && !has_inline_picture(view) { <button class="flip" onclick={act(ctx, LearnerAction::Flip)}>{ icon("eye", 18) }{ "Cluster" }</button> }
             { tools_button(&view.cluster.shell) }
         </div>
     }

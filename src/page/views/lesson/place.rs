@@ -43,6 +43,7 @@ pub(super) struct Place {
     /// The slide, if the lesson was being presented.
     pub(super) slide: Option<Slide>,
     pub(super) shows_answer: bool,
+    pub(super) paragraph: usize,
     pub(super) hands: [u32; 4],
 }
 

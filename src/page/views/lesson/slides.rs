@@ -17,7 +17,9 @@ pub(crate) fn slide(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let (learner, step) = (&view.learner, view.learner.reading.text(view.learner.step));
     let text = match step {
         Step::Run => return headline(&view.cluster),
-        Step::SetUp => html! { <>{ heading(&lesson.title) }{ for lesson.text.iter().map(|text| paragraph(text)) }</> },
+        Step::SetUp => {
+            html! { <>{ heading(&lesson.title) }{ for lesson.text.get(learner.paragraph).map(|text| numbered(text, learner.paragraph + 1, lesson.text.len())) }</> }
+        }
         Step::Bet => {
             html! { <>{ heading(&lesson.question) }{ options(ctx, lesson, step, learner.bet, false) }{ hands(ctx, lesson, learner, false) }</> }
         }
@@ -38,8 +40,9 @@ fn heading(text: &str) -> Html {
     html! { <h1 style={long(text)}>{ plain_prose(text) }</h1> }
 }
 
-fn paragraph(text: &str) -> Html {
-    html! { <p>{ plain_prose(text) }</p> }
+/// Renders one of several paragraphs that take turns.
+fn numbered(text: &str, n: usize, all: usize) -> Html {
+    html! { <p class="reason" key={n}><small>{ format!("{n} of {all}") }</small><span>{ plain_prose(text) }</span></p> }
 }
 
 /// Renders the options with their letters, and highlights the marked one. `reveals` shows the check's answer.
@@ -141,17 +144,20 @@ fn hands(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner, 
     html! { <div class="hands" role="group" aria-label="Show of hands" {onkeydown}>{ for lesson.shown_choices().map(one) }</div> }
 }
 
-/// Renders the result, the prediction's question with its correct option, and one reason.
+/// Renders the result, first with the prediction's correct option, and then with each reason.
 fn why(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) -> Html {
     let held = lesson.shown_choices().find(|(_, choice)| choice.holds);
     let reason = learner.reading.reason().and_then(|n| Some((n + 1, lesson.reasons().nth(n)?)));
     html! {
         <>
             { heading(&lesson.result()) }
-            <p class="recalled">{ "Earlier question: " }{ plain_prose(&lesson.question) }</p>
-            if let Some((n, choice)) = held { <p class="held"><kbd>{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
-            if let Some((n, text)) = reason { <p class="reason" key={n}><small>{ format!("{n} of {}", lesson.reasons().count()) }</small><span>{ plain_prose(text) }</span></p> }
-            else { { hands(ctx, lesson, learner, true) } }
+            if let Some((n, text)) = reason {
+                { numbered(text, n, lesson.reasons().count()) }
+            } else {
+                <p class="recalled">{ "Earlier question: " }{ plain_prose(&lesson.question) }</p>
+                if let Some((n, choice)) = held { <p class="held"><kbd>{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
+                { hands(ctx, lesson, learner, true) }
+            }
         </>
     }
 }

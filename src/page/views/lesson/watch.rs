@@ -1,10 +1,9 @@
-//! What a lesson's panel shows during the run: the steps so far, and the legend.
+//! What a lesson's panel shows during the run: the steps so far, and the tools' output.
 
 use super::LearnerAction;
 use super::{LessonView, Msg};
 use crate::widgets::text::plain_prose;
-use terrarium_model::picture::{self, Picture};
-use terrarium_model::tour::{Cast, Tour, TourStep};
+use terrarium_model::tour::{Tour, TourStep};
 use yew::prelude::*;
 
 /// The list of steps. Those that the learner hasn't reached are blank.
@@ -23,16 +22,29 @@ pub(super) fn steps(view: &LessonView, ctx: &Context<LessonView>, tour: &Tour) -
     html! { <ol class="tour-steps" aria-label="Steps of the run">{ for tour.steps.iter().enumerate().map(one) }</ol> }
 }
 
-#[derive(PartialEq, Properties)]
-pub(super) struct Props {
-    pub(super) cast: Cast,
-}
+/// The columns that are too wide for the panel, and that the command or another column already implies.
+const WIDE_COLUMNS: [&str; 3] = ["GROUP", "CONSUMER-ID", "HOST"];
 
-/// The marks that this cast's picture uses.
-#[function_component(Legend)]
-pub(super) fn legend(props: &Props) -> Html {
-    let one = |(name, mark): (&'static str, Picture)| {
-        html! { <li><span aria-hidden="true">{ Html::from_html_unchecked(mark.svg().into()) }</span>{ name }</li> }
+/// Renders a tool's output. A table of offsets leaves out its widest columns, so that the numbers stay in view.
+pub(super) fn output(text: &str) -> Html {
+    let (before, table) = text.split_at(text.find("GROUP ").unwrap_or(0));
+    let rows: Vec<Vec<&str>> = table.lines().map(|line| line.split_whitespace().collect()).collect();
+    let Some(header) = rows.first().filter(|it| it.contains(&"LAG") && rows.iter().all(|row| row.len() == it.len()))
+    else {
+        // Sentences wrap, but other tables don't.
+        let wraps = text.contains('\t') || text.starts_with("Error");
+        return html! { <pre class={wraps.then_some("wraps")} tabindex="0" translate="no">{ text }</pre> };
     };
-    html! { <ul class="legend" aria-label="Legend">{ for picture::legend(&props.cast).into_iter().map(one) }</ul> }
+    let is_implied = |n: usize| header[n] == "TOPIC" && rows[1..].iter().all(|row| row[n] == rows[1][n]);
+    let columns = || (0..header.len()).filter(|n| !WIDE_COLUMNS.contains(&header[*n]) && !is_implied(*n));
+    let row = |(n, cells): (usize, &Vec<&str>)| {
+        let cell = |column: usize| html! { <@{if n == 0 { "th" } else { "td" }}>{ cells[column] }</@> };
+        html! { <tr>{ for columns().map(cell) }</tr> }
+    };
+    html! {
+        <table translate="no">
+            <caption>{ before }{ "Some columns are left out." }</caption>
+            <tbody>{ for rows.iter().enumerate().map(row) }</tbody>
+        </table>
+    }
 }

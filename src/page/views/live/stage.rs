@@ -27,7 +27,8 @@ impl Live {
         let is_moving = self.player.is_replaying() || self.player.is_live() && self.connection == Connection::Open;
         let picture = |width, height| {
             let (cast, selected) = (Cast::everyone(), self.selected.clone());
-            let setup = Setup { width, height, detail: *detail, cast, selected, still: *still, blurred: true };
+            let setup =
+                Setup { width, height, detail: *detail, cast, selected, still: *still, blurred: true, moving: true };
             draw(Moment { scene: &shown.scene, flights: &[], now: shown.now, hop: HOP }, &setup)
         };
         self.canvas.screen.with(|screen| screen.show_picture(&look, is_moving, &picture));

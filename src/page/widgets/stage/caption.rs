@@ -4,7 +4,7 @@ use super::choice::SelectAction;
 use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster};
 use std::f64::consts::TAU;
-use terrarium_model::caption::{CaptionSpan, CaptionWeight, names, pieces};
+use terrarium_model::caption::{CaptionSpan, CaptionWeight, latest_event, names, pieces};
 use terrarium_model::lesson::Step;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Subject;
@@ -27,8 +27,17 @@ pub(crate) struct Narration {
     pub(crate) is_live: bool,
 }
 
-/// The caption that applies now, in any view.
+/// The caption that applies now, in any view. It calls each partition what the stage calls it.
 pub(crate) fn current(cluster: &Cluster) -> Narration {
+    let mut caption = narration(cluster);
+    cluster.canvas.screen.with(|screen| {
+        caption.headline = screen.picture().rename(&caption.headline);
+        caption.detail = screen.picture().rename(&caption.detail);
+    });
+    caption
+}
+
+fn narration(cluster: &Cluster) -> Narration {
     let step = cluster
         .session
         .current_step()
@@ -46,22 +55,22 @@ pub(crate) fn current(cluster: &Cluster) -> Narration {
         let headline = match subject {
             _ if cluster.lesson.hides_causes => Some(HIDDEN.to_owned()),
             _ if cluster.lesson.step == Step::Run && cluster.session.is_in_tour() => lesson.watch.first().cloned(),
+            _ if cluster.lesson.step == Step::Task => {
+                let event = cluster.session.with(|it| latest_event(it.scene(), &cluster.canvas.look.borrow().cast(it)));
+                // A wait explains why nothing is happening, and a loss matters more than anything that is.
+                let is_brokers_news = live.weight > CaptionWeight::Calm && matches!(subject, Subject::Partition(_));
+                let is_live = is_brokers_news || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);
+                event.flatten().or_else(|| cluster.session.with(|it| summary(subject, it.scene()))).filter(|_| !is_live)
+            }
             // The live caption talks about brokers, which a lesson about a topic hasn't introduced.
             Subject::Topic(_) => cluster.session.with(|player| summary(subject, player.scene())),
             _ if live.weight == CaptionWeight::Calm => cluster.session.with(|player| summary(subject, player.scene())),
             _ => None,
         };
-        match (headline, &cluster.lesson.latest_move) {
-            (Some(detail), Some(label)) => {
-                return Narration {
-                    headline: format!("Your move: *{label}*"),
-                    detail,
-                    class: "tone-plain",
-                    is_live: false,
-                };
-            }
-            (Some(headline), None) => return Narration { headline, ..Narration::default() },
-            (None, _) => {}
+        if let Some(headline) = headline {
+            let latest = cluster.lesson.latest_move.as_ref().filter(|_| cluster.lesson.step == Step::Task);
+            let detail = latest.map(|label| format!("Your move: {label}")).unwrap_or_default();
+            return Narration { headline, detail, class: "tone-plain", is_live: false };
         }
     }
     // The group's own captions start only when its coordinator hears from the new consumer.

@@ -179,7 +179,11 @@ impl Cluster {
     fn paint_frame(&self, surface: &mut Surface, pixels: (u32, u32), moving: bool) {
         // A video moves even for someone who prefers reduced motion, because it's made for others.
         let look = Look { selected: None, still: self.preferences.still && !moving, ..self.look() };
-        let Some(mut picture) = self.session.with(|player| look.draw(player, WIDTH, HEIGHT - CAPTION)) else { return };
+        let Some(mut picture) =
+            self.session.with(|player| look.draw(player, WIDTH, HEIGHT - CAPTION, self.session.playing()))
+        else {
+            return;
+        };
         let (caption, top) = (super::caption::current(self), picture.height);
         let line = |text: &str, y: f64, family, size: f64, color| {
             let (area, font) = (Rect::new(20.0, top + y, WIDTH - 40.0, size * 1.3), Font { family, size, bold: false });

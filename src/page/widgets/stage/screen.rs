@@ -1,5 +1,6 @@
 //! Keeps a player's picture on a canvas that fills its box.
 
+use super::legend::RecentMarks;
 use super::surface::Surface;
 use crate::session::is_inside;
 use gloo::utils::window;
@@ -27,8 +28,6 @@ pub(crate) enum Casting {
     Lesson(Subject),
     /// The cast that explains a subject, or everyone.
     Around(Option<Subject>),
-    /// The same without consumers, for a picture that has only half of a window.
-    Narrow(Subject),
     /// This cast, at all times.
     Fixed(Cast),
 }
@@ -56,11 +55,6 @@ impl Look {
             (Casting::Session, Some(tour)) if is_inside(tour, player.now()) => tour.cast.clone(),
             (Casting::Lesson(_), Some(tour)) => tour.cast.clone(),
             (Casting::Lesson(subject) | Casting::Around(Some(subject)), _) => Cast::around(subject),
-            (Casting::Narrow(subject), _) => {
-                let mut cast = Cast::around(subject);
-                cast.hidden.extend(player.scene().consumers.keys().cloned());
-                cast
-            }
             (Casting::Fixed(cast), _) => cast.clone(),
             (Casting::Session | Casting::Around(None), _) => Cast::everyone(),
         };
@@ -68,7 +62,7 @@ impl Look {
     }
 
     /// Draws the player's current moment, at a size in the picture's units.
-    pub(crate) fn draw(&self, player: &Player, width: f64, height: f64) -> Picture {
+    pub(crate) fn draw(&self, player: &Player, width: f64, height: f64, moving: bool) -> Picture {
         let setup = Setup {
             width,
             height,
@@ -77,6 +71,7 @@ impl Look {
             selected: self.selected.clone(),
             still: self.still,
             blurred: player.playing() && player.hop_ms() < FLICKER_MS,
+            moving,
         };
         draw(Moment::of(player), &setup)
     }
@@ -86,7 +81,7 @@ impl Look {
 pub(crate) fn text_size((width, height): (f64, f64), is_lesson: bool, is_presented: bool) -> f64 {
     match () {
         () if width < 620.0 => SMALLEST,
-        () if is_presented => (18.0 * (width / 1280.0).min(height / 720.0)).max(TEXT),
+        () if is_presented => (22.0 * (width / 1280.0).min(height / 720.0)).max(TEXT),
         () if is_lesson && width >= 1440.0 && height >= 800.0 => 14.0,
         () => TEXT,
     }
@@ -103,7 +98,8 @@ pub(crate) struct Screen {
     /// CSS pixels per unit.
     unit: f64,
     was_moving: bool,
-    /// Counts the changes to [`Picture::rows`].
+    pub(crate) marks: RecentMarks,
+    /// Counts the changes to what the rest of the page shows: the picture's rows, its names, and its legend.
     pub(crate) arrangements: u64,
 }
 
@@ -112,7 +108,16 @@ impl Screen {
     pub(crate) fn new(canvas: HtmlCanvasElement) -> Option<Self> {
         let host = canvas.parent_element()?.dyn_into().ok()?;
         let surface = Surface::new(canvas)?;
-        Some(Self { surface, host, drawn: None, size: (0.0, 0.0), unit: 1.0, was_moving: false, arrangements: 0 })
+        Some(Self {
+            surface,
+            host,
+            drawn: None,
+            size: (0.0, 0.0),
+            unit: 1.0,
+            was_moving: false,
+            marks: RecentMarks::default(),
+            arrangements: 0,
+        })
     }
 
     /// Whether this screen draws on `canvas`.
@@ -133,7 +138,7 @@ impl Screen {
 
     /// Brings the canvas up to date. Call this on every frame.
     pub(crate) fn show(&mut self, player: &Player, look: &Look, moving: bool) {
-        self.show_picture(look, moving, &|width, height| look.draw(player, width, height));
+        self.show_picture(look, moving, &|width, height| look.draw(player, width, height, moving));
     }
 
     /// Like [`Self::show`], without a player. `draw` takes a size in the picture's units.
@@ -155,12 +160,14 @@ impl Screen {
         if !is_current || size != self.size {
             self.resize(size, room);
         }
-        self.arrangements += u64::from(picture.rows != self.picture().rows);
+        let has_new_marks = self.marks.update(&picture.legend, moving);
+        let old = self.picture();
+        self.arrangements += u64::from(has_new_marks || picture.rows != old.rows || picture.aliases != old.aliases);
         let pixels = ((size.0 * ratio).round() as u32, (size.1 * ratio).round() as u32);
         self.surface.paint(picture, pixels, self.unit * ratio, moving);
     }
 
-    /// Sets the canvas's CSS size. If that zooms it, the middle of the visible part stays in place.
+    /// Sets the canvas's CSS size, and the size of its smallest text. If that zooms it, the middle of the visible part stays in place.
     fn resize(&mut self, size: (f64, f64), room: (i32, i32)) {
         let (room, before) = ((f64::from(room.0), f64::from(room.1)), std::mem::replace(&mut self.size, size));
         let middle =
@@ -171,7 +178,12 @@ impl Screen {
             .host
             .style()
             .set_property("overflow", &format!("{} {}", overflow(size.0, room.0), overflow(size.1, room.1)));
-        self.surface.canvas().style().set_css_text(&format!("width: {}px; height: {}px", size.0, size.1));
+        self.surface.canvas().style().set_css_text(&format!(
+            "width: {}px; height: {}px; font-size: {}px",
+            size.0,
+            size.1,
+            self.unit * TEXT
+        ));
         if before.0 > 0.0 && size.0 != before.0 && size.0 > room.0 {
             let by = size.0 / before.0;
             self.host.set_scroll_left((middle.0 * by - room.0 / 2.0) as i32);

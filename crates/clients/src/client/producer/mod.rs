@@ -28,7 +28,7 @@ mod workload;
 pub use calls::TransactionStatus;
 pub use changes::ProducerChanges;
 pub use config::ProducerConfig;
-pub use partitioner::LoadStats;
+pub use partitioner::{LoadStats, key_crc32};
 pub use sends::ProducerRecord;
 pub use transaction_manager::{ProducerState, TransactionManager};
 pub use transactions::{GroupMetadata, TransactionError, TransactionOffset, TransactionalRequest};

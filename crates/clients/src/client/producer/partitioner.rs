@@ -18,17 +18,20 @@ use std::sync::Arc;
 /// Returns the partition for a key, or `None` if the record can go anywhere. `librdkafka` names a librdkafka
 /// partitioner. The ones without `_random` treat a missing key as an empty one.
 pub(super) fn by_key(librdkafka: Option<&str>, key: Option<&[u8]>, partitions: u32) -> Option<i32> {
-    let crc32 = |key: &[u8]| {
-        let mut crc = flate2::Crc::new();
-        crc.update(key);
-        (crc.sum() % partitions) as i32
-    };
+    let crc32 = |key: &[u8]| (key_crc32(key) % partitions) as i32;
     match librdkafka {
         Some("consistent_random") => key.filter(|key| !key.is_empty()).map(crc32),
         Some("consistent") => Some(crc32(key.unwrap_or_default())),
         Some("murmur2") => Some(partition_for_key(key.unwrap_or_default(), partitions)),
         _ => key.map(|key| partition_for_key(key, partitions)),
     }
+}
+
+/// Hashes a key as librdkafka does by default.
+pub fn key_crc32(key: &[u8]) -> u32 {
+    let mut crc = flate2::Crc::new();
+    crc.update(key);
+    crc.sum()
 }
 
 /// The current partition for a topic's records that have no key.

@@ -1,0 +1,71 @@
+//! The strip at the bottom of a lesson's picture, with the counts, settings, and errors that its text depends on.
+
+use super::Reading;
+use super::shapes::Align;
+use super::sketch::{Rank, Sketch, Text};
+use super::view::View;
+use crate::scene::{Readout, Tone};
+
+const LINE: f64 = 21.0;
+const GAP: f64 = 6.0;
+
+fn shown<'a>(v: &'a View) -> impl Iterator<Item = &'a Readout> {
+    let is_due = v.cast.readouts.is_some_and(|after| v.now > after.0 as f64) && !v.cast.from_outside;
+    let all = v.details.iter().filter(move |_| is_due).flat_map(|it| &it.readouts);
+    all.filter(|readout| !readout.is_for_verdict || v.cast.judged_from.is_some())
+}
+
+/// Returns a readout's words and tone. A challenge doesn't blame the learner for the lesson's own duplicates.
+fn worded(v: &View, readout: &Readout) -> (String, Tone) {
+    let Some((call, value)) = &readout.value else { return (readout.text.clone(), readout.tone) };
+    match (v.earlier_duplicates(call), value.parse::<u64>()) {
+        (earlier @ 1.., Ok(all)) if all > earlier => {
+            (format!("{} ({} new)", readout.text, all - earlier), readout.tone)
+        }
+        (1.., _) => ("No new duplicates".into(), Tone::Quiet),
+        _ => (readout.text.clone(), readout.tone),
+    }
+}
+
+/// Breaks the readouts into lines.
+fn lines(v: &View) -> Vec<Vec<Text>> {
+    let width = v.setup.width - 8.0;
+    let (mut lines, mut used): (Vec<Vec<Text>>, f64) = (Vec::new(), width);
+    for readout in shown(v) {
+        let (words, tone) = worded(v, readout);
+        let (ink, back) = match tone {
+            Tone::Bad => ("bad", "bad-soft"),
+            Tone::Warn => ("warn", "warn-soft"),
+            Tone::Plain => ("ink", "accent-soft"),
+            Tone::Quiet => ("ink-2", "bg"),
+        };
+        for text in Text::new(words, Rank::Essential).pill(ink, back).wrapped(width) {
+            if used + text.width() > width {
+                lines.push(Vec::new());
+                used = 0.0;
+            }
+            used += text.width() + GAP;
+            lines.last_mut().expect("the first text starts a line").push(text);
+        }
+    }
+    lines
+}
+
+/// Returns the strip's height. A count of zero keeps a line free, so that the cluster doesn't move when it grows.
+pub(super) fn height(v: &View) -> f64 {
+    LINE * lines(v).len().max(usize::from(shown(v).next().is_some())) as f64
+}
+
+pub(super) fn draw(s: &mut Sketch, v: &View, top: f64) {
+    for (n, line) in lines(v).into_iter().enumerate() {
+        let mut x = (v.setup.width + GAP - line.iter().map(|text| text.width() + GAP).sum::<f64>()) / 2.0;
+        for text in line {
+            let width = text.width();
+            s.label(text, (x, top + (n as f64 + 0.5) * LINE), Align::Left);
+            x += width + GAP;
+        }
+    }
+    for (call, value) in shown(v).filter_map(|readout| readout.value.clone()) {
+        s.read(Reading::Value(call, value));
+    }
+}

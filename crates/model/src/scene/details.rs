@@ -1,0 +1,40 @@
+//! What a lesson's picture needs besides the ordinary scene. A sandbox has none of it, and pays nothing for it.
+
+use super::{Cell, Scene, Tone};
+use crate::base::TopicPartition;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// [`Scene`] is released and can't get a new field, so the details are stored in `Scene::clients` under this unused ID.
+pub const DETAILS_HOST: u32 = u32::MAX;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StageDetails {
+    pub readouts: Vec<Readout>,
+    /// The last records that were passed to `send`, in order. Their offsets count the sends.
+    pub sent: Vec<Cell>,
+    /// The records that retention or compaction has removed from short logs.
+    pub removed: Vec<(TopicPartition, Cell)>,
+    /// For the newest records of idempotent producers: the offset, the producer ID, and the sequence number.
+    pub sequences: Vec<(TopicPartition, i64, (i64, i32))>,
+    /// The last rows of each table: its name, and the row's text values.
+    pub rows: Vec<(Arc<str>, String)>,
+}
+
+/// A count, a setting, or an error, for the strip below the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Readout {
+    /// It's empty for a count of zero that isn't worth showing.
+    pub text: String,
+    pub tone: Tone,
+    /// The script function that it shows, and its value.
+    pub value: Option<(String, String)>,
+    /// Whether it appears only next to a verdict.
+    pub is_for_verdict: bool,
+}
+
+impl StageDetails {
+    pub fn of(scene: &Scene) -> Option<&Self> {
+        scene.clients.get(&DETAILS_HOST)?.details.as_deref()
+    }
+}

@@ -1,0 +1,169 @@
+//! Collects the [`StageDetails`] that a lesson's cast and predicates ask for.
+
+use super::Observer;
+use super::data::cells;
+use crate::base::{HostId, Sort, TopicPartition};
+use crate::lesson::Text;
+use crate::machine::{Fact, RegistryFact};
+use crate::script::{Line, Position, Statement};
+use crate::sim::{Command, TraceEvent, TraceKind, World};
+use crate::wire::records;
+use std::sync::Arc;
+use terrarium_clients::connect::last_rows;
+use terrarium_model::scene::{Cell, ClientKnowledge, DETAILS_HOST, Delta, StageDetails, TAIL, is_system_topic};
+
+/// How many sends, batches, and rows of a table are kept.
+const SENDS: usize = 12;
+const ROWS: usize = 4;
+
+/// What a lesson wants on its stage.
+#[derive(Debug, Default)]
+pub(crate) struct Wanted {
+    /// The words of its `cast` lines.
+    pub(super) words: Vec<String>,
+    pub(super) counters: Vec<Counter>,
+}
+
+/// A function call that a prediction or a challenge depends on.
+#[derive(Debug)]
+pub(super) struct Counter {
+    pub(super) call: String,
+    pub(super) expression: Text,
+    pub(super) is_predicted: bool,
+}
+
+impl Wanted {
+    /// Each call comes with whether the prediction depends on it.
+    pub(crate) fn new(words: Vec<String>, calls: &[(String, bool)]) -> Self {
+        let mut counters: Vec<Counter> = Vec::new();
+        for (call, is_predicted) in calls {
+            if counters.iter().all(|known| known.call != *call)
+                && let Ok(expression) = Text::read(&format!("{{{call}}}"), Position { line: 1, column: 1 })
+            {
+                counters.push(Counter { call: call.clone(), expression, is_predicted: *is_predicted });
+            }
+        }
+        Self { words, counters }
+    }
+
+    pub(super) fn has(&self, word: &str) -> bool {
+        self.words.iter().any(|own| own == word)
+    }
+}
+
+/// What the details need from the trace.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct DetailNotes {
+    /// `None` unless this is a lesson or a scenario with a cast.
+    pub(crate) wanted: Option<Arc<Wanted>>,
+    sent: Vec<Cell>,
+    /// The partitions that were revoked since the newest consumer started.
+    pub(super) revoked: Vec<TopicPartition>,
+    /// Each host's latest error, until it restarts or the same operation succeeds.
+    pub(super) errors: Vec<(HostId, Operation, String)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Operation {
+    Commit,
+    CreateTopic,
+    Deserialize,
+}
+
+impl DetailNotes {
+    pub(super) fn hear(&mut self, event: &TraceEvent) {
+        let Some(wanted) = &self.wanted else { return };
+        match (&event.kind, event.host) {
+            (TraceKind::Commanded { line }, _) if wanted.has("sent") => self.note_send(line),
+            (TraceKind::Started { name }, Some(host)) => {
+                self.errors.retain(|(own, ..)| *own != host);
+                if name.starts_with("consumer ") {
+                    self.revoked.clear();
+                }
+            }
+            (TraceKind::Fact(fact), Some(host)) => self.note_fact(fact, host),
+            _ => {}
+        }
+    }
+
+    fn note_send(&mut self, line: &str) {
+        let Ok(Statement::Change(Command::Send { key, value, .. })) = Line::parse(line).map(|line| line.kind) else {
+            return;
+        };
+        let offset = self.sent.last().map_or(0, |last| last.offset + 1);
+        let (is_tombstone, key, text) = (value.is_none(), key.map(Into::into), value.map(Into::into));
+        self.sent.push(Cell { offset, epoch: 0, key, text, transaction: None, is_tombstone });
+        self.sent.drain(..self.sent.len().saturating_sub(SENDS));
+    }
+
+    fn note_fact(&mut self, fact: &Fact, host: HostId) {
+        let (operation, error) = match fact {
+            Fact::PartitionsRevoked { partitions, .. } | Fact::PartitionsLost { partitions, .. } => {
+                self.revoked.extend_from_slice(partitions);
+                self.revoked.order();
+                return self.revoked.dedup();
+            }
+            Fact::TopicCreated { .. } => return self.errors.retain(|(_, it, _)| *it != Operation::CreateTopic),
+            Fact::CommitAcknowledged { .. } => {
+                return self.errors.retain(|(own, it, _)| (*own, *it) != (host, Operation::Commit));
+            }
+            Fact::CommitFailed { .. } => (Operation::Commit, "its last commit failed".into()),
+            Fact::TopicNotCreated { topic, error, .. } => {
+                (Operation::CreateTopic, format!("can't create {topic}: {error}"))
+            }
+            Fact::Registry(RegistryFact::NotDeserialized { offset, reason, .. }) => {
+                (Operation::Deserialize, format!("can't deserialize offset {offset}: {reason}"))
+            }
+            _ => return,
+        };
+        self.errors.retain(|(own, ..)| *own != host);
+        self.errors.push((host, operation, error));
+    }
+}
+
+impl Observer {
+    /// Updates the details. Call this last, because it reads the scene.
+    pub(super) fn details(&mut self, world: &World, has_new_settings: bool, delta: &mut Delta) {
+        let Some(wanted) = self.annals.details.wanted.clone() else { return };
+        if has_new_settings {
+            self.settings = self.setting_readouts(world, &wanted);
+        }
+        let mut details = StageDetails {
+            readouts: self.readouts(world, &wanted),
+            sent: self.annals.details.sent.clone(),
+            ..StageDetails::default()
+        };
+        if wanted.has("database") {
+            details.rows = last_rows(&world.systems(), ROWS);
+        }
+        for tp in self.scene.partitions.keys().filter(|tp| !is_system_topic(&tp.topic)) {
+            if wanted.has("segments") {
+                details.removed.extend(self.removed(world, tp).into_iter().map(|cell| (tp.clone(), cell)));
+            }
+            if wanted.has("sequences") {
+                details.sequences.extend(sequences(world, tp));
+            }
+        }
+        let knowledge = ClientKnowledge { details: Some(Box::new(details)), ..ClientKnowledge::default() };
+        delta.clients.put(&mut self.scene.clients, DETAILS_HOST, knowledge);
+    }
+
+    fn removed(&self, world: &World, tp: &TopicPartition) -> Vec<Cell> {
+        let Some(log) = self.scene.foremost_replica(tp).filter(|log| log.leo <= TAIL as i64) else { return Vec::new() };
+        let batches = self.annals.produced.between(tp, 0, log.leo, log.epoch);
+        let all = batches
+            .iter()
+            .flat_map(|it| cells(world, records::decode(&it.bytes).unwrap_or_default(), it.base, it.epoch, None));
+        all.filter(|cell| cell.offset < log.start || log.tail.iter().all(|kept| kept.offset != cell.offset)).collect()
+    }
+}
+
+fn sequences(world: &World, tp: &TopicPartition) -> Vec<(TopicPartition, i64, (i64, i32))> {
+    let Some(log) = world.acting_leader(tp).and_then(|id| world.replica(id, tp)) else { return Vec::new() };
+    let headers = log.batches_newest_first().filter_map(|batch| records::header(&batch.bytes).ok());
+    let all = headers.take(TAIL).filter(|header| header.base_sequence >= 0).flat_map(|header| {
+        let numbered = move |n: i32| (header.producer_id, header.base_sequence.wrapping_add(n));
+        (0..header.record_count).rev().map(move |n| (tp.clone(), header.base_offset + i64::from(n), numbered(n)))
+    });
+    all.take(TAIL).collect()
+}

@@ -1,0 +1,217 @@
+//! Words the counts, settings, and errors below a lesson's cluster. An author chooses which ones appear, but every value
+//! comes from the world.
+
+use super::Observer;
+use super::details::{Counter, Wanted};
+use crate::base::{HostId, murmur2};
+use crate::client::Producer;
+use crate::cluster::config_defs::{broker_config, topic_config};
+use crate::queries::{catalogue, setting_in_force};
+use crate::sim::World;
+use std::sync::Arc;
+use terrarium_model::forms::Owner;
+use terrarium_model::scene::{Readout, Role, Tone, is_system_topic, key_label};
+use terrarium_model::text::{count, list, long};
+
+/// The most characters of an error message.
+const LONGEST_ERROR: usize = 110;
+
+/// Returns whether a `cast` word names a config of a client, a topic, or a broker.
+pub(crate) fn is_setting(word: &str) -> bool {
+    let is_of = |owner: Owner| catalogue(&owner).configs.iter().any(|config| config.name == word);
+    word.contains('.')
+        && (topic_config(word).is_some()
+            || broker_config(word).is_some()
+            || is_of(Owner::Producer("".into()))
+            || is_of(Owner::Consumer("".into())))
+}
+
+fn readout(text: String, tone: Tone) -> Readout {
+    Readout { text, tone, value: None, is_for_verdict: false }
+}
+
+impl Observer {
+    pub(super) fn readouts(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
+        let mut all = self.settings.clone();
+        for (_, producer) in world.producers() {
+            let causes =
+                [wanted.has("hashes").then(|| hash(producer)), wanted.has("sequences").then(|| identity(producer))];
+            let named = causes.into_iter().flatten().flatten().map(|text| format!("{}: {text}", producer.name()));
+            all.extend(named.map(|text| readout(text, Tone::Plain)));
+        }
+        for (tp, partition) in self.scene.partitions.iter().filter(|(tp, _)| !is_system_topic(&tp.topic)) {
+            if let Some(first) = partition.replicas.first().filter(|_| wanted.has("preferred")) {
+                all.push(readout(format!("Preferred leader of {tp}: broker {first}"), Tone::Plain));
+            }
+            if wanted.has("flushes") {
+                let is_dirty = |id: &i32| world.replica(*id, tp).is_some_and(|log| log.unflushed(world.now()) > 0);
+                let dirty: Vec<i32> = partition.replicas.iter().copied().filter(is_dirty).collect();
+                let brokers = if dirty.len() == 1 { "broker" } else { "brokers" };
+                let text = || format!("The newest records are only in memory on {brokers} {}", list(&dirty));
+                all.extend((!dirty.is_empty()).then(|| readout(text(), Tone::Warn)));
+            }
+        }
+        all.extend(wanted.counters.iter().filter_map(|counter| self.counter(counter, world)));
+        for id in self.scene.groups.keys().filter(|_| wanted.has("history")) {
+            let call = format!("duplicates({id})");
+            if wanted.counters.iter().all(|counter| counter.call != call) {
+                all.extend(self.counted(&call, world.duplicates(id).to_string(), true));
+            }
+        }
+        all.extend(self.errors(world));
+        all
+    }
+
+    fn counter(&self, counter: &Counter, world: &World) -> Option<Readout> {
+        // Most calls aren't counters, and evaluating them on every frame would be wasted.
+        self.counted(&counter.call, String::new(), false)?;
+        let value = counter.expression.tell(world).ok().filter(|value| value != "none")?;
+        self.counted(&counter.call, value, counter.is_predicted)
+    }
+
+    /// Words a function's value. Returns `None` for a function that the rest of the picture shows.
+    fn counted(&self, call: &str, value: String, is_predicted: bool) -> Option<Readout> {
+        let (function, argument) = call.strip_suffix(')')?.split_once('(')?;
+        let group = if self.scene.groups.len() > 1 { format!("{argument}: ") } else { String::new() };
+        let (text, tone) = match function {
+            "duplicates" => (format!("{group}{value} processed twice"), Tone::Bad),
+            "unprocessed" => (format!("{group}{value} never processed"), Tone::Bad),
+            "skipped" => (format!("{group}{value} skipped"), Tone::Bad),
+            "revoked" => {
+                let names: Vec<String> =
+                    self.annals.details.revoked.iter().map(|tp| format!("P{}", tp.partition)).collect();
+                (format!("{value} revoked: {}", names.join(" ")), Tone::Warn)
+            }
+            "redelivered" => (format!("{group}{value} redelivered"), Tone::Warn),
+            "open-transactions" => (format!("Open transactions: {value}"), Tone::Warn),
+            "slowest-ack" => (format!("{argument}: slowest ack so far {value}"), Tone::Plain),
+            "requests" => {
+                let producer = argument.strip_prefix("Produce, ")?;
+                (format!("{producer}: {}", count(value.parse().unwrap_or(0), "Produce request")), Tone::Plain)
+            }
+            "lag" if self.has_one_lag(argument) => (String::new(), Tone::Quiet),
+            "lag" if !argument.contains(',') => (format!("{argument}: total lag {value}"), Tone::Quiet),
+            "delivered" => (format!("{argument}: {value} received"), Tone::Quiet),
+            "worked" => (format!("{argument}: {value} processed"), Tone::Quiet),
+            "acked" => (format!("{argument}: {value} acked"), Tone::Quiet),
+            _ => return None,
+        };
+        let is_harm = matches!(tone, Tone::Bad | Tone::Warn);
+        Some(Readout {
+            text: if is_harm && value == "0" { String::new() } else { text },
+            tone,
+            value: Some((call.into(), value)),
+            is_for_verdict: tone == Tone::Quiet || function != "duplicates" && !is_predicted,
+        })
+    }
+
+    /// Returns whether a group's whole lag is already next to its only partition.
+    fn has_one_lag(&self, group: &str) -> bool {
+        self.annals.details.wanted.as_ref().is_some_and(|wanted| wanted.has("commits"))
+            && self.scene.groups.len() == 1
+            && self.scene.groups.get(group).is_some_and(|group| group.committed.len() == 1)
+    }
+
+    /// Returns each client's last error, and the newest tool's.
+    fn errors(&self, world: &World) -> Vec<Readout> {
+        let newest_tool = self.scene.hosts.iter().rfind(|(_, view)| view.role == Role::Tool).map(|(host, _)| *host);
+        let mut all: Vec<(Vec<&str>, String)> = Vec::new();
+        for (host, view) in self.scene.hosts.iter().filter(|(host, _)| !terrarium_model::scene::is_real(**host)) {
+            let noted = self.annals.details.errors.iter().find(|(own, ..)| own.0 == *host).map(|(.., error)| &**error);
+            let error = match view.role {
+                Role::Tool => {
+                    world.tool_output(HostId(*host)).filter(|_| newest_tool == Some(*host)).and_then(|output| {
+                        let printed = output.stdout.lines().find_map(|line| line.strip_prefix("Error: "));
+                        printed.or((output.exit != 0).then(|| output.reason()))
+                    })
+                }
+                _ => noted.or_else(|| world.last_error(&view.name).flatten()),
+            };
+            let Some(error) = error.map(shortened) else { continue };
+            match all.iter_mut().find(|(_, known)| *known == error) {
+                Some((names, _)) => names.push(&view.name),
+                None => all.push((vec![&view.name], error)),
+            }
+        }
+        all.iter().map(|(names, error)| readout(format!("{}: {error}", names.join(", ")), Tone::Bad)).collect()
+    }
+
+    /// Returns the settings that the cast names. Owners that have the same value share a readout.
+    pub(super) fn setting_readouts(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
+        let clients = self.scene.hosts.values().filter_map(|host| match host.role {
+            Role::Producer => Some((host.name.clone(), Owner::Producer(host.name.clone()))),
+            Role::Consumer => Some((host.name.clone(), Owner::Consumer(host.name.clone()))),
+            _ => None,
+        });
+        let topics = self.scene.topics.keys().filter(|topic| !is_system_topic(topic));
+        let owners: Vec<_> = clients.chain(topics.map(|topic| (topic.clone(), Owner::Topic(topic.clone())))).collect();
+        let mut all = Vec::new();
+        for word in wanted.words.iter().filter(|word| word.contains('.') || *word == "work") {
+            let text = |owner: &Owner| match owner {
+                Owner::Consumer(name) if word == "work" => {
+                    Some(format!("{} per record", long(world.consumer(name)?.config().application.work)))
+                }
+                _ => setting_in_force(world, owner, word).map(|value| setting(word, &value)),
+            };
+            let mut values: Vec<(Vec<Arc<str>>, String)> = Vec::new();
+            for (name, text) in owners.iter().filter_map(|(name, owner)| Some((name.clone(), text(owner)?))) {
+                match values.iter_mut().find(|(_, known)| *known == text) {
+                    Some((names, _)) => names.push(name),
+                    None => values.push((vec![name], text)),
+                }
+            }
+            match &values[..] {
+                [] => all.extend(self.scene.brokers.keys().next().and_then(|id| text(&Owner::Broker(*id)))),
+                [(_, text)] if word != "work" => all.push(text.clone()),
+                _ => all.extend(values.iter().map(|(names, text)| format!("{}: {text}", names.join(", ")))),
+            }
+        }
+        all.into_iter().map(|text| readout(text, Tone::Quiet)).collect()
+    }
+}
+
+/// Formats a config. A list of Java classes is too long for that, and its first class says enough.
+fn setting(name: &str, value: &str) -> String {
+    match value.split(',').next().and_then(|first| first.rsplit_once('.')) {
+        Some((package, class)) if package.contains("kafka") => class.into(),
+        _ => format!("{name}={value}"),
+    }
+}
+
+/// Returns an error's first sentence, without the name of its Java class.
+fn shortened(error: &str) -> String {
+    let message = error.rsplit("Exception: ").next().unwrap_or(error);
+    let sentence = message.split(". ").next().unwrap_or(message).trim_end_matches('.');
+    if sentence.chars().count() <= LONGEST_ERROR {
+        return sentence.replace(" @", " at offset ");
+    }
+    let start: String = sentence.chars().take(LONGEST_ERROR).collect();
+    start.rsplit_once(", ").map_or_else(|| format!("{start}…"), |(clause, _)| clause.into())
+}
+
+/// Shows how a producer's partitioner maps its newest key, given the number of partitions that it knows of.
+fn hash(producer: &Producer) -> Option<String> {
+    let config = producer.config();
+    let (key, _) = producer.recent_keys().next().filter(|_| !config.round_robin_partitioner)?;
+    let Some(key) = key.filter(|_| !config.ignore_keys) else {
+        return Some(format!("no key to hash, so it stays on one partition for {} bytes", config.batch_size));
+    };
+    let (_, leaders) = producer.cached_leaders().topics().find(|(topic, _)| ***topic == *producer.topic())?;
+    let (function, hash) = match config.librdkafka_partitioner.as_deref() {
+        Some("consistent" | "consistent_random") => ("CRC32", terrarium_clients::client::key_crc32(key)),
+        _ => ("murmur2", murmur2(key) & 0x7fff_ffff),
+    };
+    let partition = hash.checked_rem(leaders.len() as u32)?;
+    Some(format!("{function}({}) → {hash} % {} → P{partition}", key_label(key), leaders.len()))
+}
+
+fn identity(producer: &Producer) -> Option<String> {
+    if !producer.config().is_idempotent() {
+        return Some("no producer ID or sequence numbers".into());
+    }
+    let (id, epoch) = (producer.producer_id()?, producer.epoch()?);
+    Some(match producer.config().transactional_id {
+        Some(_) => format!("producer ID {id}, epoch {epoch}"),
+        None => format!("producer ID {id}"),
+    })
+}

@@ -1,0 +1,40 @@
+//! The legend of the picture that is on the stage.
+
+use crate::widgets::cluster::Cluster;
+use terrarium_model::picture::Mark;
+use yew::prelude::*;
+
+/// While time is passing, a mark stays in the legend for this many frames, so that each message doesn't make it flicker.
+const LINGER: u32 = 120;
+
+/// The marks that are on a screen, each with the number of frames until it leaves.
+#[derive(Default)]
+pub(crate) struct RecentMarks(Vec<(Mark, u32)>);
+
+impl RecentMarks {
+    /// Takes in a frame's marks, and returns whether the list has changed.
+    pub(super) fn update(&mut self, drawn: &[Mark], moving: bool) -> bool {
+        let before = self.list();
+        self.0.retain_mut(|(mark, frames)| {
+            *frames -= 1;
+            moving && *frames > 0 && !drawn.contains(mark)
+        });
+        for mark in drawn {
+            self.0.insert(self.0.partition_point(|(other, _)| other < mark), (*mark, LINGER));
+        }
+        self.list() != before
+    }
+
+    fn list(&self) -> Vec<Mark> {
+        self.0.iter().map(|(mark, _)| *mark).collect()
+    }
+}
+
+pub(crate) fn legend(cluster: &Cluster) -> Html {
+    let entry = |mark: Mark| {
+        let picture = Html::from_html_unchecked(mark.picture().svg().into());
+        html! { <li><span aria-hidden="true">{ picture }</span>{ mark.name() }</li> }
+    };
+    let marks = cluster.canvas.screen.with(|screen| screen.marks.list()).unwrap_or_default();
+    html! { <ul class="legend" aria-label="Legend">{ for marks.into_iter().map(entry) }</ul> }
+}

@@ -1,0 +1,245 @@
+//! The rules about evidence, on scenarios and random clusters, and what particular lessons have to show.
+
+use super::runs::{Run, seek, watch};
+use super::{picture, says};
+use kafka_terrarium::base::Rng;
+use kafka_terrarium::session::Session;
+use terrarium_model::caption::latest_event;
+use terrarium_model::picture::{Detail, Mark, Moment, Picture, Reading, Setup, draw, flaws};
+use terrarium_model::playback::Player;
+use terrarium_model::scenarios::Scenario;
+use terrarium_model::scene::{Signal, Token};
+use terrarium_model::stage::Selection;
+use terrarium_model::tour::Cast;
+use terrarium_watch::history::Watch;
+use terrarium_watch::lesson::{Lesson, Screen, Stop, StopKind, check_stops, wrong_values};
+
+/// The sandbox's stage at 1440x900, at 1280x720, in presenter mode, and on a phone.
+const SANDBOXES: [(f64, f64); 4] = [(1376.0, 756.0), (1216.0, 576.0), (756.0, 320.0), (422.0, 509.0)];
+
+fn stops_of(text: &str) -> Vec<Stop> {
+    Stop::of_lesson(&Lesson::parse(text).unwrap(), 1).unwrap()
+}
+
+fn stop(lesson: &str, name: &str) -> Stop {
+    let all = stops_of(terrarium_course::text_of(lesson).unwrap());
+    all.into_iter().find(|stop| stop.name.contains(name)).unwrap_or_else(|| panic!("{lesson} has no {name}"))
+}
+
+fn end_of(script: &str, seed: u64) -> (Player, Watch) {
+    let mut watch = Watch::start(Session::start(script, seed).unwrap()).0;
+    assert_eq!(watch.session().stopped(), None, "{script}");
+    let end = watch.position().at;
+    (seek(&mut watch, end), watch)
+}
+
+#[test]
+fn every_scenario_step_proves_its_caption() {
+    let mut found = Vec::new();
+    for name in Run::names().iter().filter(|name| Scenario::named(name).is_some()) {
+        let stops = Stop::of_steps(&watch(name).unwrap());
+        assert!(!stops.is_empty(), "{name}");
+        found.extend(check_stops(&stops).into_iter().map(|error| format!("{name}: {}", error.message)));
+    }
+    assert!(found.is_empty(), "{}", found.join("\n"));
+}
+
+fn random_script(rng: &mut Rng) -> String {
+    let brokers = [1, 3, 3, 4, 6, 14][rng.below(6) as usize];
+    let mut script = format!(
+        "cluster --brokers {brokers} --controllers 1 --network teaching --set offsets.topic.num.partitions=2\n"
+    );
+    let mut nodes: Vec<String> = (1..=brokers).map(|id| format!("broker {id}")).collect();
+    for (topic, group) in [("orders", "bill"), ("payments", "audit")].into_iter().take(1 + rng.below(2) as usize) {
+        let (partitions, replicas) = ([1, 1, 2, 3, 6, 20][rng.below(6) as usize], 1 + rng.below(brokers.min(3)));
+        let (rate, acks) = (1 + rng.below(8), ["all", "1"][rng.below(2) as usize]);
+        script += &format!(
+            "kafka-topics.sh --create --topic {topic} --partitions {partitions} --replication-factor {replicas}\n"
+        );
+        script += &format!(
+            "producer {topic}-api --topic {topic} --rate {rate}/s --keys uniform:9 --command-property acks={acks}\n"
+        );
+        for n in 1..=rng.below(8) {
+            script += &format!("consumer {group}-{n} --topic {topic} --group {group} --work {}ms\n", rng.below(900));
+            nodes.push(format!("consumer {group}-{n}"));
+        }
+    }
+    script += "run 10s\n";
+    for _ in 0..rng.below(3).min(nodes.len() as u64) {
+        let node = nodes.swap_remove(rng.below(nodes.len() as u64) as usize);
+        script += &format!("{} {node}\nrun {}ms\n", ["crash", "pause"][rng.below(2) as usize], 1 + rng.below(15_000));
+    }
+    script
+}
+
+#[test]
+fn random_sandboxes_have_readable_labels_and_right_counts() {
+    let mut found = Vec::new();
+    for seed in 1..=60 {
+        let (player, watch) = end_of(&random_script(&mut Rng::stream(seed, "pictures")), seed);
+        for (width, height) in SANDBOXES {
+            let setup = Setup { width, height, cast: Cast::everyone(), ..Setup::default() };
+            let picture = draw(Moment::of(&player), &setup);
+            let all = [flaws(&picture, Moment::of(&player), &setup), wrong_values(&picture, watch.session().world())];
+            found.extend(all.concat().iter().map(|problem| format!("seed {seed} at {width}: {problem}")));
+        }
+    }
+    assert!(found.is_empty(), "{}", found.join("\n"));
+}
+
+#[test]
+fn each_rule_about_text_catches_a_broken_lesson() {
+    for (lesson, old, new, expected) in [
+        ("1.2", " shipping history", " shipping", "the verdict depends on `sequence(billing)`, which isn't drawn"),
+        ("5.4", "cast checkout orders sent sequences", "cast checkout", "the picture is the same as in"),
+        ("4.2", "**receives offset 2**", "**receives offset 9**", "the caption mentions offset 9"),
+        ("4.2", "**packs a parcel**", "**packs 40 orders**", "the caption mentions 40 orders"),
+        ("2.1", "cast checkout orders billing", "cast checkout orders", "the caption mentions `billing`"),
+        ("2.2", "app", "the-mobile-application", "is cut off"),
+        ("11.6", "--if leo(tally-counts-changelog-0) = 3", "--request Produce --from tally-1", "after the last step"),
+    ] {
+        let text = terrarium_course::text_of(lesson).unwrap();
+        assert!(text.contains(old), "{lesson}: {old}");
+        let found = check_stops(&stops_of(&text.replace(old, new)));
+        assert!(found.iter().any(|error| error.message.contains(expected)), "{expected}: {found:?}");
+    }
+    // Without readouts, a picture may fold its partitions, and a phone is the first to need that.
+    let mut folded = stop("3.4", "the setup");
+    (folded.cast.readouts, folded.cast.history) = (None, true);
+    assert!(check_stops(&[folded]).iter().any(|error| error.message.contains("only larger screens show `leo(")));
+}
+
+#[test]
+fn each_rule_about_shapes_catches_a_broken_picture() {
+    let stop = stop("3.4", "The group re-forms");
+    let finds = |expected: &str, damage: &dyn Fn(&mut Picture)| {
+        let mut picture = stop.draw(Screen::Laptop);
+        damage(&mut picture);
+        let setup = stop.setup(Screen::Laptop);
+        let found = [flaws(&picture, Moment::of(&stop.player), &setup), wrong_values(&picture, &stop.world)].concat();
+        assert!(found.iter().any(|problem| problem.contains(expected)), "{expected}: {found:?}");
+    };
+    finds("overlaps", &|it| it.ops.extend_from_within(..));
+    finds("a message covers", &|it| {
+        it.actors.push((Selection::Packet(stop.player.flights()[0].id), it.labels[0].area))
+    });
+    finds("covers a record", &|it| it.labels[0].area = it.records[0].1);
+    finds("there are 3 members of parcels, but the stage shows 0", &|it| it.ops.clear());
+    finds("there are 6 partitions, but the stage shows 0", &|it| it.actors.clear());
+    finds("is 0, but the stage shows 3", &|it| it.readings.push(Reading::Value("lost()".into(), "3".into())));
+}
+
+#[test]
+fn lessons_draw_their_causes_on_every_screen() {
+    let cases: [(&str, &str, &[&str], &[Mark]); 14] = [
+        ("1.0", "the check", &["email: lag 8"], &[Mark::Backlog]),
+        ("1.5", "the solution", &["Committed: 5", "lag 0"], &[]),
+        ("2.2", "picks a partition", &["murmur2(carol) → 271431602 % 3 → P2"], &[]),
+        ("3.4", "slip 2", &["shipping3: RangeAssignor", "2 revoked"], &[]),
+        ("4.2", "slip 2", &["(3 new)", "dave", "heidi", "after restart"], &[Mark::Duplicate]),
+        ("4.2", "slip 1", &["2 never processed"], &[Mark::Skipped]),
+        ("5.3", "The lost response", &["ID 0", "seq 1", "Ack can't get through"], &[Mark::Blocked]),
+        ("6.1", "the check", &["High watermark: 4", "B3"], &[Mark::Follower]),
+        ("7.5", "The power fails", &["Lost power"], &[]),
+        ("9.3", "the solution", &["Elm", "Pine"], &[Mark::Removed]),
+        ("9.4", "the check", &["null"], &[Mark::Tombstone]),
+        ("10.5", "The restart", &["bob, milk", "transactional.id=till"], &[Mark::Message(Signal::Marker(true))]),
+        ("11.9", "The group is denied", &["GROUP_AUTHORIZATION_FAILED"], &[Mark::Message(Signal::Error)]),
+        ("12.1", "One is slow", &["shipping2: 3 s per record"], &[Mark::Backlog]),
+    ];
+    for (lesson, name, texts, marks) in cases {
+        let stop = stop(lesson, name);
+        for picture in Screen::ALL.map(|screen| stop.draw(screen)) {
+            let all = Vec::from_iter(picture.labels.iter().map(|label| &label.text));
+            assert!(texts.iter().all(|text| says(&picture, text)), "{lesson}, {name}: {all:?}");
+            assert!(marks.iter().all(|mark| picture.legend.contains(mark)), "{lesson}, {name}: {:?}", picture.legend);
+        }
+    }
+}
+
+#[test]
+fn a_pass_does_not_show_the_lessons_own_failure() {
+    assert!(!says(&stop("7.4", "the solution").draw(Screen::Laptop), "then lost"));
+    assert!(!stop("4.2", "the solution").draw(Screen::Laptop).legend.contains(&Mark::Duplicate));
+}
+
+#[test]
+fn a_setup_does_not_give_the_answer_away() {
+    assert!(!says(&stop("5.5", "the setup").draw(Screen::Laptop), "delivery.timeout.ms"));
+    assert!(!says(&stop("12.1", "the setup").draw(Screen::Laptop), "received"));
+}
+
+#[test]
+fn the_history_has_the_send_order_above_the_processing_order() {
+    let picture = stop("2.1", "slip 1").draw(Screen::Laptop);
+    let places = |text: &str| Vec::from_iter(picture.labels.iter().filter(|it| it.text == text).map(|it| it.area.x));
+    let (cake, cancel) = (places("cake"), places("cancel"));
+    assert!(cake[0] < cancel[0] && cancel[1] < cake[1], "{cake:?} {cancel:?}");
+}
+
+#[test]
+fn a_dead_consumer_keeps_its_partition_and_a_removed_one_only_believes_it_has() {
+    let crashed = stop("3.3", "The backlog").draw(Screen::Laptop);
+    assert_eq!(crashed.texts().filter(|(text, _)| *text == "P0").count(), 2, "on its tube and on its consumer");
+    assert!(!crashed.legend.contains(&Mark::Stale));
+    let script = Scenario::named("poll-too-slow").unwrap().script.split("commit bill-1").next().unwrap();
+    assert!(
+        picture(&end_of(script, 1).0, &Cast::everyone(), SANDBOXES[1], Detail::Simple).legend.contains(&Mark::Stale)
+    );
+}
+
+#[test]
+fn the_legend_has_only_what_is_drawn() {
+    assert_eq!(stop("5.3", "the setup").draw(Screen::Laptop).legend, [Mark::Record, Mark::Message(Signal::Ack)]);
+    assert!(stop("9.3", "the check").draw(Screen::Laptop).legend.contains(&Mark::NewerValue));
+}
+
+#[test]
+fn a_customer_has_one_token_whoever_orders_first() {
+    let [first, last] = [["bob", "x"], ["x", "bob"]].map(|keys| keys.map(Into::into));
+    assert_eq!(Token::among(Some("bob"), &first), Token::among(Some("bob"), &last));
+    assert_ne!(Token::among(Some("bob"), &first), Token::among(Some("x"), &first));
+}
+
+#[test]
+fn the_default_sandbox_shows_offsets_and_every_member() {
+    let joins: String = (3..=5).map(|n| format!("consumer bill-{n} --topic orders --group billing\n")).collect();
+    let script = format!("{}\n{joins}run 15s\n", Scenario::named("first").unwrap().script);
+    let (player, _) = end_of(&script, 1);
+    for size in SANDBOXES {
+        let picture = picture(&player, &Cast::everyone(), size, Detail::Simple);
+        for start in ["leo(orders-", "committed(billing, orders-", "lag(billing, orders-"] {
+            let is_one = |it: &&Reading| matches!(it, Reading::Value(call, _) if call.starts_with(start));
+            assert_eq!(picture.readings.iter().filter(is_one).count(), 3, "{start} at {size:?}");
+        }
+        assert!(says(&picture, "acks=1") && (says(&picture, "Idle") || says(&picture, "+2 more")), "{size:?}");
+    }
+}
+
+#[test]
+fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
+    let topic =
+        |name: String| format!("kafka-topics.sh --create --topic {name} --partitions 3 --replication-factor 2\n");
+    let topics: String = (10..40).map(|n| format!("app-{n}")).chain(["orders".into()]).map(topic).collect();
+    let script = format!(
+        "cluster --brokers 9 --controllers 1\n{topics}producer shop --topic orders --rate 9/s --keys uniform:9\nrun 3s\n"
+    );
+    let picture = picture(&end_of(&script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+    assert!(!picture.records.is_empty() && picture.records.iter().all(|((tp, ..), _)| &*tp.topic == "orders"));
+    for (tp, area) in picture.actors.iter().filter_map(|(actor, area)| Some((actor.partition()?, area))) {
+        let mut in_row = picture.labels.iter().filter(|label| (label.area.middle() - area.middle()).abs() < 1.0);
+        assert!(in_row.any(|label| label.text.starts_with(&*tp.topic)), "{tp}");
+    }
+}
+
+#[test]
+fn a_challenge_says_what_happened_last() {
+    for (lesson, expected) in
+        [("4.2", "`shipping` *processed offset 7* of `orders-0`."), ("3.3", "`shipping2` *was assigned*")]
+    {
+        let stop = stop(lesson, "the solution");
+        assert_eq!(stop.kind, StopKind::Solved(0));
+        let text = latest_event(stop.player.scene(), &stop.cast).unwrap();
+        assert!(text.starts_with(expected), "{text}");
+    }
+}
