@@ -121,8 +121,7 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       await page.keyboard.press("q");
       await page.locator(".code-overlay .qr").waitFor();
       await page.keyboard.press("q");
-      await page.keyboard.press("PageDown");
-      await page.locator(".slide.bet").waitFor();
+      await pressUntil(page, "PageDown", page.locator(".slide.bet"));
       await shown(page);
       const atQuestion = await page.getByRole("timer").innerText();
       await page.keyboard.press("h");

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
+import { readSetup } from "./terrarium.mjs";
 import { goTo } from "./terrarium.mjs";
 
 test("presenter notes follow and control a presentation, and keep working without it", () =>
@@ -18,6 +19,7 @@ test("presenter notes follow and control a presentation, and keep working withou
       await notes.getByText("Following the presentation").waitFor();
       await page.locator("a.to-notes").waitFor({ state: "detached" });
 
+      await readSetup(page);
       await page.keyboard.press("PageDown");
       await reads("Alice orders tea now");
       await notes.locator(".letters li", { hasText: "will get an error" }).getByRole("button").click();

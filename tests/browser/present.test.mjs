@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { begun, goTo, pointOf, shown, state, until } from "./terrarium.mjs";
+import { begun, goTo, hardToRead, pointOf, readSetup, shown, state, until } from "./terrarium.mjs";
 
 const hall = { viewport: { width: 1280, height: 720 } };
 const headline = (page) => page.locator(".caption h1").innerText();
@@ -24,25 +24,6 @@ run 15s
 
 /** Waits until the stage's list for screen readers has this entry. */
 const onStage = (page, hasText) => page.locator(".glass [role=option]", { hasText }).waitFor({ state: "attached" });
-
-/** Returns all text around the stage that is smaller than 18 pixels or doesn't fit in the window. */
-const hardToRead = (page) =>
-  page.evaluate(() => {
-    const found = [];
-    const walker = document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT);
-    while (walker.nextNode()) {
-      const text = walker.currentNode.data.trim();
-      const element = walker.currentNode.parentElement;
-      if (!text || !element.checkVisibility({ opacityProperty: true, visibilityProperty: true }) || element.closest(".vh, canvas")) continue;
-      const size = parseFloat(getComputedStyle(element).fontSize);
-      const range = document.createRange();
-      range.selectNodeContents(walker.currentNode);
-      const box = range.getBoundingClientRect();
-      const isOutside = box.left < 0 || box.top < 0 || box.right > innerWidth || box.bottom > innerHeight;
-      if (size < 17.99 || isOutside) found.push(`${text}: ${size.toFixed(1)} px at ${box.left.toFixed(0)}–${box.right.toFixed(0)}, ${box.top.toFixed(0)}`);
-    }
-    return found;
-  });
 
 /** Runs a command, then advances the simulation by `seconds`. */
 async function does(page, line, seconds) {
@@ -161,6 +142,7 @@ test("a clicker steps through a lesson, and the audience predicts by a show of h
     async (page) => {
       await page.locator(".slide h1", { hasText: "What if no consumer is running?" }).waitFor();
       const question = "Alice orders tea now";
+      await readSetup(page);
       await turn(page, "PageDown", question);
       const right = await page.locator(".call", { hasText: "will read it late" }).locator("kbd").innerText();
       const calls = [];
@@ -214,6 +196,7 @@ fullTier("the audience can skip the prediction, and reduced motion is respected"
       await page.getByRole("heading", { name: "What happens to writes when a broker crashes?" }).waitFor();
       await page.keyboard.press("f");
       await page.locator(".slide.set-up").waitFor();
+      await readSetup(page);
       await turn(page, "PageDown", /How long will he wait/);
       const seen = [];
       for (let n = 0; n < 7; n += 1) {

@@ -202,7 +202,7 @@ for (const [name, viewport, tier] of SMALL) {
     withPage(async (page) => {
       const check = async (where, isStage) => {
         await page.locator(isStage ? ".stage-turn" : ".text-turn").waitFor();
-        const { height } = await page.locator(isStage ? ".glass" : ".lesson-body").boundingBox();
+        const { height } = await page.locator(isStage ? ".glass" : ".inline-picture, .lesson-body").first().boundingBox();
         assert.ok(height > viewport.height * 0.5, `${where} has ${height} px`);
         assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), where);
         await accessible(page, where);
@@ -211,9 +211,7 @@ for (const [name, viewport, tier] of SMALL) {
       await next.tap();
       await page.getByRole("radio").first().tap();
       await check("the question", false);
-      await button(page, "Stage").tap();
-      await check("the stage before the run", true);
-      await button(page, "Text").tap();
+      await page.locator(".inline-picture .glass canvas").waitFor();
       await next.tap();
       await check("the run", true);
       const steps = await page.locator(".scrubber i").count();
@@ -226,6 +224,9 @@ for (const [name, viewport, tier] of SMALL) {
       await page.getByRole("radio").first().tap();
       await next.tap();
       await check("the explanation", false);
+      await button(page, "Cluster").tap();
+      await check("the stage after the run", true);
+      await button(page, "Text").tap();
       await button(page, "Start the challenge").tap();
       await check("the task", false);
       while ((await button(page, "Show a hint").count()) > 0) await button(page, "Show a hint").tap();

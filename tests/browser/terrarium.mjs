@@ -198,3 +198,32 @@ export async function flipSwitch(page, name) {
   await page.keyboard.press("Escape");
   return isOn;
 }
+
+/** Returns all text around the stage that is smaller than 22 pixels or doesn't fit in the window. */
+export const hardToRead = (page) =>
+  page.evaluate(() => {
+    const found = [];
+    const walker = document.createTreeWalker(document.querySelector("main"), NodeFilter.SHOW_TEXT);
+    while (walker.nextNode()) {
+      const text = walker.currentNode.data.trim();
+      const element = walker.currentNode.parentElement;
+      if (!text || !element.checkVisibility({ opacityProperty: true, visibilityProperty: true }) || element.closest(".vh, canvas")) continue;
+      const size = parseFloat(getComputedStyle(element).fontSize);
+      const range = document.createRange();
+      range.selectNodeContents(walker.currentNode);
+      const box = range.getBoundingClientRect();
+      const isOutside = box.left < 0 || box.top < 0 || box.right > innerWidth || box.bottom > innerHeight;
+      if (size < 21.99 || isOutside) found.push(`${text}: ${size.toFixed(1)} px at ${box.left.toFixed(0)}–${box.right.toFixed(0)}, ${box.top.toFixed(0)}`);
+    }
+    return found;
+  });
+
+/** Turns a presented lesson's setup to its last paragraph. */
+export async function readSetup(page) {
+  const counter = page.locator(".slide.set-up .reason small");
+  const [first, last] = (await counter.innerText()).split(" of ").map(Number);
+  for (let n = first + 1; n <= last; n += 1) {
+    await page.keyboard.press("PageDown");
+    await counter.filter({ hasText: `${n} of` }).waitFor();
+  }
+}

@@ -70,7 +70,7 @@ const MOVES = [
   ["scenario: detour", tool("Try it here", ".frame"), { via: "failover scenario", act: takeDetour }],
   ["leave the detour", css(".detour .primary"), { via: "scenario: detour" }],
   // Levels and panels. The walk starts at Expert, where all panels are open.
-  ["Simple", css(".frame:has(.insp) ~ .rail .levels"), { act: choose("Simple") }],
+  ["Simple", css(".frame:has(.insp) ~ .rail .levels"), { act: simplify }],
   ["Standard", tool("Detail"), { act: choose("Standard") }],
   ["Expert", css(".frame.no-inspector ~ .rail .levels"), { via: "Simple", act: choose("Expert") }],
   ["toolbox", tool("Add"), { act: andBack(tool("Add")) }],
@@ -134,6 +134,13 @@ function choose(name) {
     await menu.click();
     await button(name)(page).click();
   };
+}
+
+/** A tab that the URL names keeps the drawer open at any level, in place of the play bar. */
+async function simplify(page, menu) {
+  await choose("Simple")(page, menu);
+  await drawn(page);
+  if (await hasDrawer(page)) await button("Close the panel")(page).click();
 }
 
 async function search(page, field) {

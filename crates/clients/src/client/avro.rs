@@ -79,6 +79,11 @@ impl AvroConfig {
     }
 }
 
+/// Returns whether the key or the value uses Avro.
+pub fn uses_avro(config: &AvroConfig) -> bool {
+    config.parts.iter().any(Option::is_some)
+}
+
 /// A client's serializer or deserializer, with its cache of registry lookups.
 #[derive(Clone, Debug)]
 pub(super) struct Codec {

@@ -21,7 +21,7 @@ pub mod registry;
 pub(crate) mod storage_topics;
 
 pub use application::{ApplicationKind, ApplicationProcess, ProcessReport, TaskHealth, TaskReport};
-pub use avro::{AVRO_DESERIALIZER, AvroConfig};
+pub use avro::{AVRO_DESERIALIZER, AvroConfig, uses_avro};
 pub use config::{CommonClientConfigs, ConfigError};
 pub use consumer::{
     ApplicationConfig, Call, Commits, Consumer, ConsumerChanges, ConsumerConfig, ConsumerRecord, GroupProtocol,
@@ -36,7 +36,7 @@ pub use metadata::CachedLeaders;
 pub use producer::{
     Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Produced, Producer, ProducerChanges,
     ProducerConfig, ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,
-    TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_crc32, producer_memory,
+    TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_crc32, producer_memory, retry_queue,
 };
 
 use crate::base::{earlier, exponential_backoff};

@@ -2,6 +2,7 @@
 
 use super::config::WorkerConfig;
 use super::logs::Logs;
+use super::plugins::Plugin;
 use super::protocol::JobId;
 use super::setup::Setup;
 use super::sink_task::SinkTask;
@@ -151,6 +152,11 @@ impl Job {
     pub(super) fn report(&self, target: TargetState) -> TaskReport {
         let (health, detail) = match (&self.work, &self.trace) {
             (_, Some(trace)) => (TaskHealth::Failed, cause(trace).into()),
+            (Work::Nothing, _)
+                if let Some(setup) = self.setup.as_ref().filter(|it| it.plugin == Plugin::JdbcSource) =>
+            {
+                (TaskHealth::Working, format!("connector · tasks.max={}, at most one task per table", setup.max_tasks))
+            }
             (Work::Nothing, _) => (TaskHealth::Working, "connector · generates task configs".into()),
             (Work::Source(task), _) => task.report(),
             (Work::Sink(task), _) => task.report(),

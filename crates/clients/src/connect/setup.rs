@@ -31,7 +31,7 @@ const KAFKA_READS: [&str; 11] = [
 pub(super) struct Setup {
     pub(super) id: JobId,
     pub(super) plugin: Plugin,
-    max_tasks: usize,
+    pub(super) max_tasks: usize,
     pub(super) key_converter: Converter,
     pub(super) value_converter: Converter,
     pub(super) transforms: Transforms,

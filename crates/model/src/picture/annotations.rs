@@ -1,10 +1,10 @@
 //! The marks around a tube: who is waiting for what, what is wrong, and what was lost.
 
 use super::layout::Tube;
-use super::marks::{self, CHECK, Ring};
+use super::marks::{self, Ring};
 use super::shapes::{Align, Color, Shape};
 use super::shelving::FIELDS;
-use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded};
+use super::sketch::{Rank, Sketch, Text, mix, rounded};
 use super::view::{Client, Team, View};
 use crate::base::{SimDuration, Sort, TopicPartition};
 use crate::inspector::rough;
@@ -114,9 +114,7 @@ fn held(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowledge:
         && writers.any(|it| it.host.is_some_and(|from| is_held(from, Held::Produce)))
     {
         let (at, r) = ((tube.slot(replica.leo as f64 - 1.0).0, tube.lane()), if v.single { 11.0 } else { 8.0 });
-        s.fill(Shape::Circle(at, r), "shelf");
-        s.dash(Shape::Circle(at, r), "accent", 1.8, [3.0, 3.5]);
-        s.stroke(glyph(CHECK, at, r * 0.55), "accent", 1.8);
+        marks::held_ack(s, at, r);
         if v.single && !v.phone {
             let text = Text::new("Ack on hold", Rank::Extra).color("accent").on("shelf").term("acknowledged");
             s.label(text, (at.0 - r - 4.0, at.1), Align::Right);
@@ -261,7 +259,7 @@ fn note(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
         _ if is_home && tube.shown.health == Health::Offline => ("No leader".into(), "bad"),
         ReplicaStatus::Leads if tube.shown.health == Health::BelowMinIsr => {
             let in_sync = v.scene.partitions.get(tp).map_or(0, |it| it.isr.len());
-            (format!("Below min ISR: {in_sync} of {}", v.scene.min_isr(tp)), "warn")
+            (format!("Below min ISR: {in_sync} < {}", v.scene.min_isr(tp)), "warn")
         }
         ReplicaStatus::Deposed => ("Stale leader".into(), "warn"),
         _ if let Some(percent) = v.scene.copied(tp, tube.broker) => (format!("{percent}% copied"), "warn"),

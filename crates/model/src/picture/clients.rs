@@ -51,12 +51,9 @@ pub(super) fn frames(s: &mut Sketch, v: &View, l: &Layout) {
             s.shows(&["coordinator"], id);
         }
     }
-    for (rest, at) in &l.overflow {
-        s.label(
-            Text::new(format!("+{rest} more"), Rank::Essential).bold("ink-2").omits("clients", *rest),
-            *at,
-            Align::Center,
-        );
+    for &(rest, (x, y)) in &l.overflow {
+        let text = Text::new(format!("+{rest} more"), Rank::Essential).bold("ink-2").omits("clients", rest);
+        s.label_among(text, &[0.0, 35.0, -35.0, 70.0, -70.0, 110.0].map(|shift| ((x + shift, y), Align::Center)));
     }
 }
 
@@ -206,10 +203,12 @@ fn tray(s: &mut Sketch, v: &View, client: &Client, area: Rect) {
         let is_replicated = v.producer(client).is_some_and(|it| it.acks == -1);
         let has_failed = v.producer(client).is_some_and(|it| it.failed > 0);
         let outbox = &knowledge.outbox[usize::from(has_failed && knowledge.outbox.len() == 3)..];
+        let earlier = outbox.iter().filter(|it| it.acked.is_some() && it.acked <= knowledge.failed_at).count();
         if has_failed {
-            marks::failed_tile(s, None, at(outbox.len()), size);
+            marks::failed_tile(s, None, at(earlier), size);
         }
         for (n, record) in outbox.iter().enumerate().filter(|_| is_up) {
+            let n = n + usize::from(has_failed && n >= earlier);
             marks::tile(s, v.token(record.key.as_ref()), at(n), size, record.acked.is_some() && is_replicated);
             if record.acked.is_some() {
                 s.mark(Mark::Message(Signal::Ack));

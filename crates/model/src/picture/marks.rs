@@ -1,7 +1,7 @@
 //! The small marks that everything else is made of: tiles, tokens, rings, and chips.
 
 use super::legend::Mark;
-use super::shapes::{Align, Color, Point, Shape};
+use super::shapes::{Align, Color, Fill, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded, smoothstep, square};
 use super::view::View;
 use crate::scene::{self, Cell, Signal, Token};
@@ -25,6 +25,7 @@ const SCISSORS: &str = "M-.55-.9L.38 .36M.55-.9L-.38 .36M-.22 .62A.3 .3 0 1 0-.8
 pub(super) const LOCK: &str =
     "M-.8-.15H-.58V-.45A.58 .58 0 0 1 .58-.45V-.15H.8V1H-.8zM-.3-.15H.3V-.45A.3 .3 0 0 0-.3-.45z";
 const BACK: &str = "M.7 .6V.4Q.7-.15 .1-.15H-.7M-.2-.65L-.7-.15L-.2 .35";
+const ENVELOPE: &str = "M-.9-.62H.9V.62H-.9zM-.9-.62L0 .12L.9-.62";
 const CLOCK: &str = "M0-.75V0L.55 .4";
 const SLASH: &str = "M-1 1L1-1";
 const TILE: &str = "M-.5-1H.5Q1-1 1-.5V.5Q1 1 .5 1H-.5Q-1 1-1 .5V-.5Q-1-1-.5-1z";
@@ -60,11 +61,10 @@ pub(super) fn key_path(token: Token) -> &'static str {
 pub(super) fn tile(s: &mut Sketch, token: Token, at: Point, size: f64, solid: bool) {
     let (color, path) = (key_color(token), key_path(token));
     s.picture.tiles += 1;
-    s.mark(match token.shape() {
-        _ if !solid => Mark::Pending,
-        scene::Shape::Bar => Mark::NoKey,
-        _ => Mark::Record,
-    });
+    s.mark(if token.shape() == scene::Shape::Bar { Mark::NoKey } else { Mark::Record });
+    if !solid {
+        s.mark(Mark::Pending);
+    }
     if size < SMALL_TILE {
         return if solid {
             s.fill(glyph(path, at, size * 0.44), color);
@@ -130,13 +130,33 @@ pub(super) fn skipped(s: &mut Sketch, at: Point, size: f64) {
     s.stroke(glyph(ARROW, at, size * 0.32), "bad", 1.8);
 }
 
+/// The frame around a record that the leader doesn't have.
+pub(super) fn diverged(s: &mut Sketch, at: Point, size: f64) {
+    s.mark(Mark::Diverged);
+    s.dash(rounded(square(at, size + 5.0), size * 0.28), "bad", 2.0, [4.0, 4.0]);
+}
+
+/// An acknowledgment that is waiting for the ISR.
+pub(super) fn held_ack(s: &mut Sketch, at: Point, r: f64) {
+    s.mark(Mark::HeldAck);
+    s.fill(Shape::Circle(at, r), "shelf");
+    s.dash(Shape::Circle(at, r), "accent", 1.8, [3.0, 3.5]);
+    s.stroke(glyph(CHECK, at, r * 0.55), "accent", 1.8);
+}
+
+/// The part of a log that is below the high watermark.
+pub(super) fn water(s: &mut Sketch, area: Rect) {
+    s.mark(Mark::Readable);
+    s.put(Shape::Box(area, [0.0; 4]), Some(Fill::Across("water-1", "water-2")), None);
+}
+
 pub(super) fn backlog(s: &mut Sketch, area: Rect) {
     s.mark(Mark::Backlog);
     s.fill(Shape::Box(area, [0.0; 4]), "warn-soft");
     s.faded(0.28, |s| s.fill(Shape::Box(area, [0.0; 4]), "amber"));
 }
 
-/// An arc from a record to the newest one with the same key.
+/// An arc from a record to the next one with the same key.
 pub(super) fn arc(s: &mut Sketch, token: Token, (from, to): (f64, f64), y: f64, height: f64) {
     let point = |n: i32| {
         let part = f64::from(n) / 16.0;
@@ -253,6 +273,7 @@ pub(super) fn ring(s: &mut Sketch, state: Ring, at: Point, r: f64, name: &str) {
     let (circle, width) = (Shape::Circle(at, r), (r * 0.24).max(3.0));
     let ink = match state {
         Ring::Empty => {
+            s.mark(Mark::NoTimer);
             s.fill(circle.clone(), "shelf");
             s.dash(circle, "line-3", 1.5, [2.0, 4.0]);
             "ink-3"
@@ -371,7 +392,8 @@ pub(super) fn token(s: &mut Sketch, signal: Signal, at: Point, r: f64) {
         Signal::Diverged => badge(s, SCISSORS, at, r, color),
         Signal::Sync | Signal::Assignment | Signal::IsrChange => badge(s, LIST, at, r, color),
         Signal::Question | Signal::Vote => badge(s, QUESTION, at, r, color),
-        Signal::Leave | Signal::Call => badge(s, ARROW, at, r, color),
+        Signal::Leave => badge(s, ARROW, at, r, color),
+        Signal::Call => badge(s, ENVELOPE, at, r, color),
         Signal::Error => badge(s, BANG, at, r, color),
     }
 }

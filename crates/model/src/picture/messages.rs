@@ -373,6 +373,9 @@ fn words(v: &View, trip: &Trip) -> String {
         (Signal::Leaders, None) if packet.parts.iter().all(|it| is_system_topic(&it.partition.topic)) => {
             "Metadata".into()
         }
+        (Signal::Leaders, None) if &*packet.api == "Metadata" && packet.parts.iter().all(|it| it.value < 0) => {
+            "No leader".into()
+        }
         (Signal::Leaders, None) if v.scene.brokers.len() == 1 => "Metadata".into(),
         (Signal::Leaders, None) => "Leader metadata".into(),
         (Signal::Assignment, _) if packet.parts.is_empty() && v.scene.role(packet.to) == Some(Role::Consumer) => {

@@ -124,7 +124,7 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
         }
     }
     if let Some(hidden @ 1..) = backlog(v, tube, replica).map(|at| tube.first.ceil() as i64 - at) {
-        let text = Text::new(format!("+{hidden}"), Rank::Tag).bold("on-amber").on("amber");
+        let text = Text::new(format!("+{hidden}"), Rank::Tag).bold("on-amber").on("amber").term("lag");
         s.label(text, (body.x + tube.cap - 4.0, body.y - 4.0), Align::Left);
     }
     if is_unread(v, tp) && v.is_broker_up(tube.broker) {
@@ -165,7 +165,10 @@ fn pointers(s: &mut Sketch, v: &View, tube: &Tube) {
         let polled = v.knowledge(client).and_then(|it| it.polled.iter().rfind(|record| record.partition == *tp));
         let change = polled.filter(|it| it.offset + 1 == offset).map(|it| Change { at: it.at, from: it.offset });
         let x = tube.inside(super::tubes::eased(v, offset, change, 0.3));
-        s.paint(glyph(POINTER, (x, body.bottom() - 1.0), if v.single { 7.5 } else { 6.0 }), "ink", "shelf", 1.0);
+        // A position that has scrolled out of view points to the left.
+        let turn = if (offset as f64) < tube.first.floor() { -std::f64::consts::FRAC_PI_2 } else { 0.0 };
+        let (at, scale) = ((x, body.bottom() - 1.0), if v.single { 7.5 } else { 6.0 });
+        s.paint(Shape::Glyph { path: POINTER, at, scale, turn }, "ink", "shelf", 1.0);
         s.mark(Mark::Position);
         if has_line {
             let (name, y) = (Text::new(&client.name, Rank::Extra), body.bottom() + 12.0);

@@ -154,8 +154,10 @@ pub(super) fn stock<'a>(v: &View<'a>, brokers: &[i32], room: f64) -> (Fold, Vec<
             };
             stock.iter_mut().for_each(|(_, items)| items.retain(|item| !is_extra(item)));
         }
-        // A lesson's partitions are its evidence, so its picture grows instead of folding them.
-        let is_last_with_tubes = fold == Fold::Followers || fold == Fold::Nothing && replicas == partitions;
+        // A lesson's partitions are its evidence, so its picture grows instead of folding them. A verdict may
+        // depend on the followers too.
+        let is_last_with_tubes = fold == Fold::Followers
+            || fold == Fold::Nothing && (replicas == partitions || v.cast.judged_from.is_some());
         let is_needed = v.cast.readouts.is_some()
             && partitions <= most_leaders
             && is_last_with_tubes

@@ -8,7 +8,9 @@ use crate::stage::{Rect, Selection};
 /// What a label does without, in this order, before it gets cut.
 const SHORTER: &[(&str, &str)] = &[
     ("acknowledged", "acked"),
-    ("Poll due in", "Poll in"),
+    ("Poll due in", "Poll due:"),
+    ("Poll due:", "Due in"),
+    ("Began, no writes", "No writes"),
     ("Waiting for the assignment", "Syncing"),
     ("Waiting for ack", "No ack yet"),
     ("Waiting for members", "Forming"),

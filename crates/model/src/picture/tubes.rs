@@ -4,7 +4,7 @@ use super::annotations;
 use super::layout::Tube;
 use super::legend::Mark;
 use super::marks::{self, CROWN, partition_color};
-use super::shapes::{Align, Fill, Point, Shape};
+use super::shapes::{Align, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, mix, rounded, square};
 use super::view::View;
 use crate::base::TopicPartition;
@@ -50,9 +50,9 @@ pub(super) fn tube(s: &mut Sketch, v: &View, tube: &Tube) {
     let water = if v.cast.from_outside { replica.leo as f64 } else { eased(v, replica.hw, knowledge.watermark, 0.4) };
     // A power loss can leave a log that ends before the last known high watermark.
     let (left, level) = (body.x + tube.cap, tube.inside(water.min(replica.leo as f64)));
-    let wet = Shape::Box(Rect::new(left, body.y, level - left, body.h), [0.0; 4]);
+    let wet = Rect::new(left, body.y, level - left, body.h);
     if !v.cast.from_outside {
-        s.faded(mix(0.6, 1.0, tube.tall), |s| s.put(wet, Some(Fill::Across("water-1", "water-2")), None));
+        s.faded(mix(0.6, 1.0, tube.tall), |s| marks::water(s, wet));
         super::offsets::shade_backlog(s, v, tube, replica, level);
         s.stroke(
             Shape::Line(vec![(level, body.y + 1.5), (level, body.bottom() - 1.5)]),
@@ -191,7 +191,7 @@ fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowled
                 s.shows(&["record"], &format_args!("{tp}, {offset}"));
                 s.picture.records.push(((tp.clone(), tube.broker, offset), square(at, size)));
                 if replica.diverges.is_some_and(|from| offset >= from) && !v.cast.from_outside {
-                    s.dash(rounded(square(at, size + 5.0), size * 0.28), "bad", 2.0, [4.0, 4.0]);
+                    marks::diverged(s, at, size);
                 }
             }
             // Only the leader has a lagging share group's records in the scene, and there may be no leader.
@@ -282,11 +282,11 @@ fn label(s: &mut Sketch, tube: &Tube, offset: i64, words: Option<&str>, form: La
     }
 }
 
-/// On a compacted topic, an arc from each record to the newest one with the same key.
+/// On a compacted topic, an arc from each record to the next one with the same key.
 fn replacements(s: &mut Sketch, v: &View, tube: &Tube, cells: &[&Cell]) {
     let top = tube.body.y - 1.0;
     for old in cells.iter().filter(|cell| cell.key.is_some() && cell.offset as f64 >= tube.first) {
-        let Some(new) = cells.iter().rfind(|it| it.key == old.key).filter(|it| it.offset > old.offset) else {
+        let Some(new) = cells.iter().find(|it| it.key == old.key && it.offset > old.offset) else {
             continue;
         };
         let (from, to) = (tube.slot(old.offset as f64).0, tube.slot(new.offset as f64).0);

@@ -41,6 +41,8 @@ pub struct ClientKnowledge {
     pub has_died: bool,
     /// A short name for that error, if it's a well-known one.
     pub error: Option<String>,
+    /// When a send last failed.
+    pub failed_at: Option<SimTime>,
     /// When it last sent a Produce request.
     pub produced_at: Option<SimTime>,
     /// The first broker addresses that were advertised to it.

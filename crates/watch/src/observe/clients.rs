@@ -46,6 +46,7 @@ struct History {
     has_tried: bool,
     addresses: Vec<String>,
     failed_at: Option<SimTime>,
+    send_failed_at: Option<SimTime>,
     has_died: bool,
     error: Option<&'static str>,
     produced_at: Option<SimTime>,
@@ -98,6 +99,7 @@ impl ClientHistories {
             {
                 self.of(host).unreachable = None;
             }
+            TraceKind::Fact(Fact::SendFailed { .. }) => self.of(host).send_failed_at = Some(event.at),
             TraceKind::Connecting { to: None, .. } => self.of(host).has_tried = true,
             TraceKind::Fact(Fact::Unreachable { address, .. }) => self.of(host).unreachable = Some(address.clone()),
             TraceKind::Fact(Fact::Polled { partition, first_offset, last_offset, records, .. }) => {
@@ -271,6 +273,7 @@ impl Observer {
             addresses: history.addresses.clone(),
             has_died: history.has_died,
             error: history.error.map(Into::into),
+            failed_at: history.send_failed_at,
             produced_at: history.produced_at,
             work: consumer.map(|it| it.config().application.work).unwrap_or_default(),
             transactional_id: producer.and_then(|it| it.config().transactional_id.clone()),

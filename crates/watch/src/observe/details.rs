@@ -2,11 +2,11 @@
 
 use super::Observer;
 use super::data::cells;
-use crate::base::{HostId, Sort, TopicPartition};
+use crate::base::{HostId, Sort, SortedMap, TopicPartition};
 use crate::lesson::Text;
-use crate::machine::{Fact, RegistryFact};
+use crate::machine::{Fact, MirrorFact, RegistryFact};
 use crate::script::{Line, Position, Statement};
-use crate::sim::{Command, TraceEvent, TraceKind, World};
+use crate::sim::{Command, TraceEvent, TraceKind, Unreachable, World};
 use crate::wire::records;
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
@@ -61,6 +61,12 @@ pub(crate) struct DetailNotes {
     pub(super) revoked: Vec<TopicPartition>,
     /// Each host's latest error, until it restarts or the same operation succeeds.
     pub(super) errors: Vec<(HostId, Operation, String)>,
+    /// Why each host couldn't reach an address. The trace says so only once, so this outlives the process.
+    pub(super) unreachable: SortedMap<HostId, String>,
+    /// The ID of the member that joined last, until one leaves.
+    pub(super) newest_member: Option<Arc<str>>,
+    /// MirrorMaker's last offset sync and last checkpoint, in words.
+    pub(super) translation: [Option<String>; 2],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +74,7 @@ pub(super) enum Operation {
     Commit,
     CreateTopic,
     Deserialize,
+    Process,
 }
 
 impl DetailNotes {
@@ -107,6 +114,9 @@ impl DetailNotes {
             Fact::CommitAcknowledged { .. } => {
                 return self.errors.retain(|(own, it, _)| (*own, *it) != (host, Operation::Commit));
             }
+            Fact::ClientError { message } if message.starts_with("the application fails on") => {
+                (Operation::Process, message.clone())
+            }
             Fact::CommitFailed { .. } => (Operation::Commit, "its last commit failed".into()),
             Fact::TopicNotCreated { topic, error, .. } => {
                 (Operation::CreateTopic, format!("can't create {topic}: {error}"))
@@ -114,10 +124,29 @@ impl DetailNotes {
             Fact::Registry(RegistryFact::NotDeserialized { offset, reason, .. }) => {
                 (Operation::Deserialize, format!("can't deserialize offset {offset}: {reason}"))
             }
-            _ => return,
+            _ => return self.note_cause(fact, host),
         };
         self.errors.retain(|(own, ..)| *own != host);
         self.errors.push((host, operation, error));
+    }
+
+    fn note_cause(&mut self, fact: &Fact, host: HostId) {
+        match fact {
+            Fact::Unreachable { address, reason } => {
+                self.unreachable.insert(host, Unreachable::explain(address, reason).unwrap_or_else(|| reason.clone()));
+            }
+            Fact::MemberJoined { member, .. } => self.newest_member = Some(member.clone()),
+            Fact::MemberRemoved { .. } | Fact::MemberReplaced { .. } => self.newest_member = None,
+            Fact::Mirror(MirrorFact::OffsetSync { from, upstream, downstream })
+                if !from.topic.ends_with("heartbeats") =>
+            {
+                self.translation[0] = Some(format!("Last offset pair: {upstream} → {downstream}"));
+            }
+            Fact::Mirror(MirrorFact::Checkpoint { group, upstream, downstream, .. }) => {
+                self.translation[1] = Some(format!("{group}: {upstream} translates to {downstream}"));
+            }
+            _ => {}
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 mod annals;
 mod beliefs;
 mod cargo;
+mod causes;
 mod clients;
 mod clusters;
 mod data;

@@ -3,15 +3,14 @@
 
 use super::Observer;
 use super::details::{Counter, Wanted};
-use crate::base::{HostId, murmur2};
-use crate::client::Producer;
+use crate::base::HostId;
 use crate::cluster::config_defs::{broker_config, topic_config};
 use crate::queries::{catalogue, setting_in_force};
 use crate::sim::World;
 use std::sync::Arc;
 use terrarium_model::forms::Owner;
-use terrarium_model::scene::{Readout, Role, Tone, is_system_topic, key_label};
-use terrarium_model::text::{count, list, long};
+use terrarium_model::scene::{Readout, Role, Tone, is_system_topic};
+use terrarium_model::text::{count, long};
 
 /// The most characters of an error message.
 const LONGEST_ERROR: usize = 110;
@@ -26,31 +25,14 @@ pub(crate) fn is_setting(word: &str) -> bool {
             || is_of(Owner::Consumer("".into())))
 }
 
-fn readout(text: String, tone: Tone) -> Readout {
+pub(super) fn readout(text: String, tone: Tone) -> Readout {
     Readout { text, tone, value: None, is_for_verdict: false }
 }
 
 impl Observer {
     pub(super) fn readouts(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
         let mut all = self.settings.clone();
-        for (_, producer) in world.producers() {
-            let causes =
-                [wanted.has("hashes").then(|| hash(producer)), wanted.has("sequences").then(|| identity(producer))];
-            let named = causes.into_iter().flatten().flatten().map(|text| format!("{}: {text}", producer.name()));
-            all.extend(named.map(|text| readout(text, Tone::Plain)));
-        }
-        for (tp, partition) in self.scene.partitions.iter().filter(|(tp, _)| !is_system_topic(&tp.topic)) {
-            if let Some(first) = partition.replicas.first().filter(|_| wanted.has("preferred")) {
-                all.push(readout(format!("Preferred leader of {tp}: broker {first}"), Tone::Plain));
-            }
-            if wanted.has("flushes") {
-                let is_dirty = |id: &i32| world.replica(*id, tp).is_some_and(|log| log.unflushed(world.now()) > 0);
-                let dirty: Vec<i32> = partition.replicas.iter().copied().filter(is_dirty).collect();
-                let brokers = if dirty.len() == 1 { "broker" } else { "brokers" };
-                let text = || format!("The newest records are only in memory on {brokers} {}", list(&dirty));
-                all.extend((!dirty.is_empty()).then(|| readout(text(), Tone::Warn)));
-            }
-        }
+        all.extend(self.causes(world, wanted));
         all.extend(wanted.counters.iter().filter_map(|counter| self.counter(counter, world)));
         for id in self.scene.groups.keys().filter(|_| wanted.has("history")) {
             let call = format!("duplicates({id})");
@@ -82,9 +64,9 @@ impl Observer {
                     self.annals.details.revoked.iter().map(|tp| format!("P{}", tp.partition)).collect();
                 (format!("{value} revoked: {}", names.join(" ")), Tone::Warn)
             }
-            "redelivered" => (format!("{group}{value} redelivered"), Tone::Warn),
+            "redelivered" => (format!("{group}Redeliveries: {value}"), Tone::Warn),
             "open-transactions" => (format!("Open transactions: {value}"), Tone::Warn),
-            "slowest-ack" => (format!("{argument}: slowest ack so far {value}"), Tone::Plain),
+            "slowest-ack" => (format!("{argument}: slowest ack received {value}"), Tone::Plain),
             "requests" => {
                 let producer = argument.strip_prefix("Produce, ")?;
                 (format!("{producer}: {}", count(value.parse().unwrap_or(0), "Produce request")), Tone::Plain)
@@ -187,31 +169,4 @@ fn shortened(error: &str) -> String {
     }
     let start: String = sentence.chars().take(LONGEST_ERROR).collect();
     start.rsplit_once(", ").map_or_else(|| format!("{start}…"), |(clause, _)| clause.into())
-}
-
-/// Shows how a producer's partitioner maps its newest key, given the number of partitions that it knows of.
-fn hash(producer: &Producer) -> Option<String> {
-    let config = producer.config();
-    let (key, _) = producer.recent_keys().next().filter(|_| !config.round_robin_partitioner)?;
-    let Some(key) = key.filter(|_| !config.ignore_keys) else {
-        return Some(format!("no key to hash, so it stays on one partition for {} bytes", config.batch_size));
-    };
-    let (_, leaders) = producer.cached_leaders().topics().find(|(topic, _)| ***topic == *producer.topic())?;
-    let (function, hash) = match config.librdkafka_partitioner.as_deref() {
-        Some("consistent" | "consistent_random") => ("CRC32", terrarium_clients::client::key_crc32(key)),
-        _ => ("murmur2", murmur2(key) & 0x7fff_ffff),
-    };
-    let partition = hash.checked_rem(leaders.len() as u32)?;
-    Some(format!("{function}({}) → {hash} % {} → P{partition}", key_label(key), leaders.len()))
-}
-
-fn identity(producer: &Producer) -> Option<String> {
-    if !producer.config().is_idempotent() {
-        return Some("no producer ID or sequence numbers".into());
-    }
-    let (id, epoch) = (producer.producer_id()?, producer.epoch()?);
-    Some(match producer.config().transactional_id {
-        Some(_) => format!("producer ID {id}, epoch {epoch}"),
-        None => format!("producer ID {id}"),
-    })
 }

@@ -236,6 +236,33 @@ fn replayed_captions_do_not_mention_later_events() {
     assert!(matches!(gaps[..], [first, second] if first < 7.0 && second > 14.0), "{told:#?}");
 }
 
+#[test]
+fn captions_give_the_real_reason() {
+    let everywhere = "cluster --brokers 3 --controllers 1 --network teaching\nkafka-topics.sh --create --topic orders \
+        --replica-assignment 1:2,1:3 --config unclean.leader.election.enable=true\nrun 3s\n";
+    let cases = [
+        (ORDERS, "crash broker 3\ncrash broker 2\n", "Only acks=1 writes have resumed.", "Writes have resumed"),
+        (ORDERS, "crash controller 101\ncrash controller 102\ncrash broker 2\n", "majority", "The controller waits"),
+        (
+            ORDERS,
+            "stop broker 1\nrun 3s\nkafka-configs.sh --topic orders --alter --add-config min.insync.replicas=1\n\
+             stop broker 2\nrun 3s\ncrash broker 3\nrun 15s\nstart broker 1\n",
+            "Only broker 3 was still in sync",
+            "has all the records",
+        ),
+        (
+            everywhere,
+            "stop broker 2\nstop broker 3\nrun 5s\ncrash broker 1\nstart broker 2\nstart broker 3\n",
+            "the elections were unclean",
+            "from the in-sync replicas",
+        ),
+    ];
+    for (setup, faults, right, wrong) in cases {
+        let captions = told_of_script(&format!("{setup}{faults}run 45s\n"), 44).join("\n");
+        assert!(captions.contains(right) && !captions.contains(wrong), "{faults}{captions}");
+    }
+}
+
 fn tell(out: &mut String, all: &[(Caption, f64)]) {
     all.iter()
         .for_each(|(caption, _)| writeln!(out, "  {}", caption.plain()).expect("writing to a `String` cannot fail"));

@@ -12,7 +12,7 @@ use terrarium_model::tour::{Actor, Cast};
 /// The most records of a partition that the stage makes room for.
 const MOST_RECORDS: i64 = 14;
 
-const KEYWORDS: [&str; 18] = [
+const KEYWORDS: [&str; 20] = [
     "controller",
     "voters",
     "followers",
@@ -31,6 +31,8 @@ const KEYWORDS: [&str; 18] = [
     "work",
     "preferred",
     "flushes",
+    "rebalances",
+    "translation",
 ];
 
 /// What is known about a partition.

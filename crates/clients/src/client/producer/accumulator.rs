@@ -55,6 +55,14 @@ pub(super) struct Accumulator {
     pub(super) is_reordered: bool,
 }
 
+/// Returns the values that are waiting for a retry, in the order that each partition will send them.
+pub fn retry_queue(producer: &super::Producer) -> impl Iterator<Item = &bytes::Bytes> {
+    let Accumulator { topics, batches, .. } = &producer.accumulator;
+    let queued = topics.values().flat_map(|topic| topic.queues.values()).flat_map(Vector::iter);
+    let failed = queued.map(|id| batches.get(*id)).filter(|batch| batch.attempts > 0);
+    failed.flat_map(|batch| batch.records().iter()).filter_map(|record| record.value.as_ref())
+}
+
 /// The result of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Appended {

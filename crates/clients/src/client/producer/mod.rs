@@ -25,6 +25,7 @@ mod usage;
 mod waiting;
 mod workload;
 
+pub use accumulator::retry_queue;
 pub use calls::TransactionStatus;
 pub use changes::ProducerChanges;
 pub use config::ProducerConfig;

@@ -1,0 +1,116 @@
+//! The readouts for causes that have no shape on the stage, such as a key's hash.
+
+use super::Observer;
+use super::details::Wanted;
+use super::readouts::readout;
+use crate::base::{HostId, murmur2};
+use crate::client::Producer;
+use crate::sim::World;
+use terrarium_clients::client::{retry_queue, uses_avro};
+use terrarium_model::scene::{Readout, Tone, is_system_topic, key_label, own_text};
+use terrarium_model::text::{count, list};
+
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
+
+impl Observer {
+    pub(super) fn causes(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
+        let mut all = Vec::new();
+        for (_, producer) in world.producers() {
+            let causes = [
+                wanted.has("hashes").then(|| hash(producer)),
+                wanted.has("sequences").then(|| identity(producer)),
+                wanted.has("sent").then(|| retries(producer)),
+                self.scene.registry.is_some().then(|| Some(format(producer).into())),
+            ];
+            let named = causes.into_iter().flatten().flatten().map(|text| format!("{}: {text}", producer.name()));
+            all.extend(named.map(|text| readout(text, Tone::Plain)));
+        }
+        for (host, _) in self.scene.clients.iter().filter(|(_, it)| it.unreachable.is_some()) {
+            let reason = self.annals.details.unreachable.get(&HostId(*host));
+            all.extend(reason.map(|it| readout(format!("{}: {it}", self.scene.host_name(*host)), Tone::Warn)));
+        }
+        for task in self.scene.processes.values().flat_map(|it| &it.tasks).filter(|_| wanted.has("database")) {
+            let limit = task.detail.split(" · ").find(|part| part.starts_with("tasks.max"));
+            all.extend(limit.map(|limit| readout(format!("{}: {limit}", task.label), Tone::Plain)));
+        }
+        if let [Some(sync), Some(checkpoint)] = &self.annals.details.translation
+            && wanted.has("translation")
+        {
+            all.extend([sync, checkpoint].map(|text| readout(text.clone(), Tone::Plain)));
+        }
+        all.extend(self.partition_causes(world, wanted));
+        all.extend(self.group_causes(wanted));
+        all
+    }
+
+    fn partition_causes(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
+        let mut all = Vec::new();
+        for (tp, partition) in self.scene.partitions.iter().filter(|(tp, _)| !is_system_topic(&tp.topic)) {
+            if let Some(first) = partition.replicas.first().filter(|_| wanted.has("preferred")) {
+                all.push(readout(format!("Preferred leader of {tp}: broker {first}"), Tone::Plain));
+            }
+            if wanted.has("flushes") {
+                let is_dirty = |id: &i32| world.replica(*id, tp).is_some_and(|log| log.unflushed(world.now()) > 0);
+                let dirty: Vec<i32> = partition.replicas.iter().copied().filter(is_dirty).collect();
+                let brokers = if dirty.len() == 1 { "broker" } else { "brokers" };
+                let text = || format!("The newest records are only in memory on {brokers} {}", list(&dirty));
+                all.extend((!dirty.is_empty()).then(|| readout(text(), Tone::Warn)));
+            }
+        }
+        all
+    }
+
+    fn group_causes(&self, wanted: &Wanted) -> Vec<Readout> {
+        let mut all = Vec::new();
+        for (id, group) in &self.scene.groups {
+            if wanted.has("rebalances") && group.generation > 1 {
+                let rebalances = count(i64::from(group.generation) - 1, "rebalance");
+                all.push(readout(format!("{rebalances} completed"), Tone::Warn));
+                let newest = group.members.iter().find(|it| Some(&it.id) == self.annals.details.newest_member.as_ref());
+                all.extend(newest.map(|it| readout(format!("{} got a new member ID", it.client), Tone::Plain)));
+            }
+            if wanted.has(OFFSETS_TOPIC) && self.scene.topics.contains_key(OFFSETS_TOPIC) && group.coordinator.is_none()
+            {
+                let text = format!("{id} has no coordinator: its offsets partition has no leader");
+                all.push(readout(text, Tone::Bad));
+            }
+        }
+        all
+    }
+}
+
+fn format(producer: &Producer) -> &'static str {
+    if uses_avro(&producer.config().common.avro) { "Avro, uses the registry" } else { "plain text, no registry" }
+}
+
+fn retries(producer: &Producer) -> Option<String> {
+    let values: Vec<_> = retry_queue(producer).take(4).filter_map(|value| own_text(value)).collect();
+    (!values.is_empty()).then(|| format!("will retry {}", values.join(", then ")))
+}
+
+/// Shows how a producer's partitioner maps its newest key, given the number of partitions that it knows of.
+fn hash(producer: &Producer) -> Option<String> {
+    let config = producer.config();
+    let (key, _) = producer.recent_keys().next().filter(|_| !config.round_robin_partitioner)?;
+    let Some(key) = key.filter(|_| !config.ignore_keys) else {
+        return Some(format!("no key to hash, so it stays on one partition for {} bytes", config.batch_size));
+    };
+    let (_, leaders) = producer.cached_leaders().topics().find(|(topic, _)| ***topic == *producer.topic())?;
+    let (function, hash) = match config.librdkafka_partitioner.as_deref() {
+        Some("consistent" | "consistent_random") => ("CRC32", terrarium_clients::client::key_crc32(key)),
+        _ => ("murmur2", murmur2(key) & 0x7fff_ffff),
+    };
+    let partition = hash.checked_rem(leaders.len() as u32)?;
+    Some(format!("{function}({}) → {hash} % {} → P{partition}", key_label(key), leaders.len()))
+}
+
+fn identity(producer: &Producer) -> Option<String> {
+    if !producer.config().is_idempotent() {
+        return Some("no producer ID or sequence numbers".into());
+    }
+    let (id, epoch) = (producer.producer_id()?, producer.epoch()?);
+    Some(match producer.config().transactional_id {
+        Some(_) => format!("producer ID {id}, epoch {epoch}"),
+        None => format!("producer ID {id}"),
+    })
+}

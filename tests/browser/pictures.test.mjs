@@ -1,0 +1,79 @@
+// What `lesson check` can't see of the pictures: their size on the page, the legend, and the narration.
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { becomes, fullTier, withPage } from "./harness.mjs";
+import { hardToRead, makeMoves, shown, skipRun, toExplanation } from "./terrarium.mjs";
+
+/** The size of the smallest text, in the picture's units. */
+const TEXT = 13;
+const laptop = { viewport: { width: 1280, height: 720 }, detail: null, reducedMotion: "reduce" };
+
+const textSize = (canvas) => canvas.evaluate((it) => parseFloat(it.style.fontSize));
+
+/** The size that `Screen::stage` assumes for a kind of stop on the nth screen. */
+function assumedSize(kind, n) {
+  const source = readFileSync(new URL("../../crates/watch/src/lesson/stops.rs", import.meta.url), "utf8");
+  const sizes = source.match(new RegExp(`StopKind::${kind}.* => \\[(.*)\\]`))[1].match(/\d+/g);
+  return sizes.slice(2 * n, 2 * n + 2).map(Number);
+}
+
+for (const [n, width, height] of [[0, 1440, 900], [1, 1280, 720], [3, 390, 664]]) {
+  fullTier(`at ${width}x${height}, the stage has the room that lesson check assumes`, () =>
+    withPage(async (page) => {
+      const check = (kind) => becomes(async () => {
+        const canvas = page.locator(".glass canvas");
+        const [box, unit] = [await canvas.boundingBox(), (await textSize(canvas)) / TEXT];
+        const size = [box.width / unit, box.height / unit];
+        return assumedSize(kind, n).every((least, axis) => size[axis] > least - 1) || `${kind}: ${size}`;
+      }, true);
+      const next = page.locator(".lesson-foot .primary:enabled");
+      await next.click();
+      await page.getByRole("radio").first().click();
+      await check("Setup");
+      await next.click();
+      await page.locator(".lesson[data-state=run]").waitFor();
+      await check("Step");
+      await skipRun(page);
+      await check("Check");
+      await page.getByRole("radio").first().click();
+      await next.click();
+      await page.getByRole("button", { name: "Start the challenge" }).click();
+      await makeMoves(page, "Send Bob's order");
+      await check("Failed");
+    }, { ...laptop, viewport: { width, height }, path: "?lesson=1.1" }));
+}
+
+fullTier("no slide of any lesson has text under 22 pixels", () =>
+  withPage(async (page) => {
+    const files = readdirSync(new URL("../../www/lessons", import.meta.url));
+    const found = new Set();
+    for (const id of files.flatMap((file) => file.match(/^\d+\.\d+(?=\.lesson)/) ?? [])) {
+      await page.evaluate((to) => history.pushState(0, "", to) ?? dispatchEvent(new PopStateEvent("popstate")), `?lesson=${id}&present`);
+      await page.locator(".slide.set-up").waitFor();
+      for (let slides = 0; (await page.locator(".slide.why .reason").count()) === 0; slides += 1) {
+        assert.ok(slides < 30, `${id} never reaches its explanation`);
+        await shown(page);
+        const size = await textSize(page.locator(".glass canvas"));
+        if (size < 21.99) found.add(`${id}, slide ${slides + 1}: the stage has ${size} px`);
+        for (const text of await hardToRead(page)) found.add(`${id}: ${text}`);
+        await page.keyboard.press("PageDown");
+      }
+    }
+    assert.deepEqual([...found], []);
+  }, { ...laptop, path: "?course" }));
+
+test("a challenge is narrated, and the legend follows its picture", () =>
+  withPage(async (page) => {
+    await toExplanation(page);
+    await page.getByRole("button", { name: "Start the challenge" }).click();
+    const duplicate = page.getByRole("list", { name: "Legend" }).getByText("Duplicate");
+    await page.getByRole("list", { name: "Legend" }).getByText("Committed offset").waitFor();
+    await duplicate.waitFor({ state: "detached" });
+    await makeMoves(page, "Auto-commit every 100 ms");
+    await page.getByRole("group", { name: "Moves" }).getByRole("button", { name: /test/i }).click();
+    await page.locator(".telling", { hasText: /processed offset \d/ }).waitFor();
+    await page.locator(".verdict.wrong", { hasText: "Three duplicates" }).waitFor({ timeout: 90_000 });
+    await duplicate.waitFor();
+  }, { ...laptop, reducedMotion: "no-preference", path: "?lesson=4.2" }));
