@@ -17,7 +17,7 @@ test("the home page shows a frame until the engine has loaded, and then plays a 
       const released = new Promise((resolve) => (release = resolve));
       await page.route(/engine_bg/, (route) => released.then(() => route.continue()));
       await page.reload();
-      await page.locator(".hero .first-frame svg").waitFor();
+      await page.locator(".hero .first-frame svg:visible").waitFor();
       await button(page, "Crash the leader").click();
       await page.getByText("Loading the simulator…").waitFor();
       release();

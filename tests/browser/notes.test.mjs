@@ -3,8 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { readSetup } from "./terrarium.mjs";
-import { goTo } from "./terrarium.mjs";
+import { goTo, readSetup } from "./terrarium.mjs";
 
 test("presenter notes follow and control a presentation, and keep working without it", () =>
   withPage(

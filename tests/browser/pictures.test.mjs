@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { hardToRead, makeMoves, shown, skipRun, toExplanation } from "./terrarium.mjs";
+import { hardToRead, makeMoves, shown, skipRun, toExplanation, useTool } from "./terrarium.mjs";
 
 /** The size of the smallest text, in the picture's units. */
 const TEXT = 13;
@@ -63,6 +63,31 @@ fullTier("no slide of any lesson has text under 22 pixels", () =>
     }
     assert.deepEqual([...found], []);
   }, { ...laptop, path: "?course" }));
+
+fullTier("a presented comparison is readable, and a lesson's two runs take turns", () =>
+  withPage(async (page) => {
+    const check = async (sides) => {
+      await becomes(() => page.locator(".presented .future h2:visible").count(), sides);
+      for (const canvas of await page.locator(".its-cluster canvas").all()) await becomes(() => textSize(canvas), 22);
+    };
+    await toExplanation(page, /read all five/);
+    await page.getByRole("button", { name: "See when you’d be right" }).click();
+    await page.locator(".futures").waitFor();
+    await page.keyboard.press("f");
+    await check(1);
+    assert.deepEqual(await hardToRead(page), []);
+    assert.equal(await page.locator(".ending:visible").innerText(), "It will read all five");
+    await page.keyboard.press("PageDown");
+    await becomes(() => page.locator(".ending:visible").innerText(), "It will skip all five");
+
+    await page.goto(new URL("?sandbox", page.url()).href);
+    await useTool(page, "Clusters");
+    await page.getByText("With ZooKeeper: a leader dies", { exact: true }).click();
+    await page.getByRole("button", { name: "Compare to KRaft" }).click();
+    await page.locator(".futures").waitFor();
+    await page.keyboard.press("f");
+    await check(2);
+  }, { ...laptop, path: "?lesson=1.5" }));
 
 test("a challenge is narrated, and the legend follows its picture", () =>
   withPage(async (page) => {

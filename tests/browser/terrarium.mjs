@@ -208,7 +208,7 @@ export const hardToRead = (page) =>
       const text = walker.currentNode.data.trim();
       const element = walker.currentNode.parentElement;
       if (!text || !element.checkVisibility({ opacityProperty: true, visibilityProperty: true }) || element.closest(".vh, canvas")) continue;
-      const size = parseFloat(getComputedStyle(element).fontSize);
+      const size = parseFloat(getComputedStyle(element).fontSize) * (element instanceof SVGTextElement ? element.getScreenCTM().a : 1);
       const range = document.createRange();
       range.selectNodeContents(walker.currentNode);
       const box = range.getBoundingClientRect();

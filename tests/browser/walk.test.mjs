@@ -194,6 +194,8 @@ async function makeLesson(page, make) {
 }
 
 async function addInThePast(page, add) {
+  // With the terminal on the right, the playback controls have no room for this button.
+  if (await button("Previous notable event")(page).isHidden()) await button("Below")(page).click();
   await button("Previous notable event")(page).click();
   await paused(page);
   await add.click();

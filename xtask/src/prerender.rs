@@ -85,7 +85,8 @@ pub fn add(site: &mut Site, template: &str, lessons: &[Outline]) -> Result<()> {
     };
     let page = |head: String, view: &str| fill(&fill(&template, "view", view)?, "head", &(head + &list));
 
-    let home = home::view(lessons, &preview(site, "paths")?, text(site, "www/scenarios/hero/frame.svg")?)?;
+    let frames = [text(site, "www/scenarios/hero/frame.svg")?, text(site, "www/scenarios/hero/phone.svg")?];
+    let home = home::view(lessons, &preview(site, "paths")?, &frames.concat())?;
     site.insert("index.html".to_owned(), page(head(NAME, DESCRIPTION) + &styles_for(&[&home]), &home)?.into_bytes());
     // Share links to a page for every lesson file. Without a preview, as for an assessment question, it only loads the app.
     let splash = format!(r#"<main class="splash">{STARTUP}</main>"#);

@@ -75,6 +75,13 @@ struct CompareSettings {
     link: Option<String>,
 }
 
+impl CompareSettings {
+    /// A lesson's picture needs the whole width of a projector, so its two sides take turns there.
+    fn takes_turns(&self) -> bool {
+        self.present && matches!(self.sides, Sides::Bet(_))
+    }
+}
+
 #[derive(Properties)]
 struct Props {
     session: Rc<Session>,
@@ -99,6 +106,8 @@ enum CompareMsg {
     Speed(PairSpeed),
     /// Focus on this subject, or show the whole cluster.
     Show(Option<Subject>),
+    /// Show the other side, where the sides take turns.
+    Flip,
     Share,
     Present,
     Leave,
@@ -111,6 +120,8 @@ struct Compare {
     /// The parts that don't depend on the playhead.
     fixed: CachedMarkup,
     stages: [Stage; 2],
+    /// Whether the lesson's own run is on screen, where the sides take turns.
+    shows_lesson: bool,
     shares: bool,
     /// Whether the comparison was opened during a presentation, which then resumes when it closes.
     in_presentation: bool,
@@ -157,7 +168,8 @@ impl Component for Compare {
             }
             (CompareMsg::Leave, _) if !around.present || self.in_presentation => send.emit(Action::Close),
             (CompareMsg::Present | CompareMsg::Leave, _) => send.emit(Action::Present),
-            (_, None) => {}
+            (CompareMsg::Flip | CompareMsg::Beside(_), _) if around.takes_turns() => self.shows_lesson ^= true,
+            (_, None) | (CompareMsg::Flip, _) => {}
             (CompareMsg::Hear(Some(news)), Some(player)) => {
                 player.hear(news);
                 if player.playing() {
@@ -192,8 +204,14 @@ impl Component for Compare {
                         <p>{ plain_prose(detail) }{ self.loss_offer(ctx) }</p>
                     </div>
                     if let Some(player) = &self.player {
-                        <div class="futures">{ for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }</div>
-                        { self.fixed.contrasts(ctx, player) }
+                        <div class={classes!("futures", self.shows_lesson.then_some("shows-lesson"))}>{ for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }</div>
+                        if around.takes_turns() {
+                            <button class="btn other-side" onclick={ctx.link().callback(|_| CompareMsg::Flip)}>
+                                { if self.shows_lesson { "Show the changed run" } else { "Show the lesson’s run" } }
+                            </button>
+                        } else {
+                            { self.fixed.contrasts(ctx, player) }
+                        }
                         { self.fixed.playback(ctx, player) }
                     }
                 </main>

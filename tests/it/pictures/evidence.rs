@@ -131,7 +131,9 @@ fn each_rule_about_shapes_catches_a_broken_picture() {
 
 #[test]
 fn lessons_draw_their_causes_on_every_screen() {
-    let cases: [(&str, &str, &[&str], &[Mark]); 22] = [
+    let cases: [(&str, &str, &[&str], &[Mark]); 24] = [
+        ("4.7", "the solution", &["3 never processed (none new)"], &[]),
+        ("12.4", "the solution", &["3 replayed"], &[]),
         ("1.0", "the check", &["email: lag 8"], &[Mark::Backlog]),
         ("1.5", "the solution", &["Committed: 5", "lag 0"], &[]),
         ("2.2", "picks a partition", &["murmur2(carol) → 271431602 % 3 → P2"], &[]),
@@ -145,11 +147,11 @@ fn lessons_draw_their_causes_on_every_screen() {
         ("9.4", "the check", &["null"], &[Mark::Tombstone]),
         ("10.5", "The restart", &["bob, milk", "transactional.id=till"], &[Mark::Message(Signal::Marker(true))]),
         ("11.9", "The group is denied", &["GROUP_AUTHORIZATION_FAILED"], &[Mark::Message(Signal::Error)]),
-        ("3.7", "the check", &["6 rebalances completed", "shipping3 got a new member ID"], &[]),
+        ("3.7", "the check", &["6 rebalances", "shipping3 got a new member ID"], &[]),
         ("4.4", "The first crash", &["fails on orders-0 at offset 1"], &[]),
         ("5.4", "The connection drops", &["will retry coffee, then tea"], &[]),
         ("11.2", "The second connection", &["localhost is that container"], &[Mark::Broken]),
-        ("11.5", "Straight to the broker", &["checkout: Avro", "tester: plain text"], &[Mark::NoKey]),
+        ("11.5", "Straight to the broker", &["checkout: Avro", "tester: plain text"], &[]),
         ("11.7", "One task starts", &["tasks.max=8, at most one task per table"], &[]),
         ("11.8", "the check", &["source: 7", "8 → 4", "11 translates to 5"], &[]),
         ("12.5", "No coordinator", &["parcels has no coordinator"], &[]),
@@ -198,7 +200,10 @@ fn a_dead_consumer_keeps_its_partition_and_a_removed_one_only_believes_it_has() 
 
 #[test]
 fn the_legend_has_only_what_is_drawn() {
-    assert_eq!(stop("5.3", "the setup").draw(Screen::Laptop).legend, [Mark::Record, Mark::Message(Signal::Ack)]);
+    assert_eq!(
+        stop("5.3", "the setup").draw(Screen::Laptop).legend,
+        [Mark::Record, Mark::Readable, Mark::Message(Signal::Ack)]
+    );
     assert!(stop("9.3", "the check").draw(Screen::Laptop).legend.contains(&Mark::NewerValue));
 }
 

@@ -151,7 +151,7 @@ fn the_group_lesson_shows_the_group_its_coordinator_and_each_record() {
 
 #[test]
 fn the_duplicates_and_lost_write_lessons_end_on_their_point() {
-    for (name, words) in [("4.2", "1 processed twice"), ("7.4", "Acknowledged, then lost")] {
+    for (name, words) in [("4.2", "1 duplicate"), ("7.4", "Acknowledged, then lost")] {
         for (_, width, height) in SIZES {
             let last = run(name).draw(run(name).frames.len() - 1, (width, height), Detail::Simple);
             assert!(says(&last, words), "{name} at {width}: {:?}", last.labels);
@@ -284,8 +284,10 @@ fn the_home_pages_first_frame_is_current() {
     let mut watch = Watch::start(Session::start(HOME.script, STORY_SEED).unwrap()).0;
     let end = watch.position().at;
     let cast = Cast::around(&Subject::Partition(TopicPartition::new("orders", 0)));
-    let svg = picture(&seek(&mut watch, end), &cast, (864.0, 514.0), Detail::Simple).svg();
-    is_current("www/scenarios/hero/frame.svg", &svg);
+    let player = seek(&mut watch, end);
+    for (name, size) in [("frame", (864.0, 514.0)), ("phone", (388.0, 374.0))] {
+        is_current(&format!("www/scenarios/hero/{name}.svg"), &picture(&player, &cast, size, Detail::Simple).svg());
+    }
 }
 
 #[test]

@@ -343,7 +343,7 @@ fn resumed(now: &CaptionContext<'_>, all: &[TopicPartition]) -> Option<Caption> 
     let (outage, tp) = all.iter().filter_map(outage).max_by_key(|(outage, _)| outage.to.since(outage.from))?;
     if let Some(held) = all.iter().find(|tp| now.scene.hw_held(tp)) {
         let detail = format!("{} still has too few in-sync replicas for `acks=all`.", name(held));
-        let caption = Caption::new(CaptionWeight::News, "Only `acks=1` writes have *resumed*.", detail);
+        let caption = Caption::new(CaptionWeight::News, "Writes with `acks=1` have *resumed*.", detail);
         return Some(caption.about(Some(Selection::Partition(held.clone()))));
     }
     let span = seconds(outage.to.since(outage.from));

@@ -220,7 +220,7 @@ fn segments(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowle
 
 fn numbers(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, leads: bool) {
     let (body, partition) = (tube.body, v.scene.partitions.get(tube.shown.tp));
-    let leo = Text::new(format!("LEO {}", replica.leo), Rank::Minor).color("ink-3").term("log end offset");
+    let leo = Text::new(format!("LEO {}", replica.leo), Rank::Minor).color("ink-3").over("tube").term("log end offset");
     let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(" ");
     let Some(partition) = partition.filter(|_| leads) else {
         return if body.h >= 13.0 {
@@ -242,8 +242,8 @@ fn numbers(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, leads: 
     let watermark = text(format!("HW {}", replica.hw)).color("hw").term("high watermark").of_record();
     let (x, y) = (body.right() - 10.0, body.middle() - 7.0);
     let at = if super::offsets::is_below(tube) { (x, y + 14.0) } else { (x - watermark.width() - 7.0, y) };
-    s.label(watermark, (x, y), Align::Right);
-    s.label(text(words).term("ISR"), at, Align::Right);
+    s.label(watermark.over("tube"), (x, y), Align::Right);
+    s.label(text(words).term("ISR").over("tube"), at, Align::Right);
 }
 
 /// What is wrong with a replica, in the free end of its tube.

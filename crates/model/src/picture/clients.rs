@@ -200,7 +200,6 @@ fn tray(s: &mut Sketch, v: &View, client: &Client, area: Rect) {
             s.badges.push(square(at(n), size));
         }
     } else {
-        let is_replicated = v.producer(client).is_some_and(|it| it.acks == -1);
         let has_failed = v.producer(client).is_some_and(|it| it.failed > 0);
         let outbox = &knowledge.outbox[usize::from(has_failed && knowledge.outbox.len() == 3)..];
         let earlier = outbox.iter().filter(|it| it.acked.is_some() && it.acked <= knowledge.failed_at).count();
@@ -209,7 +208,7 @@ fn tray(s: &mut Sketch, v: &View, client: &Client, area: Rect) {
         }
         for (n, record) in outbox.iter().enumerate().filter(|_| is_up) {
             let n = n + usize::from(has_failed && n >= earlier);
-            marks::tile(s, v.token(record.key.as_ref()), at(n), size, record.acked.is_some() && is_replicated);
+            marks::tile(s, v.token(record.key.as_ref()), at(n), size, record.acked.is_some());
             if record.acked.is_some() {
                 s.mark(Mark::Message(Signal::Ack));
                 let (x, y) = at(n);

@@ -75,6 +75,10 @@ fn title(v: &View, side: usize) -> String {
         ([topic], _) if v.has_numbers() => format!("Topic: {topic} · {}", count(own().count() as i64, "partition")),
         ([topic], _) => format!("Topic: {topic}"),
         ([first, second], _) => format!("Topics: {first}, {second}"),
+        // Kafka's tools count the registry's topic as an ordinary one.
+        (all, _) if v.scene.topics.contains_key("_schemas") && !all.contains(&"_schemas") => {
+            format!("{} topics and _schemas", all.len())
+        }
         (all, _) => format!("{} topics", all.len()),
     };
     match &v.scene.clusters {
@@ -289,7 +293,7 @@ fn doors(s: &mut Sketch, v: &View, l: &Layout, shelf: &Shelf) {
         if !v.phone {
             let text =
                 Text::new(name, Rank::Extra).family("font-mono").bold("ink").on("stage").term("listener").within(84.0);
-            s.label(text, (x - 14.0, y + size), Align::Right);
+            s.label(text, (x - 14.0, if n == 0 { y - size } else { y + size }), Align::Right);
         }
     }
 }

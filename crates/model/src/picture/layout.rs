@@ -14,7 +14,7 @@ use crate::stage::Rect;
 
 /// The maximum number of clients to list. The rest appear as a count.
 const MOST_CLIENTS: usize = 12;
-/// The least height of a client with its name, its status, and a gap.
+/// The minimum height of a client with its name, its status, and a gap.
 const CARD: f64 = 39.0;
 /// The size of a folded broker.
 pub(super) const CELL: (f64, f64) = (34.0, 22.0);

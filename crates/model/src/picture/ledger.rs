@@ -9,7 +9,7 @@ use super::shapes::{Align, Point, Shape};
 use super::sketch::{Rank, Sketch, Text, rounded, square};
 use super::view::{Client, View};
 use crate::base::Sort;
-use crate::scene::{Cell, Handled, Role};
+use crate::scene::{Cell, HISTORY, Handled, Role};
 use crate::stage::Rect;
 
 /// A consumer's older passes share its first row.
@@ -81,8 +81,8 @@ pub(super) fn ledger(s: &mut Sketch, v: &View, area: Rect) {
         let own = rows.iter().filter(|row| row.team == team).flat_map(|row| row.records);
         let repeats = own.filter(|record| is_duplicate(v, &rows, team, record)).count() as u64;
         let call = format!("duplicates({id})");
-        if is_whole && v.cast.history {
-            s.read(Reading::Value(call.clone(), (v.earlier_duplicates(&call) + repeats).to_string()));
+        if is_whole && v.cast.history && is_complete(v, &rows) {
+            s.read(Reading::Value(call.clone(), (v.baseline(&call) + repeats).to_string()));
         }
     }
 }
@@ -144,7 +144,9 @@ fn grid(s: &mut Sketch, v: &View, rows: &[Row], left: f64, mut area: Rect) -> bo
             let is_missed = is_last && rows.iter().all(|it| it.team != row.team || find(it).is_none());
             match find(row) {
                 Some(record) => tile(s, v, &record, (x, y(n)), size),
-                None if is_missed && hidden == 0 && is_passed(v, row, offset) => marks::skipped(s, (x, y(n)), size),
+                None if is_missed && is_complete(v, rows) && is_passed(v, row, offset) => {
+                    marks::skipped(s, (x, y(n)), size)
+                }
                 None => s.fill(Shape::Circle((x, y(n)), 2.0), "line-2"),
             }
         }
@@ -155,7 +157,13 @@ fn grid(s: &mut Sketch, v: &View, rows: &[Row], left: f64, mut area: Rect) -> bo
     hidden == 0
 }
 
-/// Whether a group has moved past an ordinary record, and its consumer isn't still working on it.
+/// Whether the rows have every record that was processed.
+fn is_complete(v: &View, rows: &[Row]) -> bool {
+    v.readers().count() <= MOST_CONSUMERS
+        && rows.iter().filter_map(|row| v.knowledge(row.client)).all(|it| it.processed.len() < HISTORY)
+}
+
+/// Whether a group has moved past an ordinary record, and its consumer isn't still processing it.
 fn is_passed(v: &View, row: &Row, offset: i64) -> bool {
     let Some((tp, group)) = v.focus.zip(v.teams[row.team].id.as_ref().and_then(|id| v.scene.groups.get(id))) else {
         return false;

@@ -151,7 +151,7 @@ pub struct Picture {
     /// `leader(orders-0)`, `controller()`.
     pub readable: Vec<String>,
     pub readings: Vec<Reading>,
-    /// The symbols that are drawn, in order.
+    /// The symbols that are drawn, sorted.
     pub legend: Vec<Mark>,
     /// How many records are drawn, including those in flight and on cards.
     pub tiles: usize,

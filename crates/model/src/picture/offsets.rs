@@ -128,7 +128,13 @@ pub(super) fn draw(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView)
         s.label(text, (body.x + tube.cap - 4.0, body.y - 4.0), Align::Left);
     }
     if is_unread(v, tp) && v.is_broker_up(tube.broker) {
-        marks::unread(s, (body.right() + 1.0, tube.mouth().1), if v.is_small() { 7.0 } else { 9.0 });
+        // At the mouth, it would seem to pause the followers' wires.
+        let is_replicated = v.single && v.cast.followers && tube.shown.replicas.len() > 1;
+        marks::unread(
+            s,
+            (body.right() + if is_replicated { -16.0 } else { 1.0 }, tube.mouth().1),
+            if v.is_small() { 7.0 } else { 9.0 },
+        );
     }
 }
 

@@ -15,14 +15,14 @@ fn shown<'a>(v: &'a View) -> impl Iterator<Item = &'a Readout> {
     all.filter(|readout| !readout.is_for_verdict || v.cast.judged_from.is_some())
 }
 
-/// Returns a readout's words and tone. A challenge doesn't blame the learner for the lesson's own duplicates.
+/// Returns a readout's words and tone. A challenge doesn't blame the learner for the lesson's own failures.
 fn worded(v: &View, readout: &Readout) -> (String, Tone) {
     let Some((call, value)) = &readout.value else { return (readout.text.clone(), readout.tone) };
-    match (v.earlier_duplicates(call), value.parse::<u64>()) {
+    match (v.baseline(call), value.parse::<u64>()) {
         (earlier @ 1.., Ok(all)) if all > earlier => {
             (format!("{} ({} new)", readout.text, all - earlier), readout.tone)
         }
-        (1.., _) => ("No new duplicates".into(), Tone::Quiet),
+        (1.., Ok(1..)) => (format!("{} (none new)", readout.text), Tone::Quiet),
         _ => (readout.text.clone(), readout.tone),
     }
 }

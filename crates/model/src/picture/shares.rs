@@ -167,6 +167,7 @@ fn start_offset(s: &mut Sketch, v: &View, tube: &Tube, share: &ShareView, group:
     let (body, x) = (tube.body, tube.inside(share.start as f64));
     let (size, y) = (((body.y - tube.row.y) * 0.3).clamp(5.0, 11.0), body.y - 15.0);
     s.stroke(Shape::Line(vec![(x, body.y - size), (x, body.bottom())]), "ink", 2.2);
+    s.mark(Mark::ShareStart);
     s.fill(glyph(FLAG, (x + size * 0.57, body.y - size), size), "ink");
     let text = Text::new(format!("{group}lag {lag}"), Rank::Status).on("shelf").term("lag");
     let left = if body.right() - x < text.width() + 24.0 { body.x } else { body.right() - 4.0 - text.width() };

@@ -5,12 +5,12 @@ use super::{Label, Mark, Picture, Reading, TEXT};
 use crate::base::Sort;
 use crate::stage::{Rect, Selection};
 
-/// What a label does without, in this order, before it gets cut.
+/// The abbreviations to try, in order, before truncating a label.
 const SHORTER: &[(&str, &str)] = &[
     ("acknowledged", "acked"),
     ("Poll due in", "Poll due:"),
     ("Poll due:", "Due in"),
-    ("Began, no writes", "No writes"),
+    ("Open, no writes", "No writes"),
     ("Waiting for the assignment", "Syncing"),
     ("Waiting for ack", "No ack yet"),
     ("Waiting for members", "Forming"),
@@ -19,13 +19,13 @@ const SHORTER: &[(&str, &str)] = &[
     ("Computing the assignment", "Assigning"),
     ("Rebalancing: ", ""),
     (" times out in ", ": "),
-    ("Not running", "Stopped"),
+    ("Not running", "Down"),
     ("Left the group", "Left group"),
     ("Too slow to poll", "Too slow"),
     ("No offset found", "No offset"),
     ("Can't deserialize", "Bad format"),
     ("Not authorized", "Denied"),
-    ("No coordinator", "Stuck"),
+    ("No coordinator", "No coord."),
     ("Still reading", "Reading"),
     (" per record", " each"),
     (" records failed", " failed"),

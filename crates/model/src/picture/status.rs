@@ -95,7 +95,7 @@ fn producer_status(v: &View, client: &Client, producer: &ProducerView) -> (Strin
         (Some(TransactionStage::Open), _) => {
             let known = v.knowledge(client).and_then(|it| v.scene.transactions.get(it.transactional_id.as_deref()?));
             let is_known = known.is_none_or(|it| it.timeout.is_some());
-            (if is_known { "In a transaction" } else { "Began, no writes" }.into(), "ink-2")
+            (if is_known { "In a transaction" } else { "Open, no writes" }.into(), "ink-2")
         }
         // A steady producer would flip between two states several times a second.
         _ if producer.acked > 14 => ("Sending".into(), "ink-2"),

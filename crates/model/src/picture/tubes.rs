@@ -274,7 +274,7 @@ fn label(s: &mut Sketch, tube: &Tube, offset: i64, words: Option<&str>, form: La
             s.label(text(offset.to_string()).offset(offset).on("shelf"), edge, Align::Center);
         }
         LabelForm::Both => s.label(text(named(offset, words)).offset(offset), below, Align::Center),
-        // Long numbers take turns.
+        // Wide numbers leave room for only every nth offset.
         _ if offset % ((text(offset.to_string()).width() + 3.0) / tube.pitch).ceil() as i64 == 0 => {
             s.label(text(offset.to_string()).offset(offset), below, Align::Center);
         }

@@ -80,7 +80,9 @@ impl<'a> View<'a> {
         let own = || partitions.iter().filter(|it| !it.is_internal);
         let selected = setup.selected.as_ref().and_then(Selection::partition);
         let written = || own().find(|it| is_written(scene, &it.tp.topic));
-        let focus = own().find(|it| Some(it.tp) == selected).or_else(written).or_else(|| own().next()).map(|it| it.tp);
+        let troubled = || own().find(|it| matches!(it.health, Health::Offline | Health::BelowMinIsr));
+        let focus = own().find(|it| Some(it.tp) == selected).or_else(written).or_else(troubled);
+        let focus = focus.or_else(|| own().next()).map(|it| it.tp);
         let (writers, teams) = clients(scene, &cast);
         Self {
             scene,
@@ -151,9 +153,9 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The value that a `duplicates` call had when the challenge started, or 0 outside a challenge.
-    pub(super) fn earlier_duplicates(&self, call: &str) -> u64 {
-        let own = self.cast.duplicates.iter().find(|(own, _)| own == call && self.cast.judged_from.is_some());
+    /// The value that a call had when the challenge started, or 0 outside a challenge.
+    pub(super) fn baseline(&self, call: &str) -> u64 {
+        let own = self.cast.baselines.iter().find(|(own, _)| own == call && self.cast.judged_from.is_some());
         own.map_or(0, |(_, count)| *count)
     }
 

@@ -6,6 +6,9 @@ use crate::base::{SimDuration, SimTime, TopicPartition};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
+/// How many of the last sent or processed records the scene has.
+pub const HISTORY: usize = 24;
+
 /// A value that was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
@@ -25,7 +28,7 @@ pub struct ClientKnowledge {
     pub group: Option<Arc<str>>,
     /// The last three records that `poll` returned, oldest first.
     pub polled: Vec<Handled>,
-    /// The last 24 records that the application processed, oldest first.
+    /// The last records that the application processed, oldest first.
     pub processed: Vec<Handled>,
     /// How many polled records the application has yet to process.
     pub backlog: u64,

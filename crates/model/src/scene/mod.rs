@@ -38,7 +38,9 @@ pub use hosts::{
     BrokerPhase, BrokerView, ControllerView, HostView, LinkView, Process, ProgramView, QuorumRecord, QuorumView,
     RaftRole, Role,
 };
-pub use knowledge::{Change, ClientKnowledge, Handled, Held, HeldKey, Outgoing, ReplicaKnowledge, TransactionView};
+pub use knowledge::{
+    Change, ClientKnowledge, HISTORY, Handled, Held, HeldKey, Outgoing, ReplicaKnowledge, TransactionView,
+};
 pub use packet::{MessagePayload, PacketView, RIDERS, records_text};
 pub use real::{FIRST_REAL_HOST, OUTSIDE, RATE_SECONDS, RealClient, has_real_clients, is_real};
 pub use registry::{RegistryView, SubjectView, VersionView};

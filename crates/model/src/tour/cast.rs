@@ -59,8 +59,8 @@ pub struct Cast {
     pub readouts: Option<SimTime>,
     /// When the part of the run that gets a verdict started. Earlier losses and duplicates fade into the background.
     pub judged_from: Option<SimTime>,
-    /// The value of each `duplicates` call at the end of the tour.
-    pub duplicates: Vec<(String, u64)>,
+    /// The value of each group's `duplicates`, `unprocessed`, and `skipped` calls at the end of the tour.
+    pub baselines: Vec<(String, u64)>,
 }
 
 impl Cast {
@@ -92,7 +92,7 @@ impl Cast {
 
     /// Returns the cast for the two runs of "See when you'd be right".
     pub fn for_comparison(&self) -> Self {
-        Self { duplicates: Vec::new(), ..self.for_challenge(None, SimTime::ZERO) }
+        Self { baselines: Vec::new(), ..self.for_challenge(None, SimTime::ZERO) }
     }
 
     /// Returns whether messages of this kind are drawn below the Expert level, given that both of their ends are on the

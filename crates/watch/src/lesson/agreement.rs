@@ -45,8 +45,9 @@ impl Lesson {
             readable.extend(picture.readable);
         }
         for (choice, _) in self.choices.iter().zip(&told.choices).filter(|(_, told)| told.holds) {
-            // The clock isn't part of the picture, but it's always next to it.
-            let calls = calls_in(&choice.holds.text).into_iter().filter(|(name, _)| name != "time");
+            // The clock isn't part of the picture, but it's always next to it. The others always get a readout.
+            let always = ["time", "slowest-ack", "unprocessed", "skipped", "duplicates"];
+            let calls = calls_in(&choice.holds.text).into_iter().filter(|(name, _)| !always.contains(&&**name));
             let mut hidden: Vec<String> = Vec::new();
             for call in calls.map(|(name, argument)| format!("{name}({argument})")) {
                 if !readable.contains(&call) && !hidden.contains(&call) {

@@ -110,7 +110,7 @@ impl LessonCheck {
             && wrong.is_empty()
             && (seed == 1 || self.warnings.is_empty())
         {
-            let with_seed = |error: Error| Error { message: format!("{} on seed {seed}", error.message), ..error };
+            let with_seed = |error: Error| Error { message: format!("{} (seed {seed})", error.message), ..error };
             self.warnings.extend((self.stops)(&named, seed).into_iter().map(with_seed));
         }
         // Stop at the first failing seed, because the others would repeat its errors.

@@ -24,7 +24,7 @@ pub fn check_stops(stops: &[Stop]) -> Vec<Error> {
             let setup = stop.setup(screen);
             let mut found = flaws(picture, Moment::of(&stop.player), &setup);
             // These stages grow with their pictures.
-            let can_grow = stop.kind == StopKind::Alternate
+            let can_grow = stop.kind == StopKind::Alternate && screen != Screen::Presenter
                 || screen == Screen::Phone && matches!(stop.kind, StopKind::Setup | StopKind::Check);
             if picture.height > setup.height && !can_grow {
                 found.push(format!("the picture is {} units too tall", picture.height - setup.height));

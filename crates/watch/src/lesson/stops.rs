@@ -13,7 +13,7 @@ use terrarium_model::terminal::Pacing;
 use terrarium_model::timeline::Chapter;
 use terrarium_model::tour::Cast;
 
-/// A window that the pictures are checked in.
+/// A screen size for checking pictures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Screen {
     /// 1440x900.
@@ -38,7 +38,7 @@ impl Screen {
         let sizes = match kind {
             StopKind::Setup | StopKind::Check => [(888, 659), (820, 554), (756, 276), (422, 420)],
             StopKind::Step(_) => [(962, 659), (876, 554), (756, 316), (422, 520)],
-            StopKind::Alternate => [(662, 440), (585, 380), (585, 380), (390, 250)],
+            StopKind::Alternate => [(662, 440), (585, 380), (756, 316), (390, 250)],
             StopKind::Solved(_) | StopKind::Failed(_) => [(888, 589), (820, 479), (756, 316), (422, 490)],
         };
         let (width, height) = sizes[self as usize];

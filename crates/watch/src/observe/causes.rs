@@ -65,7 +65,7 @@ impl Observer {
         for (id, group) in &self.scene.groups {
             if wanted.has("rebalances") && group.generation > 1 {
                 let rebalances = count(i64::from(group.generation) - 1, "rebalance");
-                all.push(readout(format!("{rebalances} completed"), Tone::Warn));
+                all.push(readout(format!("{id}: {rebalances} so far"), Tone::Warn));
                 let newest = group.members.iter().find(|it| Some(&it.id) == self.annals.details.newest_member.as_ref());
                 all.extend(newest.map(|it| readout(format!("{} got a new member ID", it.client), Tone::Plain)));
             }
@@ -93,10 +93,13 @@ fn hash(producer: &Producer) -> Option<String> {
     let config = producer.config();
     let (key, _) = producer.recent_keys().next().filter(|_| !config.round_robin_partitioner)?;
     let Some(key) = key.filter(|_| !config.ignore_keys) else {
-        return Some(format!("no key to hash, so it stays on one partition for {} bytes", config.batch_size));
+        let is_java = config.librdkafka_partitioner.is_none();
+        return is_java
+            .then(|| format!("no key to hash, so it stays on one partition for {} bytes", config.batch_size));
     };
     let (_, leaders) = producer.cached_leaders().topics().find(|(topic, _)| ***topic == *producer.topic())?;
     let (function, hash) = match config.librdkafka_partitioner.as_deref() {
+        Some("consistent_random") if key.is_empty() => return None,
         Some("consistent" | "consistent_random") => ("CRC32", terrarium_clients::client::key_crc32(key)),
         _ => ("murmur2", murmur2(key) & 0x7fff_ffff),
     };

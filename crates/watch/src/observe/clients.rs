@@ -9,13 +9,10 @@ use crate::sim::{TraceEvent, TraceKind, World};
 use crate::wire::{ApiKey, Message, ResponseKind};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use terrarium_model::scene::{ClientKnowledge, Delta, Handled, Outgoing, Role, is_system_topic, key_label};
+use terrarium_model::scene::{ClientKnowledge, Delta, HISTORY, Handled, Outgoing, Role, is_system_topic, key_label};
 
 /// How many records the scene has of a producer's outbox, and of a consumer's last poll.
 const RECENT: usize = 3;
-
-/// How many records the scene has of a consumer's processing history.
-const HISTORY: usize = 24;
 
 /// How many advertised addresses the scene has for each client.
 const ADDRESSES: usize = 8;

@@ -10,10 +10,11 @@ use crate::sim::{Command, TraceEvent, TraceKind, Unreachable, World};
 use crate::wire::records;
 use std::sync::Arc;
 use terrarium_clients::connect::last_rows;
-use terrarium_model::scene::{Cell, ClientKnowledge, DETAILS_HOST, Delta, StageDetails, TAIL, is_system_topic};
+use terrarium_model::scene::{
+    Cell, ClientKnowledge, DETAILS_HOST, Delta, HISTORY, StageDetails, TAIL, is_system_topic,
+};
 
-/// How many sends, batches, and rows of a table are kept.
-const SENDS: usize = 12;
+/// How many rows of a table are kept.
 const ROWS: usize = 4;
 
 /// What a lesson wants on its stage.
@@ -100,7 +101,7 @@ impl DetailNotes {
         let offset = self.sent.last().map_or(0, |last| last.offset + 1);
         let (is_tombstone, key, text) = (value.is_none(), key.map(Into::into), value.map(Into::into));
         self.sent.push(Cell { offset, epoch: 0, key, text, transaction: None, is_tombstone });
-        self.sent.drain(..self.sent.len().saturating_sub(SENDS));
+        self.sent.drain(..self.sent.len().saturating_sub(HISTORY));
     }
 
     fn note_fact(&mut self, fact: &Fact, host: HostId) {
@@ -117,7 +118,7 @@ impl DetailNotes {
             Fact::ClientError { message } if message.starts_with("the application fails on") => {
                 (Operation::Process, message.clone())
             }
-            Fact::CommitFailed { .. } => (Operation::Commit, "its last commit failed".into()),
+            Fact::CommitFailed { .. } => (Operation::Commit, "its last offset commit failed".into()),
             Fact::TopicNotCreated { topic, error, .. } => {
                 (Operation::CreateTopic, format!("can't create {topic}: {error}"))
             }
@@ -140,10 +141,10 @@ impl DetailNotes {
             Fact::Mirror(MirrorFact::OffsetSync { from, upstream, downstream })
                 if !from.topic.ends_with("heartbeats") =>
             {
-                self.translation[0] = Some(format!("Last offset pair: {upstream} → {downstream}"));
+                self.translation[0] = Some(format!("Last offset sync: {upstream} → {downstream}"));
             }
-            Fact::Mirror(MirrorFact::Checkpoint { group, upstream, downstream, .. }) => {
-                self.translation[1] = Some(format!("{group}: {upstream} translates to {downstream}"));
+            Fact::Mirror(MirrorFact::Checkpoint { upstream, downstream, .. }) => {
+                self.translation[1] = Some(format!("Committed {upstream} translates to {downstream}"));
             }
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! Words the counts, settings, and errors below a lesson's cluster. An author chooses which ones appear, but every value
+//! Formats the counts, settings, and errors below a lesson's cluster. An author chooses which ones appear, but every value
 //! comes from the world.
 
 use super::Observer;
@@ -12,7 +12,7 @@ use terrarium_model::forms::Owner;
 use terrarium_model::scene::{Readout, Role, Tone, is_system_topic};
 use terrarium_model::text::{count, long};
 
-/// The most characters of an error message.
+/// The maximum length of an error message.
 const LONGEST_ERROR: usize = 110;
 
 /// Returns whether a `cast` word names a config of a client, a topic, or a broker.
@@ -51,14 +51,16 @@ impl Observer {
         self.counted(&counter.call, value, counter.is_predicted)
     }
 
-    /// Words a function's value. Returns `None` for a function that the rest of the picture shows.
+    /// Formats a function's value. Returns `None` for a function that the rest of the picture shows.
     fn counted(&self, call: &str, value: String, is_predicted: bool) -> Option<Readout> {
         let (function, argument) = call.strip_suffix(')')?.split_once('(')?;
         let group = if self.scene.groups.len() > 1 { format!("{argument}: ") } else { String::new() };
         let (text, tone) = match function {
-            "duplicates" => (format!("{group}{value} processed twice"), Tone::Bad),
+            "duplicates" if self.wants("replay") && value != "0" => (format!("{group}{value} replayed"), Tone::Plain),
+            "duplicates" => (format!("{group}{}", count(value.parse().unwrap_or(0), "duplicate")), Tone::Bad),
             "unprocessed" => (format!("{group}{value} never processed"), Tone::Bad),
             "skipped" => (format!("{group}{value} skipped"), Tone::Bad),
+            "revoked" if !group.is_empty() => (format!("{group}{value} revoked"), Tone::Warn),
             "revoked" => {
                 let names: Vec<String> =
                     self.annals.details.revoked.iter().map(|tp| format!("P{}", tp.partition)).collect();
@@ -66,7 +68,7 @@ impl Observer {
             }
             "redelivered" => (format!("{group}Redeliveries: {value}"), Tone::Warn),
             "open-transactions" => (format!("Open transactions: {value}"), Tone::Warn),
-            "slowest-ack" => (format!("{argument}: slowest ack received {value}"), Tone::Plain),
+            "slowest-ack" => (format!("{argument}: slowest ack took {value}"), Tone::Plain),
             "requests" => {
                 let producer = argument.strip_prefix("Produce, ")?;
                 (format!("{producer}: {}", count(value.parse().unwrap_or(0), "Produce request")), Tone::Plain)
@@ -87,9 +89,13 @@ impl Observer {
         })
     }
 
+    fn wants(&self, word: &str) -> bool {
+        self.annals.details.wanted.as_ref().is_some_and(|wanted| wanted.has(word))
+    }
+
     /// Returns whether a group's whole lag is already next to its only partition.
     fn has_one_lag(&self, group: &str) -> bool {
-        self.annals.details.wanted.as_ref().is_some_and(|wanted| wanted.has("commits"))
+        self.wants("commits")
             && self.scene.groups.len() == 1
             && self.scene.groups.get(group).is_some_and(|group| group.committed.len() == 1)
     }
@@ -110,6 +116,9 @@ impl Observer {
                 _ => noted.or_else(|| world.last_error(&view.name).flatten()),
             };
             let Some(error) = error.map(shortened) else { continue };
+            // A client that is still running may have recovered.
+            let is_past = noted.is_none() && view.role != Role::Tool && view.process.is_up();
+            let error = if is_past { format!("{error} (last error)") } else { error };
             match all.iter_mut().find(|(_, known)| *known == error) {
                 Some((names, _)) => names.push(&view.name),
                 None => all.push((vec![&view.name], error)),
@@ -155,7 +164,7 @@ impl Observer {
 /// Formats a config. A list of Java classes is too long for that, and its first class says enough.
 fn setting(name: &str, value: &str) -> String {
     match value.split(',').next().and_then(|first| first.rsplit_once('.')) {
-        Some((package, class)) if package.contains("kafka") => class.into(),
+        Some((package, class)) if package.starts_with("org.apache.kafka.") => class.into(),
         _ => format!("{name}={value}"),
     }
 }

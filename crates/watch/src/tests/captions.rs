@@ -241,7 +241,12 @@ fn captions_give_the_real_reason() {
     let everywhere = "cluster --brokers 3 --controllers 1 --network teaching\nkafka-topics.sh --create --topic orders \
         --replica-assignment 1:2,1:3 --config unclean.leader.election.enable=true\nrun 3s\n";
     let cases = [
-        (ORDERS, "crash broker 3\ncrash broker 2\n", "Only acks=1 writes have resumed.", "Writes have resumed"),
+        (
+            ORDERS,
+            "producer kiosk --topic orders --rate 2/s --producer-property acks=1\nrun 2s\ncrash broker 3\ncrash broker 2\n",
+            "Writes with acks=1 have resumed.",
+            "Writes have resumed",
+        ),
         (ORDERS, "crash controller 101\ncrash controller 102\ncrash broker 2\n", "majority", "The controller waits"),
         (
             ORDERS,
@@ -257,10 +262,12 @@ fn captions_give_the_real_reason() {
             "from the in-sync replicas",
         ),
     ];
+    let mut found = Vec::new();
     for (setup, faults, right, wrong) in cases {
         let captions = told_of_script(&format!("{setup}{faults}run 45s\n"), 44).join("\n");
-        assert!(captions.contains(right) && !captions.contains(wrong), "{faults}{captions}");
+        found.extend((!captions.contains(right) || captions.contains(wrong)).then_some(captions));
     }
+    assert!(found.is_empty(), "{}", found.join("\n\n"));
 }
 
 fn tell(out: &mut String, all: &[(Caption, f64)]) {

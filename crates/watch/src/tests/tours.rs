@@ -146,7 +146,7 @@ const CLAIMS: [(&str, &Claims); 6] = [
             ("leader(orders-0) = 2 and leo(orders-0, 2) = 2", None),
             ("leo(orders-0, 2) = 3", None),
             ("state(broker 1) = running and leo(orders-0, 1) = 3", Some(Signal::Fetch)),
-            ("leo(orders-0, 1) = 2", None),
+            ("leo(orders-0, 1) = 3 and record(orders-0, 2) = rice", None),
         ],
     ),
 ];

@@ -12,7 +12,7 @@ use terrarium_model::tour::{Actor, Cast};
 /// The most records of a partition that the stage makes room for.
 const MOST_RECORDS: i64 = 14;
 
-const KEYWORDS: [&str; 20] = [
+const KEYWORDS: [&str; 21] = [
     "controller",
     "voters",
     "followers",
@@ -33,6 +33,7 @@ const KEYWORDS: [&str; 20] = [
     "flushes",
     "rebalances",
     "translation",
+    "replay",
 ];
 
 /// What is known about a partition.

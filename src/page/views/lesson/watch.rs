@@ -22,7 +22,7 @@ pub(super) fn steps(view: &LessonView, ctx: &Context<LessonView>, tour: &Tour) -
     html! { <ol class="tour-steps" aria-label="Steps of the run">{ for tour.steps.iter().enumerate().map(one) }</ol> }
 }
 
-/// The columns that are too wide for the panel, and that the command or another column already implies.
+/// The columns that are too wide for the panel.
 const WIDE_COLUMNS: [&str; 3] = ["GROUP", "CONSUMER-ID", "HOST"];
 
 /// Renders a tool's output. A table of offsets leaves out its widest columns, so that the numbers stay in view.
