@@ -121,10 +121,18 @@ test("playing to a time and scrubbing to it give identical pixels", () =>
       // During playback only the changed parts are repainted. That must not leave anything behind.
       const wrong = await page.locator(".glass canvas").evaluate(async (canvas) => {
         const read = () => canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data;
-        const patched = read();
-        window.terrarium.pause();
-        for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
-        return read().filter((value, at) => Math.abs(value - patched[at]) > 64).length;
+        // Pausing would move messages off the labels, so this stops the clock instead.
+        const [request, now, ratio] = [requestAnimationFrame, await new Promise(requestAnimationFrame), devicePixelRatio];
+        window.requestAnimationFrame = (callback) => request(() => callback(now));
+        const readAt = async (pixelRatio) => {
+          window.devicePixelRatio = pixelRatio;
+          for (let frame = 0; frame < 3; frame += 1) await new Promise(request);
+          return read();
+        };
+        const [patched, resized, whole] = [await readAt(ratio), await readAt(2 * ratio), await readAt(ratio)];
+        window.requestAnimationFrame = request;
+        if (resized.length === whole.length) throw new Error("the canvas wasn't repainted");
+        return whole.filter((value, at) => Math.abs(value - patched[at]) > 64).length;
       });
       assert.ok(wrong < 30, `${wrong} color values differ from a full repaint`);
       const { time } = await paused(page);

@@ -38,6 +38,7 @@ const SHORTER: &[(&str, &str)] = &[
     ("MirrorMaker ", ""),
     ("Candidate", "Electing"),
     (" copied", ""),
+    ("-value", ""),
 ];
 
 /// How much a label matters. When two labels want the same space, the lower rank gets it.
