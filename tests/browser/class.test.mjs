@@ -142,7 +142,7 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       await page.keyboard.press("PageUp");
       await heading(page, "order waited on the broker");
       assert.match(await page.locator(".reason small").innerText(), /^(\d+) of \1$/, "going back lands on the last reason");
-      await pressUntil(page, "PageUp", page.locator(".slide.set-up"));
+      await pressUntil(page, "PageUp", page.locator(".slide.set-up small", { hasText: /^1 of/ }));
       await page.keyboard.press("PageUp");
       await heading(page, "left the group after 10 seconds");
       await page.keyboard.press("PageDown");

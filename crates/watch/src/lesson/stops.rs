@@ -104,7 +104,7 @@ impl Stop {
         stops.collect()
     }
 
-    /// Returns a lesson's stops in order.
+    /// Returns a lesson's stops, from first to last.
     ///
     /// # Errors
     /// Returns what fails with this seed, and where.
