@@ -83,6 +83,8 @@ fullTier("a presented comparison is readable, and a lesson's two runs take turns
     await page.goto(new URL("?sandbox", page.url()).href);
     await useTool(page, "Clusters");
     await page.getByText("With ZooKeeper: a leader dies", { exact: true }).click();
+    await page.locator(".session-name", { hasText: "ZooKeeper" }).waitFor();
+    await page.getByRole("button", { name: "Timeline", exact: true }).click();
     await page.getByRole("button", { name: "Compare to KRaft" }).click();
     await page.locator(".futures").waitFor();
     await page.keyboard.press("f");
