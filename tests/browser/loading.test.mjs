@@ -44,15 +44,19 @@ test("the course list is readable without any wasm, in less than 100 kB", () =>
   withPage(
     async (page) => {
       const lessons = await page.locator(".modules li").count();
+      // The running app is still fetching files, and those aren't part of the next load.
+      const home = page.url();
+      await page.goto("about:blank");
       const release = await holdBack(page, /page(_bg)?\.(js|wasm)/);
       const sizes = [];
-      page.on("response", (response) => sizes.push(response.body().then((body) => body.length, () => 0)));
-      await page.reload({ waitUntil: "commit" });
+      page.on("response", (response) => sizes.push(response.body().then((body) => [response.url(), body.length], () => [response.url(), 0])));
+      await page.goto(home, { waitUntil: "commit" });
       await page.getByRole("heading", { name: "Learn Kafka by breaking it" }).waitFor();
       await page.waitForFunction(() => performance.getEntriesByName("first-contentful-paint").length > 0);
       assert.equal(await page.getByRole("navigation", { name: "Lessons" }).getByRole("listitem").getByRole("link").count(), lessons);
-      const bytes = (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
-      assert.ok(bytes > 10_000 && bytes < MOST, `${bytes} bytes`);
+      const files = await Promise.all(sizes);
+      const bytes = files.reduce((sum, [, size]) => sum + size, 0);
+      assert.ok(bytes > 10_000 && bytes < MOST, `${bytes} bytes: ${files.join(" ")}`);
       release();
       await opened(page);
       assert.equal(await page.locator(".arriving").count(), 0, "the app replaces the static HTML");

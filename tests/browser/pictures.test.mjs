@@ -91,6 +91,20 @@ fullTier("a presented comparison is readable, and a lesson's two runs take turns
     await check(2);
   }, { ...laptop, path: "?lesson=1.5" }));
 
+fullTier("a phone can show both clusters of a comparison together", () =>
+  withPage(async (page) => {
+    await toExplanation(page, /read all five/);
+    await page.getByRole("button", { name: "See when you’d be right" }).click();
+    await page.getByRole("button", { name: "Show side by side" }).click();
+    await shown(page);
+    const { y: controls } = await page.locator(".both-times .controls").boundingBox();
+    const [left, right] = await Promise.all([0, 1].map((n) => page.locator(".its-cluster canvas").nth(n).boundingBox()));
+    assert.ok(left.x + left.width <= right.x && right.x + right.width <= 390);
+    for (const { y, height } of [left, right]) assert.ok(y > 0 && y + height <= controls, `${y} + ${height}`);
+    await page.getByRole("button", { name: "Show at full size" }).click();
+    await becomes(() => textSize(page.locator(".its-cluster canvas").first()), 12);
+  }, { ...laptop, viewport: { width: 390, height: 664 }, path: "?lesson=1.5" }));
+
 test("a challenge is narrated, and the legend follows its picture", () =>
   withPage(async (page) => {
     await toExplanation(page);

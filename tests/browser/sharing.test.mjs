@@ -68,6 +68,8 @@ fullTier("an invalid link shows an error, and the session continues", () =>
     const before = await pausedAfter(page, 1);
     const link = await shared(page);
     await page.keyboard.press("Escape");
+    // Closing a dialog goes back in the history, which would cancel a navigation that starts right now.
+    await page.waitForURL((url) => !url.searchParams.has("dialog"));
     await page.evaluate((link) => (location.href = link), link.slice(0, -40));
     await page.getByText("this link is incomplete or damaged. Make sure you copied all of it").waitFor();
     await page.waitForFunction(() => !location.hash);

@@ -85,9 +85,21 @@ fn start_script(site: &Site) -> Result<String> {
         .replacen(r#"import { showPreview } from "./preview.js";"#, include_str!("preview.js"), 1)
         .replacen(r#"script: "", url: "", bytes: 0"#, &format!("script: \"./{PAGE_BIN}.js\", {}", wasm(PAGE_BIN)?), 1)
         .replacen(r#"url: "", bytes: 0"#, &wasm(ENGINE_BIN)?, 1);
+    let script = without_comments(&script);
     Ok(format!(
         "<link rel=\"modulepreload\" href=\"./{PAGE_BIN}.js\">\n    <script type=\"module\">\n{script}</script>"
     ))
+}
+
+/// Removes the comment lines and the indentation from one of our inline scripts, which have no multiline strings.
+pub fn without_comments(script: &str) -> String {
+    let is_comment = |line: &str| line == "*" || ["//", "/**", "* ", "*/"].iter().any(|start| line.starts_with(start));
+    script
+        .lines()
+        .map(str::trim)
+        .filter(|line| !line.is_empty() && !is_comment(line))
+        .flat_map(|line| [line, "\n"])
+        .collect()
 }
 
 /// Appends a script to the page's body.

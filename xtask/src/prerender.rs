@@ -118,7 +118,7 @@ fn without_blocking_files(template: &str, site: &Site) -> Result<(String, String
                 sheets += text(site, name)?;
                 format!(r#"<link rel="stylesheet" href="{name}" disabled>"#)
             }
-            ("script", _, Some(name)) => format!("<script>{}", text(site, name)?),
+            ("script", _, Some(name)) => format!("<script>{}", html::without_comments(text(site, name)?)),
             _ => continue,
         };
         page = page.replacen(&template[tag.place], &replacement, 1);

@@ -76,6 +76,11 @@ struct CompareSettings {
 }
 
 impl CompareSettings {
+    /// Whether the stages are stacked. Keep the width in sync with `www/branches.css`.
+    fn is_narrow(&self) -> bool {
+        self.size.0 < 768.0 && !self.present
+    }
+
     /// A lesson's picture needs the whole width of a projector, so its two sides take turns there.
     fn takes_turns(&self) -> bool {
         self.present && matches!(self.sides, Sides::Bet(_))
@@ -108,6 +113,8 @@ enum CompareMsg {
     Show(Option<Subject>),
     /// Show the other side, where the sides take turns.
     Flip,
+    /// On a phone, switch between full-size stages and two small ones that fit together.
+    Overview,
     Share,
     Present,
     Leave,
@@ -122,6 +129,7 @@ struct Compare {
     stages: [Stage; 2],
     /// Whether the lesson's own run is on screen, where the sides take turns.
     shows_lesson: bool,
+    is_overview: bool,
     shares: bool,
     /// Whether the comparison was opened during a presentation, which then resumes when it closes.
     in_presentation: bool,
@@ -166,6 +174,7 @@ impl Component for Compare {
                 self.shares = !self.shares;
                 session.share();
             }
+            (CompareMsg::Overview, _) => self.is_overview ^= true,
             (CompareMsg::Leave, _) if !around.present || self.in_presentation => send.emit(Action::Close),
             (CompareMsg::Present | CompareMsg::Leave, _) => send.emit(Action::Present),
             (CompareMsg::Flip | CompareMsg::Beside(_), _) if around.takes_turns() => self.shows_lesson ^= true,
@@ -204,7 +213,14 @@ impl Component for Compare {
                         <p>{ plain_prose(detail) }{ self.loss_offer(ctx) }</p>
                     </div>
                     if let Some(player) = &self.player {
-                        <div class={classes!("futures", self.shows_lesson.then_some("shows-lesson"))}>{ for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }</div>
+                        if around.is_narrow() {
+                            <button class="btn line show-both" onclick={ctx.link().callback(|_| CompareMsg::Overview)}>
+                                { if self.is_overview { "Show at full size" } else { "Show side by side" } }
+                            </button>
+                        }
+                        <div key={usize::from(self.is_overview)} class={classes!("futures", self.shows_lesson.then_some("shows-lesson"), self.is_overview.then_some("overview"))}>
+                            { for self.stages.iter().enumerate().map(|(n, it)| it.card(player, n)) }
+                        </div>
                         if around.takes_turns() {
                             <button class="btn other-side" onclick={ctx.link().callback(|_| CompareMsg::Flip)}>
                                 { if self.shows_lesson { "Show the changed run" } else { "Show the lesson’s run" } }
@@ -266,7 +282,8 @@ impl Compare {
         player.tick(ms).into_iter().for_each(|action| ctx.props().session.ask_pair(action));
         let around = &ctx.props().around;
         let look = Look {
-            text: text_size(around.size, false, around.present),
+            text: text_size(around.size, false, around.present)
+                / if self.is_overview && around.is_narrow() { 2.0 } else { 1.0 },
             zoom: 1.0,
             detail: around.detail,
             casting: casting(ctx.props(), player),
@@ -348,7 +365,7 @@ fn casting(Props { session, around, .. }: &Props, pair: &PairPlayer) -> Casting 
     {
         return Casting::Fixed(cast);
     }
-    let is_tiny = around.present || around.size.0 < 768.0;
+    let is_tiny = around.present || around.is_narrow();
     // Next to the consumers, the brokers would have no room for their numbers.
     let is_crowded = is_tiny || around.detail == Detail::Expert && around.size.0 < 1_600.0;
     let Some(subject @ Subject::Partition(_)) = subject.filter(|_| is_crowded) else {

@@ -120,7 +120,9 @@ type FailureOrPending = Option<String>;
 impl Codec {
     /// Creates a codec, or returns `None` if neither the key nor the value uses Avro.
     pub(super) fn of(config: &AvroConfig) -> Option<Box<Self>> {
-        config.parts.iter().flatten().next()?;
+        if !uses_avro(config) {
+            return None;
+        }
         let own = config.parts.each_ref().map(|source| match source {
             Some(Source::Text(text)) => Schema::parse(text).ok().map(Arc::new),
             _ => None,

@@ -36,7 +36,7 @@ pub use metadata::CachedLeaders;
 pub use producer::{
     Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Produced, Producer, ProducerChanges,
     ProducerConfig, ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,
-    TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_crc32, producer_memory, retry_queue,
+    TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_hash, producer_memory, retry_queue,
 };
 
 use crate::base::{earlier, exponential_backoff};

@@ -2,7 +2,7 @@
 
 use super::marks::{self, CROWN, FLAG, LOCK, POINTER, Ring};
 use super::shapes::Point;
-use super::sketch::{Sketch, glyph, square};
+use super::sketch::{Rank, Sketch, Text, glyph, square};
 use super::{Picture, shares};
 use crate::scene::{ShareState, Signal, Token};
 use crate::stage::Rect;
@@ -16,6 +16,8 @@ pub enum Mark {
     Pending,
     /// A record that is too old for the scene to have its key.
     Old,
+    /// A bare "+N", which counts what didn't fit.
+    More,
     Tombstone,
     Aborted,
     Failed,
@@ -57,6 +59,7 @@ impl Mark {
             Self::NoKey => "No key",
             Self::Pending => "In progress",
             Self::Old => "Older record",
+            Self::More => "Not shown",
             Self::Tombstone => "Tombstone",
             Self::Aborted => "Aborted",
             Self::Failed => "Failed",
@@ -100,6 +103,7 @@ impl Mark {
             Self::Record | Self::Pending => marks::tile(s, token, AT, 24.0, self == Self::Record),
             Self::NoKey => marks::tile(s, Token::among(None, &[]), AT, 24.0, true),
             Self::Old => marks::old_tile(s, AT, 24.0),
+            Self::More => s.write(Text::new("+N", Rank::Essential).bold("ink"), AT),
             Self::Tombstone => marks::tombstone(s, token, AT, 24.0),
             Self::Aborted => marks::aborted_tile(s, token, AT, 24.0),
             Self::Failed => marks::failed_tile(s, None, AT, 24.0),

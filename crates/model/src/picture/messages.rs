@@ -7,7 +7,7 @@ use super::sketch::{Rank, Sketch, Text, mix, rounded, smoothstep, square};
 use super::view::View;
 use super::wires::{Wires, distance, portion};
 use crate::base::Sort;
-use crate::scene::{Channel, PacketView, Part, Process, Role, Signal, TRAIN, is_system_topic};
+use crate::scene::{Channel, PacketView, Part, Process, Role, Signal, TRAIN, TransactionPart, is_system_topic};
 use crate::stage::{Rect, Route, Selection};
 use std::sync::Arc;
 
@@ -205,6 +205,13 @@ impl Trip<'_> {
         v.scene.links.get(&(self.packet.from, self.packet.to)).is_some_and(|it| it.cut)
     }
 
+    /// Returns whether the `n`th record of a fetch response belongs to an aborted transaction.
+    fn is_aborted(&self, v: &View, n: usize) -> bool {
+        let part = self.part.filter(|_| self.packet.response);
+        let cell = part.and_then(|part| v.cell(&part.partition, part.value + n as i64));
+        cell.is_some_and(|cell| cell.transaction == Some(TransactionPart::Aborted))
+    }
+
     /// How many records or partitions it carries, or 1 for a token.
     fn load(&self) -> usize {
         match (self.packet.signal, self.part) {
@@ -315,10 +322,11 @@ fn message(s: &mut Sketch, v: &View, trip: &Trip, spot: &Spot) {
             s.picture.tiles += trip.load() - shown;
         } else if let Some(part) = packet.parts.get(n).filter(|_| packet.signal == Signal::Assignment) {
             marks::chip(s, part.partition.partition, at);
-        } else if let Some(key) = keys.get(shown - 1 - n) {
+        } else if let Some(key) = keys.get(n) {
             s.fill(rounded(square(at, size + 3.0), size * 0.3), "shelf");
-            match trip.part.and_then(|part| part.markers.iter().find(|(index, _)| *index == shown - 1 - n)) {
+            match trip.part.and_then(|part| part.markers.iter().find(|(index, _)| *index == n)) {
                 Some((_, commits)) => marks::marker(s, *commits, at, size),
+                None if trip.is_aborted(v, n) => marks::aborted_tile(s, v.token(key.as_ref()), at, size),
                 None => marks::tile(s, v.token(key.as_ref()), at, size, is_committed),
             }
         } else {

@@ -12,7 +12,13 @@ const GAP: f64 = 6.0;
 fn shown<'a>(v: &'a View) -> impl Iterator<Item = &'a Readout> {
     let is_due = v.cast.readouts.is_some_and(|after| v.now > after.0 as f64) && !v.cast.from_outside;
     let all = v.details.iter().filter(move |_| is_due).flat_map(|it| &it.readouts);
-    all.filter(|readout| !readout.is_for_verdict || v.cast.judged_from.is_some())
+    all.filter(|readout| (!readout.is_for_verdict || v.cast.judged_from.is_some()) && !is_off_stage(v, readout))
+}
+
+/// Returns whether a readout is only about hidden actors. A verdict's counts are always shown.
+fn is_off_stage(v: &View, readout: &Readout) -> bool {
+    let is_hidden = |name: &str| v.cast.hidden.iter().any(|hidden| **hidden == *name);
+    readout.value.is_none() && readout.text.split_once(": ").is_some_and(|(names, _)| names.split(", ").all(is_hidden))
 }
 
 /// Returns a readout's words and tone. A challenge doesn't blame the learner for the lesson's own failures.

@@ -318,6 +318,9 @@ impl Sketch {
         for reading in text.readings {
             self.read(reading);
         }
+        if text.text.strip_prefix('+').is_some_and(|count| count.parse::<u64>().is_ok()) {
+            self.mark(Mark::More);
+        }
         if let Some(back) = text.back {
             self.fill(rounded(area, area.h), back);
         }

@@ -10,7 +10,7 @@ const DECORATION: [Color; 4] = ["fern", "shadow", "glass-shine", "dead"];
 impl Picture {
     /// The picture as an `<svg>` element that gets its colors and fonts from the page's tokens.
     pub fn svg(&self) -> String {
-        self.element(&self.ops, 100.0)
+        self.element(&self.ops, 10.0)
     }
 
     /// A much smaller `<svg>` element, without text or decoration.
@@ -96,7 +96,8 @@ impl Writer {
         let mut style = op.fill.map(|fill| self.fill(fill)).unwrap_or_default();
         let scale = if let Shape::Glyph { scale, .. } = op.shape { scale } else { 1.0 };
         if let Some(stroke) = op.stroke {
-            style += &format!("stroke:var(--{});stroke-width:{:.2};", stroke.color, stroke.width / scale);
+            let width = (stroke.width / scale * 100.0).round() / 100.0;
+            style += &format!("stroke:var(--{});stroke-width:{width};", stroke.color);
             style.extend(stroke.dash.map(|[on, off]| format!("stroke-dasharray:{on} {off};")));
         }
         if op.alpha < 1.0 {
@@ -126,14 +127,14 @@ impl Writer {
             }
             Shape::Text { text, area, font, align } => {
                 let (x, anchor) = match align {
-                    Align::Left => (area.x, "start"),
-                    Align::Center => (area.center(), "middle"),
-                    Align::Right => (area.right(), "end"),
+                    Align::Left => (area.x, ""),
+                    Align::Center => (area.center(), " text-anchor='middle'"),
+                    Align::Right => (area.right(), " text-anchor='end'"),
                 };
-                let (weight, y) = (if font.bold { 700 } else { 400 }, area.middle() + font.size * 0.36);
+                let (weight, y) = (if font.bold { "700 " } else { "" }, area.middle() + font.size * 0.36);
                 let text = text.replace('&', "&amp;").replace('<', "&lt;");
                 return format!(
-                    "<text x='{}' y='{}' text-anchor='{anchor}' style='{style}font:{weight} {}px var(--{})'>{text}</text>",
+                    "<text x='{}' y='{}'{anchor} style='{style}font:{weight}{}px var(--{})'>{text}</text>",
                     n(x),
                     n(y),
                     n(font.size),

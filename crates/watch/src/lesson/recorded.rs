@@ -148,8 +148,11 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
         let canceled = session.log().iter().skip(typed).find(|command| is_cancellation(&command.line));
         while script < canceled.map_or(session.next_line(), |command| command.script as usize) {
             let line = &lines[script];
+            // `consumer --count` expands to several lines with one position.
+            let is_expanded =
+                [script.wrapping_sub(1), script + 1].iter().any(|n| lines.get(*n).is_some_and(|it| it.at == line.at));
             script += 1;
-            let text = written(&source, line.at.line as usize - 1);
+            let text = if is_expanded { line.text.to_string() } else { written(&source, line.at.line as usize - 1) };
             let text = crate::script::with_heredoc(line).filter(|_| !text.contains("<<")).unwrap_or(text);
             // A tutorial's sample output and cleanup steps are skipped, and aren't commands on their own.
             if crate::script::is_omitted(line) {
@@ -238,6 +241,7 @@ mod tests {
     use super::super::parts::Lesson;
     use super::*;
     use crate::base::Rng;
+    use terrarium_model::scenarios::SCENARIOS;
 
     const SCRIPT: &str = "> # A shop\ncluster --brokers 3 --controllers 1 --network teaching\n\
         kafka-topics.sh --create --topic orders --replica-assignment 1:2:3\n\
@@ -280,6 +284,17 @@ mod tests {
         ];
         assert_eq!(recorded.lines[..expected.len()], expected);
         assert_eq!(recorded.lines[recorded.marks.act], "crash leader(orders-0)");
+    }
+
+    #[test]
+    fn every_scenario_becomes_a_lesson_with_the_same_consumers() {
+        for scenario in SCENARIOS.iter().filter(|scenario| scenario.group.is_some()) {
+            let session = session(scenario.script, &[]);
+            let text = lesson_of(&session, None).expect("the session converts to a lesson");
+            let run = Lesson::parse(&text).and_then(|lesson| lesson.rehearse(7));
+            let run = run.unwrap_or_else(|error| panic!("{}: {error}\n{text}", scenario.name)).session;
+            assert_eq!(run.world().consumers().count(), session.world().consumers().count(), "{}", scenario.name);
+        }
     }
 
     #[test]

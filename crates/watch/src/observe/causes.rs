@@ -3,10 +3,10 @@
 use super::Observer;
 use super::details::Wanted;
 use super::readouts::readout;
-use crate::base::{HostId, murmur2};
+use crate::base::HostId;
 use crate::client::Producer;
 use crate::sim::World;
-use terrarium_clients::client::{retry_queue, uses_avro};
+use terrarium_clients::client::{key_hash, retry_queue, uses_avro};
 use terrarium_model::scene::{Readout, Tone, is_system_topic, key_label, own_text};
 use terrarium_model::text::{count, list};
 
@@ -37,10 +37,23 @@ impl Observer {
             && wanted.has("translation")
         {
             all.extend([sync, checkpoint].map(|text| readout(text.clone(), Tone::Plain)));
+            all.extend(self.failover_costs(world));
         }
         all.extend(self.partition_causes(world, wanted));
         all.extend(self.group_causes(wanted));
         all
+    }
+
+    /// Returns what a failover to the mirror would lose, and what it has repeated.
+    fn failover_costs(&self, world: &World) -> Vec<Readout> {
+        let is_mirrored = |topic: &str| self.scene.topics.keys().any(|other| other.ends_with(&format!(".{topic}")));
+        let topics = self.scene.topics.keys().filter(|topic| !is_system_topic(topic) && is_mirrored(topic));
+        let missing = topics.filter_map(|topic| Some((topic, world.mirror_lag(topic)?, "not copied")));
+        // A group of the second cluster has its prefix.
+        let groups = self.scene.groups.keys().filter(|id| id.contains('/'));
+        let repeated = groups.map(|id| (id, world.failover(id).duplicates, "processed twice"));
+        let costs = missing.chain(repeated).filter(|(_, records, _)| *records > 0);
+        costs.map(|(name, records, cost)| readout(format!("{name}: {records} {cost}"), Tone::Warn)).collect()
     }
 
     fn partition_causes(&self, world: &World, wanted: &Wanted) -> Vec<Readout> {
@@ -98,11 +111,7 @@ fn hash(producer: &Producer) -> Option<String> {
             .then(|| format!("no key to hash, so it stays on one partition for {} bytes", config.batch_size));
     };
     let (_, leaders) = producer.cached_leaders().topics().find(|(topic, _)| ***topic == *producer.topic())?;
-    let (function, hash) = match config.librdkafka_partitioner.as_deref() {
-        Some("consistent_random") if key.is_empty() => return None,
-        Some("consistent" | "consistent_random") => ("CRC32", terrarium_clients::client::key_crc32(key)),
-        _ => ("murmur2", murmur2(key) & 0x7fff_ffff),
-    };
+    let (function, hash) = key_hash(config.librdkafka_partitioner.as_deref(), Some(key))?;
     let partition = hash.checked_rem(leaders.len() as u32)?;
     Some(format!("{function}({}) → {hash} % {} → P{partition}", key_label(key), leaders.len()))
 }

@@ -14,6 +14,10 @@ use yew::prelude::*;
 
 pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     let lesson = view.cluster.session.lesson().filter(|_| view.cluster.session.phase() == crate::session::Phase::Open);
+    let session = &view.cluster.session;
+    let is_blocked = session.phase() == crate::session::Phase::Starting
+        && session.lesson().is_none()
+        && !session.made().wrong.is_empty();
     html! {
         <div class="lesson maker">
             <main class="lesson-panel">
@@ -30,6 +34,10 @@ pub(crate) fn maker(view: &MakerView, ctx: &Context<MakerView>) -> Html {
             </main>
             if lesson.is_some() {
                 { stage(&view.cluster, None) }
+            } else if is_blocked {
+                <section class="lesson-stage" aria-label="Stage">
+                    <div class="notice" role="status"><p>{ "The cluster can’t start until you fix the problem below the form." }</p></div>
+                </section>
             } else {
                 <section class="lesson-stage" aria-label="Stage"><div>{ view.cluster.notices() }</div></section>
             }

@@ -29,7 +29,7 @@ pub use accumulator::retry_queue;
 pub use calls::TransactionStatus;
 pub use changes::ProducerChanges;
 pub use config::ProducerConfig;
-pub use partitioner::{LoadStats, key_crc32};
+pub use partitioner::{LoadStats, key_hash};
 pub use sends::ProducerRecord;
 pub use transaction_manager::{ProducerState, TransactionManager};
 pub use transactions::{GroupMetadata, TransactionError, TransactionOffset, TransactionalRequest};

@@ -11,24 +11,29 @@
 //! librdkafka and the clients built on it hash keys with CRC-32 by default, so the same key can land in two partitions
 //! when both kinds of client are in use. librdkafka's `partitioner` config is supported here to demonstrate that.
 
-use crate::base::{OrdSet, Rng, Sort, SortedMap, partition_for_key};
+use crate::base::{OrdSet, Rng, Sort, SortedMap, murmur2};
 use crate::client::metadata::Metadata;
 use std::sync::Arc;
 
-/// Returns the partition for a key, or `None` if the record can go anywhere. `librdkafka` names a librdkafka
-/// partitioner. The ones without `_random` treat a missing key as an empty one.
+/// Returns the partition for a key, or `None` if the record can go anywhere.
 pub(super) fn by_key(librdkafka: Option<&str>, key: Option<&[u8]>, partitions: u32) -> Option<i32> {
-    let crc32 = |key: &[u8]| (key_crc32(key) % partitions) as i32;
+    key_hash(librdkafka, key).map(|(_, hash)| (hash % partitions) as i32)
+}
+
+/// Returns the name of the partitioner's hash function, and its result. `librdkafka` names a librdkafka partitioner.
+/// The ones without `_random` treat a missing key as an empty one.
+pub fn key_hash(librdkafka: Option<&str>, key: Option<&[u8]>) -> Option<(&'static str, u32)> {
+    let crc = |key: &[u8]| ("CRC32", crc32(key));
+    let murmur = |key: &[u8]| ("murmur2", murmur2(key) & 0x7fff_ffff);
     match librdkafka {
-        Some("consistent_random") => key.filter(|key| !key.is_empty()).map(crc32),
-        Some("consistent") => Some(crc32(key.unwrap_or_default())),
-        Some("murmur2") => Some(partition_for_key(key.unwrap_or_default(), partitions)),
-        _ => key.map(|key| partition_for_key(key, partitions)),
+        Some("consistent_random") => key.filter(|key| !key.is_empty()).map(crc),
+        Some("consistent") => Some(crc(key.unwrap_or_default())),
+        Some("murmur2") => Some(murmur(key.unwrap_or_default())),
+        _ => key.map(murmur),
     }
 }
 
-/// Hashes a key as librdkafka does by default.
-pub fn key_crc32(key: &[u8]) -> u32 {
+fn crc32(key: &[u8]) -> u32 {
     let mut crc = flate2::Crc::new();
     crc.update(key);
     crc.sum()
