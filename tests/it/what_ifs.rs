@@ -38,6 +38,11 @@ fn set(branches: Branches, owner: Owner, name: &str, value: &str) -> Comparison 
     compare(branches, &what).expect("a valid setting")
 }
 
+/// Gives a client a setting from its start.
+fn start_with(branches: Branches, owner: Owner, name: &str, value: &str) -> Comparison {
+    compare(branches, &WhatIf::setting(SimTime::ZERO, owner, name, value)).expect("a valid setting")
+}
+
 /// Runs a command at the suggested time.
 fn run(branches: Branches, line: &str) -> Comparison {
     let what = WhatIf::command(suggested_time(&branches), line);
@@ -211,7 +216,7 @@ fn a_session_timeout_decides_how_long_a_group_stalls() {
 #[test]
 fn duplicate_writes_and_latency_are_differences() {
     assert_says(
-        &set(scenario("retry-duplicates", ""), producer("plain"), "enable.idempotence", "true"),
+        &start_with(scenario("retry-duplicates", ""), producer("plain"), "enable.idempotence", "true"),
         "retries duplicated 1 order with `enable.idempotence=false` and none with `enable.idempotence=true`.",
         "resent a batch that was already stored",
     );
@@ -250,8 +255,14 @@ fn a_cluster_without_clients_gets_no_verdict() {
 fn a_setting_is_not_blamed_for_the_restart_that_applies_it() {
     let comparison =
         set(scenario("poll-too-slow", "run 9s"), Owner::Group("billing".into()), "max.poll.interval.ms", "30000");
-    let detail = &comparison.detail;
-    assert!(detail.contains("took a consumer restart") && !detail.contains("heartbeats"), "{detail}");
+    let headline = "the restart that applied the setting may have caused the difference.";
+    assert_says(&comparison, headline, "from its start");
+    assert!(!comparison.detail.contains("heartbeats"), "{}", comparison.detail);
+    assert_says(
+        &set(scenario("retry-duplicates", ""), producer("plain"), "linger.ms", "6"),
+        headline,
+        "from its start",
+    );
     assert_eq!(tones(&comparison), [Tone::Quiet; 2]);
 }
 
@@ -269,4 +280,90 @@ fn outages_add_up_and_a_lower_min_isr_names_its_risk() {
         "writes stopped for 18..20 s with `min.insync.replicas=2` and stopped for 10..12 s with `min.insync.replicas=1`.",
         "`min.insync.replicas=1` can lose acknowledged orders",
     );
+}
+
+const OPEN_TRANSACTION: &str = "kafka-topics.sh --create --topic orders
+producer tx --topic orders --command-property transactional.id=t1
+producer shop --topic orders --rate 1/s
+consumer rc --topic orders --group g --command-property isolation.level=read_committed
+run 10s
+begin tx
+send tx value=a
+run 2s
+pause producer tx
+run 75s";
+
+#[test]
+fn an_open_transaction_stalls_a_read_committed_consumer() {
+    let branches = || scenario("one-broker", OPEN_TRANSACTION);
+    assert_says(
+        &start_with(branches(), producer("tx"), "transaction.timeout.ms", "5000"),
+        "`g` stalled for 60..71 s with `transaction.timeout.ms=60000` and stalled for 5..16 s with it set to `5000`.",
+        "an open transaction held back `orders-0`",
+    );
+    let uncommitted = start_with(branches(), Owner::Consumer("rc".into()), "isolation.level", "read_uncommitted");
+    assert!(uncommitted.detail.contains("aborted transactions"), "{}", uncommitted.detail);
+}
+
+#[test]
+fn acks_0_neither_ties_on_losses_nor_wins_on_waiting() {
+    for (name, client) in [("leader-cut-off", "careful"), ("power-loss", "shop")] {
+        let comparison = start_with(scenario(name, ""), producer(client), "acks", "0");
+        assert!(comparison.detail.contains("without being counted as lost"), "{}", comparison.detail);
+        assert!(!["lost", "stalled"].iter().any(|word| comparison.sentence.contains(word)), "{}", comparison.sentence);
+        assert_eq!(tones(&comparison), [Tone::Quiet; 2]);
+    }
+}
+
+#[test]
+fn only_idempotence_decides_about_a_duplicate_write() {
+    assert_says(
+        &start_with(scenario("retry-duplicates", ""), producer("plain"), "acks", "1"),
+        "clients got about the same results with `acks=all` as with `acks=1`.",
+        "On both sides",
+    );
+    assert_says(
+        &start_with(scenario("retry-duplicates", ""), producer("safe"), "enable.idempotence", "false"),
+        "retries duplicated 1 order with `enable.idempotence=true` and 2 with `enable.idempotence=false`.",
+        "another producer’s duplicates",
+    );
+}
+
+#[test]
+fn a_shift_in_timing_is_not_a_settings_effect() {
+    assert_says(
+        &set(scenario("power-loss", ""), Owner::Topic("orders".into()), "min.insync.replicas", "2"),
+        "Kafka lost orders both with `min.insync.replicas=1` and with `min.insync.replicas=2`.",
+        "Timing alone",
+    );
+    assert_says(
+        &start_with(scenario("first", "run 3s\ncrash consumer bill-1\nrun 60s"), producer("kiosk"), "acks", "all"),
+        "`acks=1` didn’t wait for the followers, but happened to lose no orders.",
+        "`billing` stalled",
+    );
+}
+
+#[test]
+fn a_groups_setting_also_reaches_the_consumers_that_join_later() {
+    let with = |name, value| start_with(scenario("group-eager", ""), Owner::Group("billing".into()), name, value);
+    assert_says(
+        &with("group.protocol", "consumer"),
+        "after the last join, consumers revoked 3 partitions with `group.protocol=classic` and 1 with `group.protocol=consumer`.",
+        "",
+    );
+    assert_says(
+        &with("auto.offset.reset", "earliest"),
+        "consumers skipped 30..60 orders with `auto.offset.reset=latest` and none with `auto.offset.reset=earliest`.",
+        "started at the end of the log",
+    );
+    assert!(!with("max.poll.records", "400").detail.contains("skipped"));
+}
+
+#[test]
+fn an_override_is_rejected_if_the_client_cannot_have_it() {
+    for (client, name, value) in [("shop", "delivery.timeout.ms", "1"), ("nobody", "acks", "1")] {
+        let what = WhatIf::setting(SimTime::ZERO, producer(client), name, value);
+        let error = compare(scenario("leader-crash", ""), &what).expect_err("it's invalid");
+        assert!(error.contains(client) || error.contains(name), "{error}");
+    }
 }

@@ -73,7 +73,7 @@ pub fn ready_questions(
     }
     if let Some((name, producer)) = scene.producers.iter().min_by_key(|(_, producer)| producer.acks == -1) {
         let acks = if producer.acks == -1 { "1" } else { "all" };
-        let what = acks_what_if(name, acks, scene, chronicle, now);
+        let what = acks_what_if(name, acks);
         questions.push((format!("What if `{name}` had used `acks={acks}`?"), what));
     }
     // This setting matters only when a replica fails.
@@ -89,14 +89,9 @@ pub fn ready_questions(
     questions
 }
 
-/// Changes a producer's `acks` before the first fault since it started, or five seconds ago if there was none. After a
-/// fault, it may be unable to finish its writes and restart.
-pub fn acks_what_if(producer: &Arc<str>, acks: &str, scene: &Scene, chronicle: &Chronicle, now: SimTime) -> WhatIf {
-    let host = scene.producers.get(producer).and_then(|view| scene.hosts.get(&view.host));
-    let started = host.map_or(SimTime::ZERO, |host| host.since);
-    let recently = SimTime(now.0.saturating_sub(5_000_000).max(started.0 + 1));
-    let at = before_first_fault(chronicle, started).unwrap_or(recently);
-    WhatIf::setting(at, Owner::Producer(producer.clone()), "acks", acks)
+/// Gives a producer another `acks` setting from its start.
+pub fn acks_what_if(producer: &Arc<str>, acks: &str) -> WhatIf {
+    WhatIf::setting(SimTime::ZERO, Owner::Producer(producer.clone()), "acks", acks)
 }
 
 /// Returns the moment a second before the first fault after `start`, or halfway there if that's later.

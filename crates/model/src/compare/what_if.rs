@@ -36,13 +36,14 @@ fn owners(scene: &Scene) -> Vec<(String, Owner, &'static str)> {
     for name in scene.topics.keys().filter(|name| !crate::scene::is_system_topic(name)) {
         all.push((format!("topic {name}"), Owner::Topic(name.clone()), "min.insync.replicas"));
     }
-    for name in scene.producers.keys() {
+    let down = |role| scene.hosts.values().filter(move |it| it.role == role && !it.process.is_up()).map(|it| &it.name);
+    for name in scene.producers.keys().chain(down(Role::Producer)) {
         all.push((format!("producer {name}"), Owner::Producer(name.clone()), "acks"));
     }
     for (name, _) in scene.groups.iter().filter(|(_, group)| group.members.len() > 1) {
         all.push((format!("every consumer in {name}"), Owner::Group(name.clone()), "session.timeout.ms"));
     }
-    for name in scene.consumers.keys() {
+    for name in scene.consumers.keys().chain(down(Role::Consumer)) {
         all.push((format!("consumer {name}"), Owner::Consumer(name.clone()), "session.timeout.ms"));
     }
     all.push(("all brokers".into(), Owner::Brokers, "unclean.leader.election.enable"));
@@ -98,8 +99,13 @@ impl WhatIf {
         Self { at, line: line.trim().to_owned(), setting: None }
     }
 
-    /// Creates a what-if that changes a setting.
+    /// Creates a what-if that changes a setting. At time zero, a client has the setting from its start.
     pub fn setting(at: SimTime, owner: Owner, name: &str, value: &str) -> Self {
-        Self { at, line: owner.set_line(name, value), setting: Some((owner, name.to_owned(), value.to_owned())) }
+        let line = owner.set_line(name, value);
+        let line = line
+            .strip_prefix("restart ")
+            .filter(|_| at == SimTime::ZERO)
+            .map_or(line.clone(), |rest| format!("override {rest}"));
+        Self { at, line, setting: Some((owner, name.to_owned(), value.to_owned())) }
     }
 }

@@ -418,6 +418,16 @@ impl Groups {
         self.groups.get(group).map_or(0, |group| group.partitions.values().map(of).sum())
     }
 
+    /// Returns how many records all groups skipped when they first started, because of `auto.offset.reset`.
+    pub(super) fn skipped_at_start(&self) -> u64 {
+        let of = |done: &PartitionProgress| {
+            let first =
+                done.skipped.front().filter(|it| it.why == "auto.offset.reset" && Some(it.span.0) == done.start);
+            first.map_or(0, |skipped| done.unprocessed_in(skipped.span))
+        };
+        self.groups.values().flat_map(|group| group.partitions.values()).map(of).sum()
+    }
+
     /// Returns the duplicates and the unprocessed records of all groups.
     pub(super) fn totals(&self) -> (u64, u64) {
         self.groups.iter().fold((0, 0), |sums, (name, it)| (sums.0 + it.duplicates, sums.1 + self.unprocessed(name)))

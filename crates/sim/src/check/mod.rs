@@ -144,6 +144,11 @@ pub fn stranded_records(laws: &Laws, producer: Option<HostId>) -> u64 {
     all.filter(|(host, _)| producer.is_none_or(|only| only == *host)).map(|(_, records)| u64::from(records)).sum()
 }
 
+/// Returns how many records were already there when new groups started at the end of their logs.
+pub fn skipped_at_start(laws: &Laws) -> u64 {
+    laws.groups.skipped_at_start()
+}
+
 impl Laws {
     /// Returns the number of acknowledged records that have been lost.
     pub fn lost(&self) -> u64 {
@@ -285,8 +290,12 @@ impl Laws {
     pub fn mirror_lag(&self, topic: &Arc<str>, evidence: &dyn Evidence) -> Option<u64> {
         let lag = |tp: &TopicPartition| {
             let copied = self.mirrors.copied_to(tp).unwrap_or(0);
-            let lags =
-                evidence.logs(tp).into_iter().map(|log| log.high_watermark() - copied.max(log.log_start_offset()));
+            // A broker that is down has only a checkpoint of its high watermark.
+            let end = self.committed_end(tp).unwrap_or(0);
+            let lags = evidence
+                .logs(tp)
+                .into_iter()
+                .map(|log| end.max(log.high_watermark()) - copied.max(log.log_start_offset()));
             lags.fold(0, i64::max) as u64
         };
         self.topics.get(topic).map(|_| self.partitions.range(all_of(topic)).map(|(tp, _)| lag(tp)).sum())

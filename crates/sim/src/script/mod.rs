@@ -36,6 +36,7 @@ mod functions;
 mod grammar;
 mod jq;
 mod output;
+mod overrides;
 mod programs;
 mod runner;
 mod shares;

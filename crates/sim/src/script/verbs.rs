@@ -412,6 +412,12 @@ pub const VERBS: &[Verb] = &[
         ],
     ),
     verb(
+        "override",
+        "changes the settings of a producer, a consumer, or a group's consumers that a later command creates",
+        &["override producer shop --command-property acks=1", "override group billing --work 50ms"],
+        &[],
+    ),
+    verb(
         "limit",
         "sets how much memory the simulation may use (default: most of what's available)",
         &["limit memory 4000MB"],

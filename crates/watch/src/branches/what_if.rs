@@ -8,7 +8,9 @@ use crate::session::{ChangedSetting, Fork, TypedCommand};
 use std::collections::VecDeque;
 use terrarium_model::activity::WITHOUT;
 use terrarium_model::compare::WhatIf;
+use terrarium_model::forms::Owner;
 use terrarium_model::playback::Goal;
+use terrarium_model::timeline::MarkKind;
 
 /// The placeholder for the old value of a setting that had none.
 pub(crate) const UNSET: &str = "no value";
@@ -17,6 +19,23 @@ pub(crate) const UNSET: &str = "no value";
 /// consumer after 45 s.
 pub(crate) fn aftermath(line: &str) -> SimDuration {
     SimDuration::from_secs(if line.contains(" consumer ") || line.contains(" group ") { 60 } else { 20 })
+}
+
+/// Returns a moment just before a client or a group's first consumer started, and one just after.
+fn around_start(track: &mut Track, owner: &Owner) -> (SimTime, SimTime) {
+    let (mut before, mut after) = (SimTime::ZERO, track.end());
+    while after.since(before) > SimDuration::from_millis(10) {
+        let middle = SimTime(before.0.midpoint(after.0));
+        track.go(middle);
+        let scene = track.watch.scene();
+        let has_started = match owner {
+            Owner::Producer(name) | Owner::Consumer(name) => scene.hosts.values().any(|host| host.name == *name),
+            Owner::Group(id) => scene.groups.contains_key(id) || scene.consumers_of(id).next().is_some(),
+            _ => true,
+        };
+        *(if has_started { &mut after } else { &mut before }) = middle;
+    }
+    (before, after)
 }
 
 /// A what-if that's being computed.
@@ -43,9 +62,10 @@ impl Rerun {
             return Err(verdict.wrong.unwrap_or_else(|| "this command changes nothing in the cluster".into()));
         }
         let mut track = parent.clone();
-        track.go(what.at);
+        let client = what.setting.as_ref().filter(|_| what.line.starts_with("override "));
+        let (fork_at, started) = client.map_or((what.at, what.at), |(owner, ..)| around_start(&mut track, owner));
+        track.go(started);
         let session = track.watch.session();
-        let (at, before) = (session.world().now(), session.log().len());
         let setting = what.setting.clone().map(|(owner, name, value)| {
             let old = setting_in_force(session.world(), &owner, &name);
             ChangedSetting { name, values: [old.as_deref().unwrap_or(UNSET).to_owned(), value] }
@@ -53,6 +73,12 @@ impl Rerun {
         if let Some(same) = setting.as_ref().filter(|it| it.values[0] == it.values[1]) {
             return Err(format!("{} is already {} at this point", same.name, same.values[0]));
         }
+        if let Some((owner, name, value)) = client {
+            // A restart finds out whether this client can have the setting.
+            track.clone().command(&owner.set_line(name, value), true).map_err(|error| error.message)?;
+            track.go(fork_at);
+        }
+        let (at, before) = (track.watch.session().world().now(), track.watch.session().log().len());
         track.command(&what.line, true).map_err(|error| error.message)?;
         let fork = Fork { parent: parent.branch.id, at, line: what.line.clone(), setting, commands: 0 };
         Ok(Self { change: Some(Origin::Typed(before as u32)), ..Self::continuing(parent, track, fork, before) })
@@ -80,11 +106,16 @@ impl Rerun {
     /// Prepares to rerun the parent's commands from the one at index `next`.
     fn continuing(parent: &Track, track: Track, fork: Fork, next: usize) -> Self {
         let whole = parent.watch.whole();
+        // An override starts to matter only when something goes wrong.
+        let mut marks = parent.chronicle.marks().iter().filter(|_| fork.line.starts_with("override "));
+        let fault = marks.rfind(|mark| mark.at > fork.at && matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
         Self {
             track,
             change: None,
             later: whole.log().iter().skip(next).filter(|typed| typed.refused.is_none()).cloned().collect(),
-            end: parent.end().max(fork.at + aftermath(fork.line.trim_start_matches(WITHOUT))),
+            end: parent
+                .end()
+                .max(fault.map_or(fork.at, |mark| mark.at) + aftermath(fork.line.trim_start_matches(WITHOUT))),
             stopped: whole.stopped().map(|error| error.line),
             fork,
         }

@@ -58,7 +58,8 @@ pub(super) fn of_stalled_read(scene: &Scene, name: &str, tp: &TopicPartition) ->
         }
     };
     let name = scene.host_name(consumer.host);
-    let is_busy = scene.clients.get(&consumer.host).is_some_and(|client| client.backlog > 0);
+    let is_busy =
+        consumer.overworked.is_some() || scene.clients.get(&consumer.host).is_some_and(|client| client.backlog > 0);
     let state = host_trouble(scene, consumer.host).or(is_busy.then_some("was still processing its last poll"));
     state.map(|state| format!("`{name}` {state}")).or_else(|| of_bad_link(scene, consumer.host, tp))
 }

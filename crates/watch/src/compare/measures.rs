@@ -10,7 +10,7 @@ use terrarium_model::compare::outages;
 use terrarium_model::scene::{Process, Scene};
 use terrarium_model::text::{count, long};
 use terrarium_model::timeline::{Mark, MarkKind};
-use terrarium_sim::check::stranded_records;
+use terrarium_sim::check::{skipped_at_start, stranded_records};
 
 const SECOND: u64 = 1_000_000;
 
@@ -109,6 +109,8 @@ pub(super) enum Measure<'a> {
     LostBy(&'a str),
     Lost,
     Skipped,
+    /// The records that were already there when a new group started at the end of the log.
+    SkippedAtStart,
     BrokenGuarantees,
     Failed,
     WrittenTwice,
@@ -126,6 +128,8 @@ pub(super) enum Measure<'a> {
     UnderReplicated,
     WriteLatency,
     EndToEndLatency,
+    /// The partitions that members gave up since each group's newest consumer started.
+    Revoked,
     Rebalances,
     Elections,
 }
@@ -134,15 +138,21 @@ impl<'a> Measure<'a> {
     /// Returns the measures that apply to both runs, most serious first.
     pub(super) fn all(runs: [Run<'a>; 2]) -> Vec<Self> {
         let gap = |measure: &Self| measure.of(runs[0]).abs_diff(measure.of(runs[1]));
+        let sets = |name: &str| runs[1].track.branch.fork.as_ref().is_some_and(|fork| fork.line.contains(name));
         let [left, right] = runs.map(|run| &run.scene().producers);
         // A side must not look better because a producer stopped, or stopped asking for acknowledgments.
         let has_same_load = left.keys().eq(right.keys()) && left.values().chain(right.values()).all(|it| it.acks != 0);
         let producers = left.keys().filter(|name| right.contains_key(*name)).map(|name| Self::Blocked(name));
-        let consumers = runs.into_iter().flat_map(|run| run.survey.reads.keys()).map(|name| Self::Stalled(name));
+        let consumers = runs.into_iter().flat_map(|run| run.survey.reads.keys());
+        let consumers = consumers
+            .filter(|name| runs.iter().all(|run| run.survey.has_consumer(name)))
+            .map(|name| Self::Stalled(name));
         let changed = left.iter().filter(|(name, view)| right.get(*name).is_some_and(|it| it.acks != view.acks));
         let mut all: Vec<_> = changed.map(|(name, _)| Self::LostBy(name)).collect();
         all.retain(|own| runs.iter().any(|run| own.of(*run) < Self::Lost.of(*run)));
         all.extend([Self::Lost, Self::Skipped, Self::BrokenGuarantees, Self::Failed]);
+        // With any other change, this only measures how long the group took to form.
+        all.extend(sets("auto.offset.reset").then_some(Self::SkippedAtStart));
         let blocked = producers.max_by_key(gap);
         // An outage ends with any producer's next write, so it would hide another producer that's still blocked.
         let hides_wait = blocked.is_some_and(|blocked| {
@@ -152,6 +162,9 @@ impl<'a> Measure<'a> {
         all.extend((has_same_load && !hides_wait).then_some(Self::Outage));
         all.extend(blocked);
         all.extend(consumers.max_by_key(gap));
+        // Incremental protocols rebalance in more steps on purpose, so they're compared on what they revoke.
+        let changes_protocol = sets("group.protocol") || sets("partition.assignment.strategy");
+        all.extend(changes_protocol.then_some(Self::Revoked));
         all.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Readable, Self::Lag]);
         all.extend([
             Self::UnderReplicated,
@@ -160,6 +173,7 @@ impl<'a> Measure<'a> {
             Self::Rebalances,
             Self::Elections,
         ]);
+        all.retain(|it| !changes_protocol || *it != Self::Rebalances);
         all
     }
 
@@ -168,7 +182,13 @@ impl<'a> Measure<'a> {
         match self {
             Self::LostBy(name) => lost_by(run.track, name),
             Self::Lost => lost(world),
-            Self::Skipped => scene.groups.keys().map(|group| world.unprocessed(group)).sum(),
+            Self::Skipped => scene
+                .groups
+                .keys()
+                .map(|group| world.unprocessed(group))
+                .sum::<u64>()
+                .saturating_sub(Self::SkippedAtStart.of(run)),
+            Self::SkippedAtStart => skipped_at_start(world.law_state()),
             Self::Reprocessed => scene.groups.keys().map(|group| world.duplicates(group)).sum(),
             Self::BrokenGuarantees => scene.laws.iter().filter(|law| !law.holds).count() as u64,
             Self::Failed => run.survey.failed,
@@ -181,6 +201,7 @@ impl<'a> Measure<'a> {
             Self::UnderReplicated => run.out_of_sync().count() as u64,
             Self::WriteLatency => run.typical(Series::Produce, Series::Acknowledged),
             Self::EndToEndLatency => run.typical(Series::EndToEnd, Series::Processed),
+            Self::Revoked => scene.groups.keys().map(|group| world.revoked(group)).sum(),
             Self::Rebalances => run.marks(&[MarkKind::Assigned]).count() as u64,
             Self::Elections => run.marks(&[MarkKind::Election, MarkKind::UncleanElection]).count() as u64,
         }
@@ -209,6 +230,9 @@ impl<'a> Measure<'a> {
             Self::Readable => gap * 10 > most,
             Self::Lag => gap >= 20 && gap * 2 > most,
             Self::WriteLatency | Self::EndToEndLatency => gap < most && gap >= 2_000 && gap * 3 > most,
+            // How many records a fault catches depends on the moment of the last fetch, flush, or commit.
+            Self::Lost | Self::LostBy(_) => gap * 2 > most.saturating_sub(runs[0].survey.lost_at_fork),
+            Self::Skipped | Self::Reprocessed => gap * 4 > most,
             _ => gap > 0,
         }
     }
@@ -251,7 +275,7 @@ impl<'a> Measure<'a> {
         match self {
             Self::LostBy(name) => counted(&format!("`{name}` lost"), noun, " lost"),
             Self::Lost => counted("Kafka lost", noun, " lost"),
-            Self::Skipped => counted("consumers skipped", noun, " skipped"),
+            Self::Skipped | Self::SkippedAtStart => counted("consumers skipped", noun, " skipped"),
             Self::Reprocessed => counted("consumers reprocessed", noun, " reprocessed"),
             Self::BrokenGuarantees => counted("Kafka broke", "guarantee", " broken"),
             Self::Failed => counted("producers failed to send", noun, " failed"),
@@ -260,6 +284,7 @@ impl<'a> Measure<'a> {
             Self::UnderReplicated => counted("the cluster ended up with", "under-replicated partition", ""),
             Self::Readable => counted("consumers could read", &format!("new {noun}"), ""),
             Self::Lag => counted("consumers lagged by", noun, " behind"),
+            Self::Revoked => counted("after the last join, consumers revoked", "partition", " revoked"),
             Self::Rebalances => counted("consumers went through", "rebalance", ""),
             Self::Elections => counted("the controller elected", "new leader", ""),
             Self::WriteLatency => latency("writes"),
@@ -292,10 +317,15 @@ impl<'a> Measure<'a> {
                 };
                 main_cause(causes_of(run), other.map(causes_of))
             }
-            Self::Skipped => Some(match scene.groups.keys().any(|group| run.world().skipped(group) > 0) {
-                true => "a consumer’s position was reset past them".into(),
-                false => "the group moved on before they were processed".into(),
-            }),
+            Self::SkippedAtStart => Some("the new group started at the end of the log".into()),
+            Self::Skipped => Some(
+                match scene.groups.keys().map(|group| run.world().skipped(group)).sum::<u64>()
+                    > Self::SkippedAtStart.of(run)
+                {
+                    true => "a consumer’s position was reset past them".into(),
+                    false => "the group moved on before they were processed".into(),
+                },
+            ),
             Self::Reprocessed => {
                 let excess = |id: &str| {
                     run.world().duplicates(id).saturating_sub(other.map_or(0, |it| it.world().duplicates(id)))
@@ -325,7 +355,7 @@ impl<'a> Measure<'a> {
                     Some(format!("{cause}, so the high watermark couldn’t advance"))
                 })
             }
-            Self::Rebalances | Self::Elections => None,
+            Self::Revoked | Self::Rebalances | Self::Elections => None,
             Self::Failed => self.cause_of_stalls(run, other).or_else(|| run.survey.failure.clone()),
             Self::WriteLatency | Self::EndToEndLatency => {
                 cause_of_latency(run, other?).or_else(|| self.cause_of_stalls(run, other))

@@ -12,6 +12,8 @@ use terrarium_model::scene::Tone;
 use terrarium_model::text::capital;
 use terrarium_model::timeline::MarkKind;
 
+const FROM_START: &str = "To test the setting without a restart, choose “from its start” under When.";
+
 /// Returns whether real clients sent more to one side. A what-if doesn't replay their requests, which only make sense
 /// with the responses they got.
 pub(super) fn outside_differs(tracks: [&Track; 2]) -> bool {
@@ -28,15 +30,21 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
     // A loss also breaks guarantees and shortens a log. Don't report it twice.
     differences.retain(|it| lost[0] == lost[1] || !matches!(it, Measure::BrokenGuarantees | Measure::Readable));
     differences.retain(|measure| measure.differs(runs));
-    // If both sides lose the same amount, that matters more than any other difference.
-    let both_lose = lost[0] == lost[1] && lost[0] > runs[0].survey.lost_at_fork;
+    let risk = summary.acks_risk();
+    let uncounted = risk.as_ref().filter(|risk| risk.acks == 0).map(|risk| risk.side);
+    let is_loss = |it: &Measure<'_>| matches!(it, Measure::Lost | Measure::LostBy(_));
+    // A producer that asks for no acknowledgments can neither wait for one nor lose an acknowledged record.
+    differences
+        .retain(|it| uncounted.is_none() || !is_loss(it) && !matches!(it, Measure::Blocked(_) | Measure::Stalled(_)));
+    differences.retain(|it| !summary.is_chance(*it));
+    // If both sides lose about the same amount, that matters more than any other difference.
+    let both_lose = uncounted.is_none() && !differences.iter().any(is_loss) && lost[0] > runs[0].survey.lost_at_fork;
     let first = differences.first().copied().filter(|_| !both_lose);
     // A wait that's still going on may yet become the longer one.
     let is_undecided =
         first.is_some_and(|it| !it.is_unfinished(runs[it.worse(runs)]) && it.is_unfinished(runs[1 - it.worse(runs)]));
     let pending = summary.pending_restart();
-    let risk = summary.acks_risk();
-    let weaker = summary.weaker_topic();
+    let weaker = summary.weaker_setting();
     let warning = risk.as_ref().map(|risk| summary.warning(risk)).or(weaker.clone().map(|(_, warning)| warning));
     let risky_side = risk.as_ref().map(|risk| risk.side).or(weaker.map(|(side, _)| side));
     let blames_restart = first.is_some_and(|measure| summary.restart_may_explain(measure));
@@ -45,6 +53,11 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
             format!("`{producer}` never got its new setting."),
             Some(format!("It has to restart first, and it was still waiting to send its last {}s.", summary.noun)),
             Some("Make the change at an earlier time.".into()),
+        ),
+        (Some(first), _) if blames_restart => (
+            "the restart that applied the setting may have caused the difference.".into(),
+            Some(summary.contrast(first)),
+            Some(FROM_START.into()),
         ),
         (Some(first), _) if is_undecided => {
             (summary.contrast(first), None, Some("The run ended too soon to tell which wait is longer.".into()))
@@ -55,9 +68,7 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
             let side = if worse == 1 && names[1].ends_with(" it") { "in that case" } else { &names[worse] };
             let cause = first.cause(runs[worse], Some(runs[1 - worse])).map(|it| format!("{side}, {it}."));
             let second = second_difference(&differences, runs).map(|measure| summary.contrast(measure));
-            let restart =
-                "Applying the setting took a consumer restart, which also pauses the group and rebalances it.";
-            let more = blames_restart.then(|| restart.into()).or(warning).or(second);
+            let more = warning.or(second);
             (summary.scope(first) + &summary.contrast(first), cause, more)
         }
         (None, _) if both_lose => {
@@ -68,7 +79,14 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
                 false => format!("{}, {left}. {}, {right}.", names[0], capital(&names[1])),
             });
             let second = differences.first().map(|measure| summary.contrast(*measure));
-            (format!("{loss} both {} and {}.", names[0], names[1]), cause, second)
+            match lost[0] == lost[1] {
+                true => (format!("{loss} both {} and {}.", names[0], names[1]), cause, second),
+                false => (
+                    format!("Kafka lost {}s both {} and {}.", summary.noun, names[0], names[1]),
+                    cause,
+                    Some(format!("Timing alone can explain the difference between {} and {}.", lost[0], lost[1])),
+                ),
+            }
         }
         (None, Some(risk)) => (summary.lucky_headline(risk), summary.luck(risk), warning),
         (None, None) if runs.iter().all(|run| run.scene().producers.is_empty() && run.scene().consumers.is_empty()) => {
@@ -102,13 +120,14 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
             },
         };
         let [.., label] = first.unwrap_or(Measure::Lost).words(runs[n], summary.noun);
-        side.result = Some((label, tone));
+        side.result =
+            Some((if first.is_none() && uncounted == Some(n) { "Losses not counted".into() } else { label }, tone));
     }
 }
 
 fn tone(measure: Measure<'_>, runs: [Run<'_>; 2], side: usize) -> Tone {
     match measure {
-        Measure::Readable | Measure::Rebalances | Measure::Elections => Tone::Quiet,
+        Measure::Readable | Measure::Revoked | Measure::Rebalances | Measure::Elections => Tone::Quiet,
         Measure::WriteLatency | Measure::EndToEndLatency => Tone::Quiet,
         _ if measure.worse(runs) == side => Tone::Bad,
         _ if measure.of(runs[side]) == 0 => Tone::Plain,
@@ -125,7 +144,8 @@ fn second_difference<'a>(differences: &[Measure<'a>], runs: [Run<'_>; 2]) -> Opt
     let is_cost = |it: &&Measure<'_>| {
         it.worse(runs) != first.worse(runs) && (is_damage(it) || matches!(it, Outage | Blocked(_) | Stalled(_)))
     };
-    rest.iter().find(is_cost).or_else(|| rest.iter().find(is_damage)).copied()
+    let rebalances = || rest.iter().find(|it| **it == Measure::Rebalances && it.worse(runs) != first.worse(runs));
+    rest.iter().find(is_cost).or_else(|| rest.iter().find(is_damage)).or_else(rebalances).copied()
 }
 
 /// A producer that has a weaker `acks` setting on one side, and lost nothing because of it.
@@ -161,20 +181,43 @@ impl<'a> Summary<'a> {
         }
     }
 
-    /// Returns whether the what-if restarted consumers to change a setting, and did worse in a way that a restart causes.
-    fn restart_may_explain(&self, measure: Measure<'_>) -> bool {
+    /// Returns whether the what-if changed a setting with a command that starts in one of these ways.
+    fn was_set_by(&self, starts: &[&str]) -> bool {
         let fork = self.runs[1].track.branch.fork.as_ref().filter(|fork| fork.setting.is_some());
-        fork.is_some_and(|fork| ["restart consumer ", "restart group "].iter().any(|verb| fork.line.starts_with(verb)))
-            && matches!(measure, Measure::Stalled(_) | Measure::Rebalances | Measure::Lag)
-            && measure.worse(self.runs) == 1
+        fork.is_some_and(|fork| starts.iter().any(|start| fork.line.starts_with(start)))
     }
 
-    /// Returns the side whose topic settings risk losing records, although it lost no more, and a warning about that.
-    fn weaker_topic(&self) -> Option<(usize, String)> {
+    /// Returns whether a client was restarted to change a setting, and the sides differ in a way that a restart causes.
+    fn restart_may_explain(&self, measure: Measure<'_>) -> bool {
+        match measure {
+            Measure::Stalled(_) | Measure::Rebalances | Measure::Lag => {
+                measure.worse(self.runs) == 1 && self.was_set_by(&["restart consumer ", "restart group "])
+            }
+            // A new producer has no metadata, so a fault can stop it before it has sent anything.
+            Measure::WrittenTwice => self.was_set_by(&["restart producer "]),
+            _ => false,
+        }
+    }
+
+    /// Returns whether a setting on the writing side can only have changed a measure by shifting the timing.
+    fn is_chance(&self, measure: Measure<'_>) -> bool {
+        matches!(measure, Measure::Reprocessed | Measure::Rebalances)
+            && self.was_set_by(&["restart producer ", "override producer ", "kafka-configs.sh"])
+    }
+
+    /// Returns the side whose setting has a risk that this run didn't show, and a warning about that.
+    fn weaker_setting(&self) -> Option<(usize, String)> {
         let setting = self.runs[1].track.branch.fork.as_ref()?.setting.as_ref()?;
         let (value, risk) = match &*setting.name {
             "min.insync.replicas" => ("1", "only one broker has to store them"),
             "unclean.leader.election.enable" => ("true", "a replica that doesn’t have them can become the leader"),
+            "isolation.level" => {
+                let side = setting.values.iter().position(|own| own == "read_uncommitted")?;
+                return Some((
+                    side,
+                    format!("`read_uncommitted` also returns the {}s of aborted transactions.", self.noun),
+                ));
+            }
             _ => return None,
         };
         let side = setting.values.iter().position(|own| own == value)?;
@@ -214,6 +257,10 @@ impl<'a> Summary<'a> {
         });
         if self.runs.iter().any(|run| terrarium_model::scene::has_real_clients(run.scene())) {
             "This comparison can’t see how long real clients waited, or what they processed."
+        } else if self.was_set_by(&["restart "]) {
+            FROM_START
+        } else if idempotence_differs && self.runs.iter().all(|run| Measure::WrittenTwice.of(*run) > 0) {
+            "Both counts include another producer’s duplicates."
         } else if idempotence_differs {
             "Without idempotence, retries can also reorder records, which this comparison doesn’t check."
         } else {
@@ -232,7 +279,7 @@ impl<'a> Summary<'a> {
                     _ => false,
                 };
                 let risk = AcksRisk { side, acks: view.acks, topic: &view.topic };
-                (is_weaker && Measure::LostBy(name).of(run) == 0).then_some(risk)
+                (is_weaker && (view.acks == 0 || Measure::LostBy(name).of(run) == 0)).then_some(risk)
             })
         })
     }
@@ -247,6 +294,11 @@ impl<'a> Summary<'a> {
     /// Explains why the weaker setting made no difference.
     fn luck(&self, risk: &AcksRisk<'_>) -> Option<String> {
         match (risk.acks, Measure::Elections.of(self.runs[risk.side])) {
+            (0, _) if Measure::Lost.of(self.runs[1 - risk.side]) > 0 => {
+                let [loss, ..] = Measure::Lost.words(self.runs[1 - risk.side], self.noun);
+                let by = if self.runs[0].scene().producers.len() > 1 { ", counting all producers" } else { "" };
+                Some(format!("{}, {loss}{by}.", self.names[1 - risk.side]))
+            }
             (0, _) => self.shared_problem(),
             (_, 0) => self.shared_problem().or_else(|| Some("No leader was replaced.".into())),
             _ => Some(format!("The new leader already had every acknowledged {}.", self.noun)),

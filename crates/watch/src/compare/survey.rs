@@ -136,6 +136,11 @@ impl Survey {
         self.next.is_none() && self.judging.is_none()
     }
 
+    /// Returns whether a group or a standalone consumer ever had a position.
+    pub(super) fn has_consumer(&self, name: &str) -> bool {
+        self.positions.keys().any(|(own, _)| **own == *name)
+    }
+
     fn sample_producers(&mut self, now: SimTime) {
         let (scene, world) = (self.track.watch.scene(), self.track.watch.session().world());
         let previous = SimTime(now.0.saturating_sub(self.step.0));
@@ -189,13 +194,15 @@ impl Survey {
             }
         }
         for ((name, tp), position) in self.positions.iter_mut() {
-            let end = scene.foremost_replica(tp).map(|log| if position.read_committed { log.lso } else { log.hw });
+            let log = scene.foremost_replica(tp);
             // If the leader is down, whether a record is left over is a matter of milliseconds.
-            if end.is_none_or(|end| end <= position.offset) || causes::of_missing_leader(scene, tp).is_some() {
+            if log.is_none_or(|log| log.hw <= position.offset) || causes::of_missing_leader(scene, tp).is_some() {
                 position.since = now;
             } else if now > position.since + NORMAL_WAIT.max(self.step) {
                 let stall = self.reads.entry(name.clone()).or_default();
-                stall.extend(position.since, now, || causes::of_stalled_read(scene, name, tp));
+                let is_held = position.read_committed && log.is_some_and(|log| log.lso <= position.offset);
+                let transaction = || is_held.then(|| format!("an open transaction held back `{tp}`"));
+                stall.extend(position.since, now, || causes::of_stalled_read(scene, name, tp).or_else(transaction));
             }
         }
     }

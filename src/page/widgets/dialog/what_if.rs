@@ -83,6 +83,7 @@ impl Component for Form {
         self.submitted = matches!(edit, Edit::Submit);
         self.asked = None;
         let asks = matches!(edit, Edit::Owner(_) | Edit::Name(_) | Edit::Seconds(_));
+        let was_for_client = self.is_for_client();
         match edit {
             Edit::Kind(kind) => self.kind = kind,
             Edit::Owner(nth) => {
@@ -102,7 +103,12 @@ impl Component for Form {
             }
             Edit::Submit => self.what().into_iter().for_each(|what| session.what_if(what)),
         }
+        if self.is_for_client() != was_for_client {
+            self.seconds = self.moments().first().map(|(_, at)| at.clone()).unwrap_or_default();
+        }
         if let Some(at) = self.at().filter(|_| asks) {
+            // No client exists at time zero.
+            let at = if at == SimTime::ZERO { self.choices.end } else { at };
             session.question(Question::At(at, Box::new(Question::Setting(self.owner(), self.name.clone()))));
         }
         true
@@ -169,7 +175,11 @@ impl Form {
             session.with(|it| ready_questions(&activity.actions, it.scene(), it.chronicle(), SimTime(it.now() as u64)));
         let button = |(question, what): (String, WhatIf)| {
             let is_asked = is_running && self.asked.as_ref() == Some(&question);
-            let note = if is_asked { "Running…".into() } else { format!("at {:.1} s", what.at.0 as f64 / 1e6) };
+            let note = match what.at {
+                _ if is_asked => "Running…".into(),
+                SimTime::ZERO => "from its start".into(),
+                at => format!("at {:.1} s", at.0 as f64 / 1e6),
+            };
             let text = plain_prose(&question);
             let onclick =
                 ctx.link().batch_callback(move |_| (!is_running).then(|| Edit::Ask(question.clone(), what.clone())));
@@ -187,6 +197,16 @@ impl Form {
 
     fn owner(&self) -> Owner {
         self.choices.owners.get(self.owner).map_or(Owner::Brokers, |(_, owner, _)| owner.clone())
+    }
+
+    fn is_for_client(&self) -> bool {
+        self.kind == Kind::Setting && matches!(self.owner(), Owner::Producer(_) | Owner::Consumer(_) | Owner::Group(_))
+    }
+
+    /// The suggested times, with their labels. A client needs a restart at any time but the first.
+    fn moments(&self) -> Vec<(String, String)> {
+        let start = self.is_for_client().then(|| ("from its start".to_owned(), SimTime::ZERO));
+        start.iter().chain(&self.choices.moments).map(|(words, at)| (words.clone(), seconds(*at))).collect()
     }
 
     fn at(&self) -> Option<SimTime> {
@@ -226,7 +246,7 @@ impl Form {
     }
 
     fn moment(&self, ctx: &Context<Self>) -> Html {
-        let mut all: Vec<_> = self.choices.moments.iter().map(|(words, at)| (words.clone(), seconds(*at))).collect();
+        let mut all = self.moments();
         if all.iter().all(|(_, at)| *at != self.seconds) {
             all.push(("at another time".into(), self.seconds.clone()));
         }

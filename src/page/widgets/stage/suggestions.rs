@@ -58,15 +58,7 @@ impl Cluster {
         let selected = self.partition();
         let (line, obstacle) = match suggestion {
             Suggestion::Dismiss => return self.shell.send(ShellAction::Preference(Preference::Suggestions(false))),
-            Suggestion::Acks(producer, acks) => {
-                let now = SimTime(self.session.playhead() as u64);
-                if let Some(what) =
-                    self.session.with(|it| acks_what_if(&producer, acks, it.scene(), it.chronicle(), now))
-                {
-                    self.session.what_if(what);
-                }
-                return;
-            }
+            Suggestion::Acks(producer, acks) => return self.session.what_if(acks_what_if(&producer, acks)),
             Suggestion::LoseRecord => return self.show_loss(),
             Suggestion::CrashLeader => (
                 self.session.with(|player| crash_line(player.scene(), selected.as_ref())),

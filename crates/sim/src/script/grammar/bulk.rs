@@ -1,11 +1,12 @@
-//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `roll`, `settle`, and faults in a
-//! rack.
+//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `override`, `roll`, `settle`,
+//! and faults in a rack.
 
 use super::{faults, flags, parse_duration};
 use crate::base::SimDuration;
 use crate::script::ast::{Line, Roll, Statement};
 use crate::script::cursor::{Cursor, Word};
 use crate::script::error::Error;
+use crate::script::overrides::Override;
 use crate::script::shell::ScriptCommand;
 use crate::script::source::quoted;
 use crate::sim::{Command, RackFault};
@@ -50,6 +51,7 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
     let statement = match verb.text.as_str() {
         "roll" => Some(roll(&mut ahead)?),
         "settle" => Some(settle(&mut ahead)?),
+        "override" => Some(overriding(verb, &mut ahead)?),
         "consumer" => consumers(verb, &mut ahead)?,
         "restart" if ahead.take_word("group").is_some() => {
             let group = ahead.expect_word("a group name")?.text;
@@ -63,6 +65,19 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
         *cursor = ahead;
     }
     Ok(statement)
+}
+
+/// `override producer|consumer|group NAME …`, with the flags of `restart`.
+fn overriding(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    let kind = cursor.expect_word("`producer`, `consumer`, or `group`")?;
+    let name = cursor.expect_word("a name")?.text;
+    let change = match kind.text.as_str() {
+        "producer" => Override::Producer(name, super::clients::producer_changes("override", cursor)?),
+        "consumer" => Override::Consumer(name, super::consumers::changes("override", verb, cursor)?),
+        "group" => Override::Group(name, super::consumers::changes("override", verb, cursor)?),
+        other => return Err(kind.error(format!("expected `producer`, `consumer`, or `group`, found `{other}`"))),
+    };
+    Ok(ScriptCommand::Override(change.into()).into_statement())
 }
 
 /// `consumer NAME --count N …`, which stands for one `consumer` line each for `NAME-1` to `NAME-N`.

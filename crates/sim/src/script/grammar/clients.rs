@@ -56,13 +56,17 @@ pub(super) fn is_next(mut cursor: Cursor<'_>) -> bool {
     cursor.word().is_none_or(|word| matches!(word.text.as_str(), "producer" | "consumer" | "copier"))
 }
 
+pub(super) fn producer_changes(what: &str, cursor: &mut Cursor<'_>) -> Result<ProducerChanges, Error> {
+    Ok(ProducerFlags::read(what, cursor)?.changes)
+}
+
 /// Parses `restart producer NAME …`, or the same for a consumer or copier. The flags are changes to apply.
 pub(super) fn restart(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
     let kind = cursor.expect_word("a node or a client, such as `broker 2` or `producer p1`")?;
     let restart = match kind.text.as_str() {
         "producer" => {
             let name = flags::name(cursor.expect_word("a producer name")?, "producer name")?;
-            Restart::Producer(name, ProducerFlags::read("restart producer", cursor)?.changes)
+            Restart::Producer(name, producer_changes("restart producer", cursor)?)
         }
         "copier" => {
             let name = flags::name(cursor.expect_word("a copier name")?, "copier name")?;

@@ -101,6 +101,13 @@ impl Runner {
                     )
                 });
             }
+            Statement::Change(command @ (Command::Producer { .. } | Command::Consumer { .. })) => {
+                let mut command = command.clone();
+                return match self.overrides.iter().try_for_each(|change| change.apply(&mut command)) {
+                    Ok(()) => self.change(&command, by).map(drop),
+                    Err(error) => self.refused(error.to_string(), &by),
+                };
+            }
             Statement::Change(command) => {
                 let ignored = match command {
                     Command::Broker(broker) => broker.configs.iter().map(|(name, _)| name.clone()).collect(),
@@ -203,6 +210,10 @@ impl Runner {
             ScriptCommand::SetPartition(tp, state) => self.set_partition(tp, state, &by),
             ScriptCommand::Settle { within, jitter } => self.start_settling(*within, *jitter, by),
             ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &by),
+            ScriptCommand::Override(change) => {
+                self.overrides.push_back(change.clone());
+                Ok(())
+            }
             ScriptCommand::LimitMemory(bytes) => {
                 self.world.usage.memory_limit = *bytes;
                 self.world.usage.has_own_limit = true;

@@ -50,6 +50,7 @@ pub struct Runner {
     tools: Vector<RunningTool>,
     /// The foreground tool, if `fg` has chosen one.
     front: Option<HostId>,
+    overrides: Vector<Arc<super::overrides::Override>>,
     outputs: Vector<Output>,
     befores: OrdMap<Strand, PreviousResults>,
     met: u32,
@@ -167,6 +168,7 @@ impl Runner {
             next_scheduled: 0,
             tools: Vector::new(),
             front: None,
+            overrides: Vector::new(),
             outputs: Vector::new(),
             befores: OrdMap::new(),
             met: 0,

@@ -1,0 +1,47 @@
+//! The `override` command, which changes a client's settings before it starts. A restart has effects of its own, so a
+//! what-if uses this to isolate a setting.
+
+use crate::client::{ConfigError, ConsumerChanges, ConsumerConfig, ProducerChanges};
+use crate::sim::Command;
+
+/// The name of a client or a group, and the settings to change.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Override {
+    Producer(String, ProducerChanges),
+    Consumer(String, ConsumerChanges),
+    Group(String, ConsumerChanges),
+}
+
+impl Override {
+    /// Changes a command, if it starts a matching client.
+    pub(super) fn apply(&self, command: &mut Command) -> Result<(), ConfigError> {
+        match (self, command) {
+            (Self::Producer(wanted, changes), Command::Producer { name, topic, config, workload })
+                if wanted == name =>
+            {
+                (*config, *workload) = (changes.config(config)?, changes.workload(workload.as_ref())?);
+                changes.topic.iter().for_each(|new| topic.clone_from(new));
+            }
+            (Self::Consumer(_, changes) | Self::Group(_, changes), Command::Consumer { name, reads, config })
+                if self.is_for(name, config) =>
+            {
+                // Unlike a restart, this keeps a planned crash.
+                let changes = ConsumerChanges { dies: changes.dies.or(config.application.dies), ..changes.clone() };
+                *config = changes.config(config)?;
+                changes.reads(Some(reads), config)?.into_iter().for_each(|new| *reads = new);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn is_for(&self, consumer: &str, config: &ConsumerConfig) -> bool {
+        match (self, &config.group_id) {
+            (Self::Consumer(name, _), _) => name == consumer,
+            (Self::Group(name, _), Some(id)) => {
+                name == id || config.common.cluster.as_ref().is_some_and(|cluster| *name == format!("{cluster}/{id}"))
+            }
+            _ => false,
+        }
+    }
+}
