@@ -174,7 +174,7 @@ fullTier("a challenge resumes with its moves, and without the sandbox's zoom", (
     await goTo(page, "Learn");
     await page.getByRole("link", { name: "Continue with lesson 1.1" }).first().click();
     await makeMoves(page, SOLVES_1_1[2]);
-    await page.getByText("Solved!").waitFor();
+    await page.locator(".verdict").getByText("Solved!").waitFor();
     assert.equal(await page.getByRole("group", { name: "Zoom" }).count(), 0);
   }, { ...still, path: "?lesson=1.1" }));
 
@@ -201,7 +201,7 @@ fullTier("a reload repeats a challenge's typed commands at their times, except f
       await becomes(commands, kept);
     }
     await makeMoves(page, SOLVES_1_1[2]);
-    await page.getByText("Solved!").waitFor();
+    await page.locator(".verdict").getByText("Solved!").waitFor();
   }, { ...still, path: "?lesson=1.1&step=task" }));
 
 fullTier("a challenge keeps a half-typed command, and has its terminal and Start over when it's presented", () =>

@@ -189,14 +189,14 @@ impl LessonView {
         }
         let (lesson, is_presented) = (self.cluster.session.lesson(), self.cluster.route.present);
         let (lesson, learner) = (lesson.as_deref(), &self.learner);
-        // Where the challenge's text is hidden, the stage says how it went.
-        let outcome =
-            lesson.and_then(|lesson| learner.outcome(lesson)).filter(|_| is_presented || panel::takes_turns(self));
+        // Where the challenge's text is hidden, the stage also has the verdict's message.
+        let is_alone = is_presented || panel::takes_turns(self);
+        let outcome = lesson.and_then(|lesson| learner.outcome(lesson));
         let status = LessonStatus {
             step: learner.step,
             hides_causes: lesson.is_some_and(|lesson| learner.hides_causes(lesson)),
             is_graded: learner.exam.is_some(),
-            outcome: outcome.map(|(is_solved, text)| (is_solved, text.to_owned())),
+            outcome: outcome.map(|(is_solved, text)| (is_solved, is_alone.then(|| text.to_owned()))),
             latest_move: lesson.and_then(|lesson| learner.latest_move(lesson)).map(str::to_owned),
             prediction: learner.decided,
             is_solved: learner.solved,

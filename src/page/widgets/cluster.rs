@@ -47,8 +47,8 @@ pub(crate) struct LessonStatus {
     pub(crate) hides_causes: bool,
     /// Whether the lesson is an unanswered question of an assessment.
     pub(crate) is_graded: bool,
-    /// Whether the challenge is solved, and the message for the caption.
-    pub(crate) outcome: Option<(bool, String)>,
+    /// Whether the challenge is solved, and the message, if the caption has to show it.
+    pub(crate) outcome: Option<(bool, Option<String>)>,
     pub(crate) latest_move: Option<String>,
     /// The prediction that was decided during this visit, and whether it was right.
     pub(crate) prediction: Option<(usize, bool)>,

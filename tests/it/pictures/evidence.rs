@@ -131,7 +131,11 @@ fn each_rule_about_shapes_catches_a_broken_picture() {
 
 #[test]
 fn lessons_draw_their_causes_on_every_screen() {
-    let cases: [(&str, &str, &[&str], &[Mark]); 24] = [
+    let cases: [(&str, &str, &[&str], &[Mark]); 28] = [
+        ("2.1", "slip 1", &[], &[Mark::OutOfOrder]),
+        ("3.3", "slip 2", &["Paused", "1 member"], &[Mark::Stale]),
+        ("7.4", "The truncation", &["then lost: carol"], &[Mark::Truncated]),
+        ("11.8", "the check", &["1 not copied", "2 processed twice"], &[]),
         ("4.7", "the solution", &["3 never processed (none new)"], &[]),
         ("12.4", "the solution", &["3 replayed"], &[]),
         ("1.0", "the check", &["email: lag 8"], &[Mark::Backlog]),
@@ -227,6 +231,24 @@ fn the_default_sandbox_shows_offsets_and_every_member() {
         }
         assert!(says(&picture, "acks=1") && (says(&picture, "Idle") || says(&picture, "+2 more")), "{size:?}");
     }
+}
+
+#[test]
+fn a_small_stage_shows_what_is_folded_and_who_is_blocked() {
+    let after = |faults: &str| {
+        let (player, _) = end_of(&format!("{}\n{faults}", Scenario::named("first").unwrap().script), 1);
+        picture(&player, &Cast::everyone(), SANDBOXES[2], Detail::Simple)
+    };
+    assert!(says(&after(""), "+4 followers"));
+    let two = "crash broker 1\nrun 13s\ncrash broker 2\nrun 20s\n";
+    assert!(says(&after(two), "Readable to"));
+    assert!(!says(&after(&format!("{two}crash broker 3\nrun 20s\n")), "Sending"));
+}
+
+#[test]
+fn a_one_way_cut_blocks_only_its_own_direction() {
+    let is_cut = |step| stop("5.3", step).draw(Screen::ALL[0]).legend.contains(&Mark::Broken);
+    assert_eq!(["The first attempt", "The lost response"].map(is_cut), [false, true]);
 }
 
 #[test]

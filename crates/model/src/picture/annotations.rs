@@ -328,6 +328,9 @@ fn truncation(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
     }
     let words = match (cut.lost, cut.to - cut.from) {
         (0, all) => format!("{all} truncated, no acked write lost"),
+        (1, 1) if let Some(name) = cut.cells.first().and_then(|cell| v.words(cell)).filter(|_| v.is_guided()) => {
+            format!("Acknowledged, then lost: {name}")
+        }
         (1, _) => "Acknowledged, then lost".to_owned(),
         (lost, _) => format!("{lost} acknowledged, then lost"),
     };

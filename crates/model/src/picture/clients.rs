@@ -131,7 +131,7 @@ pub(super) fn card(s: &mut Sketch, v: &View, card: &Card) {
         let (subtitle, after) = (subtitle(v, client), name.width() + 8.0);
         if area.h < 124.0 && !has_list && after + subtitle.width() <= room {
             s.label(subtitle.clone(), (x + after, top), Align::Left);
-        } else if area.h < 124.0 && v.producer(client).is_some_and(|it| it.acks != -1) {
+        } else if area.h < 124.0 && v.producer(client).is_some() && v.scene.producers.values().any(|it| it.acks != -1) {
             // A weak `acks` changes what the check marks mean, so it goes on the card's edge.
             s.label(subtitle.clone().on("shelf"), (area.right() - 6.0, area.bottom() + 3.0), Align::Right);
         }

@@ -44,7 +44,9 @@ pub(super) fn glass(s: &mut Sketch, v: &View, l: &Layout, glass: &Glass) {
     let overhang = if v.phone { 4.0 } else { 12.0 };
     let base = Rect::new(area.x - overhang, area.bottom() - 1.0, area.w + 2.0 * overhang, 11.0);
     s.fill(Shape::Box(base, [3.0, 3.0, 7.0, 7.0]), "soil");
-    let title = Text::new(title(v, glass.side), Rank::Essential).pill("part-ink", "soil").within(area.w - 20.0);
+    let title = Text::new(title(v, glass.side) + &folded_followers(v, l, glass.side), Rank::Essential)
+        .pill("part-ink", "soil")
+        .within(area.w - 20.0);
     // On a phone, a group's messages cross the base.
     let is_on_top = v.phone && v.cast.coordinator && !v.cast.controller && !v.teams.is_empty();
     s.label(title, (area.center(), if is_on_top { area.y - 2.0 } else { base.middle() }), Align::Center);
@@ -84,6 +86,16 @@ fn title(v: &View, side: usize) -> String {
     match &v.scene.clusters {
         Some(clusters) => format!("Cluster {} · {what}", clusters.names[side]),
         None => what,
+    }
+}
+
+/// Counts the missing followers of the partitions that have tubes, which would otherwise look unreplicated.
+fn folded_followers(v: &View, l: &Layout, side: usize) -> String {
+    let own = v.partitions.iter().filter(|it| v.cast.followers && v.scene.side_of_name(&it.tp.topic) == side);
+    let drawn = own.map(|it| (it.replicas.len(), l.tubes.iter().filter(|tube| tube.shown.tp == it.tp).count()));
+    match drawn.filter(|(_, tubes)| *tubes > 0).map(|(replicas, tubes)| replicas.saturating_sub(tubes)).sum::<usize>() {
+        0 => String::new(),
+        folded => format!(" · +{}", count(folded as i64, "follower")),
     }
 }
 

@@ -179,6 +179,15 @@ fn tile(s: &mut Sketch, v: &View, record: &Handled, at: Point, size: f64) {
     marks::handled_tile(s, v, v.cell(&record.partition, record.offset), at, size, true);
 }
 
+/// Whether `record` was sent after `other`, with the same key.
+fn overtakes(v: &View, sent: &[Cell], record: &Handled, other: &Handled) -> bool {
+    let find = |it: &Handled| {
+        let cell = v.cell(&it.partition, it.offset)?;
+        Some((cell.key.as_ref()?, sent.iter().position(|it| (&it.key, &it.text) == (&cell.key, &cell.text))?))
+    };
+    Some(record.at) > v.cast.judged_from && find(record).zip(find(other)).is_some_and(|(a, b)| a.0 == b.0 && a.1 > b.1)
+}
+
 /// Draws the records from left to right as they happened, and returns whether all of them fit.
 fn in_order(s: &mut Sketch, v: &View, rows: &[Row], left: f64, mut area: Rect) -> bool {
     let sent = v.details.filter(|_| v.cast.sent).map_or(&[][..], |it| &it.sent);
@@ -213,6 +222,8 @@ fn in_order(s: &mut Sketch, v: &View, rows: &[Row], left: f64, mut area: Rect) -
         let at = at(column(n), row + first);
         if is_duplicate(v, rows, rows[*row].team, record) {
             marks::duplicate(s, square(at, size + 6.0));
+        } else if all[n + 1..].iter().any(|(_, later)| overtakes(v, sent, record, later)) {
+            marks::out_of_order(s, square(at, size + 6.0));
         }
         tile(s, v, record, at, size);
         label(s, v.cell(&record.partition, record.offset), at);

@@ -1,7 +1,7 @@
 //! The legend. Whatever draws a mark also notes it in the picture, so the legend lists exactly what is drawn.
 
 use super::marks::{self, CROWN, FLAG, LOCK, POINTER, Ring};
-use super::shapes::Point;
+use super::shapes::{Point, Shape};
 use super::sketch::{Rank, Sketch, Text, glyph, square};
 use super::{Picture, shares};
 use crate::scene::{ShareState, Signal, Token};
@@ -25,6 +25,7 @@ pub enum Mark {
     Truncated,
     Removed,
     Duplicate,
+    OutOfOrder,
     Skipped,
     NewerValue,
     Leader,
@@ -47,6 +48,8 @@ pub enum Mark {
     DeadLettered,
     Archived,
     Message(Signal),
+    /// A wire whose messages are too many or too fast to draw.
+    Traffic,
     HeldAck,
     /// A message that a cut link is holding up.
     Blocked,
@@ -67,6 +70,7 @@ impl Mark {
             Self::Truncated => "Truncated",
             Self::Removed => "Deleted",
             Self::Duplicate => "Duplicate",
+            Self::OutOfOrder => "Out of order",
             Self::Skipped => "Skipped",
             Self::NewerValue => "Newer value",
             Self::Leader => "Leader",
@@ -77,10 +81,10 @@ impl Mark {
             Self::Backlog => "Backlog",
             Self::Assigned => "Assigned",
             Self::Stale => "No longer assigned",
-            Self::Unread => "Not being read",
+            Self::Unread => "Group isn’t reading",
             Self::Timer => "Time left",
             Self::NoTimer => "No timer",
-            Self::Joined => "Joined",
+            Self::Joined => "Join received",
             Self::Broken => "Unreachable",
             Self::ShareStart => "Start offset",
             Self::Lock => "Lock",
@@ -88,6 +92,7 @@ impl Mark {
             Self::Available => "Available",
             Self::DeadLettered => "Dead-letter queue (DLQ)",
             Self::Archived => "Archived",
+            Self::Traffic => "Traffic",
             Self::HeldAck => "Ack on hold",
             Self::Blocked => "Not delivered",
             Self::Message(signal) => message_name(signal),
@@ -111,6 +116,7 @@ impl Mark {
             Self::Truncated => marks::lost_tile(s, Some(token), AT, 21.0, 0.26),
             Self::Removed => marks::removed(s, AT, 30.0),
             Self::Duplicate => marks::duplicate(s, square(AT, 24.0)),
+            Self::OutOfOrder => marks::out_of_order(s, square(AT, 23.0)),
             Self::Skipped => marks::skipped(s, AT, 24.0),
             Self::NewerValue => marks::arc(s, token, (3.0, 24.0), 22.0, 14.0),
             Self::Leader => s.fill(glyph(CROWN, AT, 11.0), "gold"),
@@ -135,6 +141,7 @@ impl Mark {
             Self::DeadLettered => _ = shares::settled(s, ShareState::DeadLettered, AT, 11.0),
             Self::Archived => _ = shares::settled(s, ShareState::Archived, AT, 11.0),
             Self::Message(signal) => marks::token(s, signal, AT, 11.5),
+            Self::Traffic => s.dash(Shape::Line(vec![(2.0, 14.0), (27.0, 14.0)]), "hw", 4.0, [0.1, 8.0]),
             Self::HeldAck => marks::held_ack(s, AT, 11.0),
             Self::Blocked => marks::blocked(s, AT, 11.5),
         }

@@ -123,6 +123,12 @@ pub(super) fn duplicate(s: &mut Sketch, area: Rect) {
     s.paint(rounded(area, area.w * 0.28), "bad-soft", "bad", 2.0);
 }
 
+/// The frame of a record that was processed before an earlier one with the same key.
+pub(super) fn out_of_order(s: &mut Sketch, area: Rect) {
+    s.mark(Mark::OutOfOrder);
+    s.dash(rounded(area, 2.0), "bad", 2.6, [4.0, 5.0]);
+}
+
 /// The gap of a record that was never processed.
 pub(super) fn skipped(s: &mut Sketch, at: Point, size: f64) {
     s.mark(Mark::Skipped);

@@ -293,7 +293,9 @@ fn trail(s: &mut Sketch, v: &View, trip: &Trip, along: f64) {
     }
     if v.setup.still {
         let reach = if trip.is_blocked(v) { along } else { 1.0 };
-        s.faded(0.55, |s| s.stroke(Shape::Line(portion(points, 0.0, reach)), color, 4.0));
+        // A wire can end in the middle of a partition's chip.
+        let margin = (16.0 / length).min(0.25 * reach);
+        s.faded(0.55, |s| s.stroke(Shape::Line(portion(points, margin, reach - margin)), color, 4.0));
         let tip = Route::new(points.clone()).at(0.75 * reach);
         s.fill(
             Shape::Glyph { path: ARROWHEAD, at: (tip.x, tip.y), scale: 9.0, turn: libm::atan2(tip.dy, tip.dx) },

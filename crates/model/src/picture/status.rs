@@ -14,7 +14,9 @@ pub(super) fn subtitle(v: &View, client: &Client) -> Text {
         _ if let Some(line) = program => format!("Code, line {line}"),
         (None, None) if client.host.is_some_and(is_real) => "Client".to_owned(),
         (Some(producer), _) if v.has_numbers() => format!("acks={} · {} acked", producer.acks_label(), producer.acked),
-        (Some(producer), _) if producer.acks != -1 || v.cast.followers => format!("acks={}", producer.acks_label()),
+        (Some(producer), _) if v.cast.followers || v.scene.producers.values().any(|it| it.acks != -1) => {
+            format!("acks={}", producer.acks_label())
+        }
         (_, Some(consumer)) if consumer.read_committed && !v.cast.from_outside => "read_committed".to_owned(),
         (_, Some(consumer)) if v.has_numbers() => format!("{} received", consumer.delivered),
         _ if v.share_group(client).is_some() => "Share consumer".to_owned(),
@@ -97,6 +99,8 @@ fn producer_status(v: &View, client: &Client, producer: &ProducerView) -> (Strin
             let is_known = known.is_none_or(|it| it.timeout.is_some());
             (if is_known { "In a transaction" } else { "Open, no writes" }.into(), "ink-2")
         }
+        // Without a batch, `send()` is blocked, for example on metadata.
+        (_, None) if producer.pending > 0 && producer.acked > 0 && !is_program => ("Waiting to send".into(), "warn"),
         // A steady producer would flip between two states several times a second.
         _ if producer.acked > 14 => ("Sending".into(), "ink-2"),
         _ if is_buffered => (format!("{} buffered", producer.pending), "ink-2"),

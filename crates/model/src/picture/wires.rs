@@ -10,7 +10,7 @@ use super::shelving::Item;
 use super::sketch::{Rank, Sketch, Text, mix, square};
 use super::view::{Client, View};
 use crate::base::{SimTime, TopicPartition};
-use crate::scene::{Held, Process, Role, ShareState, is_real};
+use crate::scene::{Held, Process, Role, ShareState, Signal, is_real};
 use crate::stage::{Rect, Route, Selection};
 use crate::text::long;
 
@@ -341,10 +341,17 @@ impl Wires<'_> {
         if self.v.single { "wire" } else { partition_color(tp.partition) }
     }
 
+    /// A link that is cut one way mustn't seem to block records that are going the other way.
+    fn looks_cut(&self, a: u32, b: u32) -> bool {
+        let v = self.v;
+        let passes = |ends| [(a, b), (b, a)].contains(&ends) && v.scene.links.get(&ends).is_none_or(|it| !it.cut);
+        v.scene.link(a, b).cut && !v.flights.iter().any(|it| it.signal == Signal::Records && passes((it.from, it.to)))
+    }
+
     /// Draws a data wire between two hosts, and returns where it's broken, if it is.
     fn data(&self, s: &mut Sketch, points: Vec<Point>, color: Color, ends: (u32, u32), grown: f64) -> Option<Point> {
         let v = self.v;
-        let (is_down, is_cut) = (!v.process(ends.1).is_up(), !v.cast.from_outside && v.scene.link(ends.0, ends.1).cut);
+        let (is_down, is_cut) = (!v.process(ends.1).is_up(), !v.cast.from_outside && self.looks_cut(ends.0, ends.1));
         if is_down || is_cut {
             let at = if is_down { points.last().copied() } else { portion(&points, 0.5, 0.5).pop() };
             s.faded(0.75, |s| s.dash(Shape::Line(points), "bad", 1.8, [5.0, 6.0]));
@@ -353,6 +360,7 @@ impl Wires<'_> {
         let flowing = self.flowing(&points, ends.0);
         let line = Shape::Line(if grown < 1.0 { portion(&points, 0.0, grown) } else { points });
         if super::messages::has_streams(v) {
+            s.mark(super::Mark::Traffic);
             s.faded(0.18, |s| s.stroke(line.clone(), color, 6.0));
             s.dash(flowing.unwrap_or(line), color, 3.2, [0.1, DOT_GAP]);
         } else {
@@ -493,7 +501,7 @@ impl Wires<'_> {
         for (&(a, b), _) in links.filter(|(ends, _)| is_live(ends)).take(24) {
             let (link, Some(points)) = (v.scene.link(a, b), self.link(a, b)) else { continue };
             let Some(at) = portion(&points, 0.5, 0.5).pop() else { continue };
-            if link.cut {
+            if self.looks_cut(a, b) {
                 s.faded(0.75, |s| s.dash(Shape::Line(points), "bad", 1.8, [5.0, 6.0]));
                 marks::broken(s, at, 9.0);
             } else if let Some(latency) = link.latency {

@@ -121,7 +121,7 @@ pub fn lesson_of(session: &Session, marks: Option<Marks>) -> Result<String, Stri
 /// Returns the default stage: the first partition's replicas, or the topic if there's only one broker.
 fn stage_of(session: &Session) -> String {
     let topics = session.world().topics();
-    let first = topics.iter().find(|topic| !topic.name.starts_with("__"));
+    let first = topics.iter().find(|topic| !terrarium_model::scene::is_system_topic(&topic.name));
     let name = first.map_or("orders", |topic| &topic.name);
     if session.world().brokers().count() > 1 { format!("partition:{name}-0") } else { format!("topic:{name}") }
 }
@@ -152,7 +152,11 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
             let is_expanded =
                 [script.wrapping_sub(1), script + 1].iter().any(|n| lines.get(*n).is_some_and(|it| it.at == line.at));
             script += 1;
-            let text = if is_expanded { line.text.to_string() } else { written(&source, line.at.line as usize - 1) };
+            // In a lesson, the JSON of a `curl` command has to be on one line.
+            let text = match is_expanded || line.text.starts_with("curl") && line.text.contains('\n') {
+                true => line.text.lines().map(str::trim).collect::<Vec<_>>().join(" "),
+                false => written(&source, line.at.line as usize - 1),
+            };
             let text = crate::script::with_heredoc(line).filter(|_| !text.contains("<<")).unwrap_or(text);
             // A tutorial's sample output and cleanup steps are skipped, and aren't commands on their own.
             if crate::script::is_omitted(line) {

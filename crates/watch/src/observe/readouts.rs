@@ -68,6 +68,9 @@ impl Observer {
             }
             "redelivered" => (format!("{group}Redeliveries: {value}"), Tone::Warn),
             "open-transactions" => (format!("Open transactions: {value}"), Tone::Warn),
+            "slowest-ack" if self.scene.producers.get(argument).is_some_and(|it| it.pending > 0) => {
+                (format!("{argument}: slowest ack so far: {value}"), Tone::Quiet)
+            }
             "slowest-ack" => (format!("{argument}: slowest ack took {value}"), Tone::Plain),
             "requests" => {
                 let producer = argument.strip_prefix("Produce, ")?;
@@ -177,5 +180,6 @@ fn shortened(error: &str) -> String {
         return sentence.replace(" @", " at offset ");
     }
     let start: String = sentence.chars().take(LONGEST_ERROR).collect();
-    start.rsplit_once(", ").map_or_else(|| format!("{start}…"), |(clause, _)| clause.into())
+    let words = start.rsplit_once(' ').map_or(&*start, |(words, _)| words);
+    start.rsplit_once(", ").map_or_else(|| format!("{words}…"), |(clause, _)| clause.into())
 }

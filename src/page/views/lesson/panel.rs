@@ -245,7 +245,9 @@ fn choices(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
         choice(ctx, shown, answer, reason.map(String::as_str), is_chosen, is_locked)
     };
     let options = lesson.order(learner.step).into_iter().enumerate().map(one);
-    html! { <div class="choices" role="radiogroup" aria-label="Answers" onkeydown={arrows()}>{ for options }</div> }
+    let is_wrong =
+        is_check && learner.seen.and_then(|n| lesson.check.answers.get(n)).is_some_and(|(_, is_right)| !is_right);
+    html! { <div class={classes!("choices", is_wrong.then_some("mistaken"))} role="radiogroup" aria-label="Answers" onkeydown={arrows()}>{ for options }</div> }
 }
 
 /// The option at position `shown` on screen.

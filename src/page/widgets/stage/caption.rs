@@ -30,6 +30,12 @@ pub(crate) struct Narration {
 /// The caption that applies now, in any view. It calls each partition what the stage calls it.
 pub(crate) fn current(cluster: &Cluster) -> Narration {
     let mut caption = narration(cluster);
+    if let Some((is_solved, text)) = cluster.lesson.outcome.clone().filter(|_| cluster.session.current_step().is_none())
+    {
+        let (headline, class) = if is_solved { ("*Solved!*", "tone-plain") } else { ("*Not yet.*", "tone-bad") };
+        let detail = text.unwrap_or_else(|| caption.headline.replace('*', ""));
+        caption = Narration { headline: headline.into(), detail, class, is_live: false };
+    }
     cluster.canvas.screen.with(|screen| {
         caption.headline = screen.picture().rename(&caption.headline);
         caption.detail = screen.picture().rename(&caption.detail);
@@ -47,10 +53,6 @@ fn narration(cluster: &Cluster) -> Narration {
     }
     let live = cluster.speech.caption();
     if let Some(lesson) = cluster.session.lesson() {
-        if let Some((is_solved, text)) = cluster.lesson.outcome.clone() {
-            let (headline, class) = if is_solved { ("*Solved!*", "tone-plain") } else { ("*Not yet.*", "tone-bad") };
-            return Narration { headline: headline.into(), detail: text, class, is_live: false };
-        }
         let subject = lesson.stage_in(cluster.lesson.step);
         let headline = match subject {
             _ if cluster.lesson.hides_causes => Some(HIDDEN.to_owned()),
