@@ -64,6 +64,8 @@ pub(super) enum ScriptCommand {
     HealPartition(TopicPartition),
     /// `limit memory 4GB`, in bytes.
     LimitMemory(u64),
+    /// `clone consumer c1 c2`.
+    CloneConsumer { original: String, name: String },
     /// `override producer shop --command-property acks=1`.
     Override(Arc<super::overrides::Override>),
     /// `settle --within 2m --jitter 5s`.

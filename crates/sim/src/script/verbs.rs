@@ -411,6 +411,7 @@ pub const VERBS: &[Verb] = &[
             ("--chart", "the time series to chart"),
         ],
     ),
+    verb("clone", "starts another consumer with the same settings", &["clone consumer c1 c2"], &[]),
     verb(
         "override",
         "changes the settings of a producer, a consumer, or a group's consumers that a later command creates",

@@ -75,7 +75,9 @@ impl Lesson {
         let right = self.answers.iter().filter(|(_, is_right)| *is_right).count();
         let message = "expected one `answer right` and at least one `answer wrong` below `look`";
         require(right == 1 && self.answers.len() > 1, self.look.at, message);
-        for (kind, keyword, _) in RealKind::ALL.into_iter().filter(|(kind, ..)| !kind.is_runnable()) {
+        for (kind, keyword, _) in
+            RealKind::ALL.into_iter().filter(|(kind, ..)| !kind.is_runnable() && *kind != RealKind::Log)
+        {
             let has_it = self.real.iter().any(|real| real.kind == kind && !real.text.is_empty());
             require(has_it, self.outcome.at, &format!("missing `real {keyword}`: add it after `why`, with a `>` line"));
         }

@@ -6,8 +6,8 @@ use crate::base::SimDuration;
 use crate::client::ShareConfig;
 use crate::client::assignor::Assignor;
 use crate::client::{
-    Commits, CommonClientConfigs, Consumer, ConsumerConfig, GroupProtocol, Keys, OffsetReset, Producer, ProducerConfig,
-    Reads, Workload,
+    Commits, CommonClientConfigs, Consumer, ConsumerConfig, GroupProtocol, Keys, OffsetReset, OnClose, OnFailure,
+    Producer, ProducerConfig, Reads, Workload,
 };
 use terrarium_model::forms::KnownConfig;
 
@@ -29,7 +29,17 @@ const CONSUMER_APPLICATION: &[SettingDoc] = &[
     ("--include", "Application setting", "A pattern that matches the topics to subscribe to."),
     ("--assign", "Application setting", "The partitions to read."),
     ("--work", "Application setting", "How long the application takes to process each record."),
-    ("--commit", "Application setting", "When the application commits offsets: never, sync, async, each, or first."),
+    (
+        "--commit",
+        "Application setting",
+        "When the application commits offsets: after each poll (sync or async), after each record (each), before processing (first), or never.",
+    ),
+    ("--on-close", "Application setting", "What happens to the rest of a poll at shutdown: finish or drop."),
+    (
+        "--on-failure",
+        "Application setting",
+        "What happens to a record that fails: retry, skip, forward:TOPIC, or divert:TOPIC (with its key’s later records). A share consumer can also release or reject it.",
+    ),
     ("--renew", "Application setting", "How often a share consumer renews its locks while it works."),
     ("--poison", "Application setting", "A record value that always makes the application fail."),
     ("--dies", "Application setting", "When the process crashes: before-commit:N or after-commit:N."),
@@ -163,6 +173,7 @@ pub(super) fn known(of_producer: bool) -> Vec<KnownConfig> {
     defaults.extend([("--work", SimDuration::ZERO.to_string()), ("--commit", commits_text(Commits::Never).into())]);
     defaults
         .extend([("share.acknowledgement.mode", "implicit".into()), ("share.acquire.mode", "batch_optimized".into())]);
+    defaults.extend([("--on-close", "finish".into()), ("--on-failure", "retry".into())]);
     let default = |of: &str| defaults.iter().find(|(name, _)| *name == of).map(|(_, value)| value.clone());
     let known = |(name, kind, meaning): &SettingDoc| KnownConfig {
         name: (*name).into(),
@@ -225,6 +236,8 @@ pub(crate) fn consumer(of: &Consumer) -> Vec<(&'static str, String)> {
         Reads::Partitions(all) => ("--assign", all.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
     });
     all.extend([("--work", application.work.to_string()), ("--commit", commits_text(application.commits).into())]);
+    all.push(("--on-close", if application.on_close == OnClose::Drop { "drop" } else { "finish" }.into()));
+    all.push(("--on-failure", failure_text(&application.on_failure)));
     all.extend(of.config().share.renew.map(|interval| ("--renew", interval.to_string())));
     all.extend(application.poison.clone().map(|value| ("--poison", value)));
     all.extend(
@@ -233,6 +246,17 @@ pub(crate) fn consumer(of: &Consumer) -> Vec<(&'static str, String)> {
         }),
     );
     all
+}
+
+fn failure_text(choice: &OnFailure) -> String {
+    match choice {
+        OnFailure::Retry => "retry".into(),
+        OnFailure::Skip => "skip".into(),
+        OnFailure::Forward(topic) => format!("forward:{topic}"),
+        OnFailure::Divert(topic) => format!("divert:{topic}"),
+        OnFailure::Release => "release".into(),
+        OnFailure::Reject => "reject".into(),
+    }
 }
 
 fn commits_text(commits: Commits) -> &'static str {

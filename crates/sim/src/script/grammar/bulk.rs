@@ -1,5 +1,5 @@
-//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `override`, `roll`, `settle`,
-//! and faults in a rack.
+//! Parses the commands that affect several hosts: `consumer --count`, `restart group`, `clone`, `override`, `roll`,
+//! `settle`, and faults in a rack.
 
 use super::{faults, flags, parse_duration};
 use crate::base::SimDuration;
@@ -52,6 +52,7 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
         "roll" => Some(roll(&mut ahead)?),
         "settle" => Some(settle(&mut ahead)?),
         "override" => Some(overriding(verb, &mut ahead)?),
+        "clone" => Some(cloning(&mut ahead)?),
         "consumer" => consumers(verb, &mut ahead)?,
         "restart" if ahead.take_word("group").is_some() => {
             let group = ahead.expect_word("a group name")?.text;
@@ -65,6 +66,17 @@ pub(super) fn command(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Option<Sta
         *cursor = ahead;
     }
     Ok(statement)
+}
+
+/// `clone consumer NAME NEW`.
+fn cloning(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
+    let kind = cursor.expect_word("`consumer` and two names, such as `clone consumer c1 c2`")?;
+    if kind.text != "consumer" {
+        return Err(kind.error(format!("expected `consumer`, found `{}`", kind.text)));
+    }
+    let original = cursor.expect_word("a consumer name")?.text;
+    let name = flags::name(cursor.expect_word("a name for the new consumer")?, "consumer name")?;
+    Ok(ScriptCommand::CloneConsumer { original, name }.into_statement())
 }
 
 /// `override producer|consumer|group NAME …`, with the flags of `restart`.

@@ -210,6 +210,16 @@ impl Runner {
             ScriptCommand::SetPartition(tp, state) => self.set_partition(tp, state, &by),
             ScriptCommand::Settle { within, jitter } => self.start_settling(*within, *jitter, by),
             ScriptCommand::HealPartition(tp) => self.heal_partition(tp, &by),
+            ScriptCommand::CloneConsumer { original, name } => {
+                let Some(consumer) = self.world.consumer_to_be(original) else {
+                    return self.refused(format!("unknown consumer `{original}`"), &by);
+                };
+                let (reads, mut config) = (consumer.reads().clone(), consumer.config().clone());
+                // Two members with one instance ID would fence each other.
+                config.group_instance_id = config.group_instance_id.map(|_| name.clone());
+                (config.common.client_id, config.application.dies) = (None, None);
+                self.act(&Statement::Change(Command::Consumer { name: name.clone(), reads, config }), by)
+            }
             ScriptCommand::Override(change) => {
                 self.overrides.push_back(change.clone());
                 Ok(())
