@@ -69,7 +69,9 @@ export class Console {
     const rows = new Map(entries.map(({ key, entry, who }) => [key, this.#rows.get(key) ?? row(entry, who)]));
     for (const [key, old] of this.#rows) if (!rows.has(key)) old.remove();
     [...rows.values()].forEach((line, index) => {
-      if (list.children[index] !== line) list.insertBefore(line, list.children[index] ?? null);
+      const next = list.children[index];
+      if (!next) list.append(line);
+      else if (next !== line) next.before(line);
     });
     this.#rows = rows;
     if (wasAtEnd) list.scrollTop = list.scrollHeight;

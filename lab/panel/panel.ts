@@ -45,6 +45,8 @@ export class Panel {
   #instances: Instance[] = [];
   /** The draft and text currently in the editor. */
   #opened: [Draft, string] | undefined;
+  /** The program to show once the session has it. */
+  #wanted: string | null = null;
   #error = "";
   #isBusy = false;
 
@@ -55,13 +57,22 @@ export class Panel {
   show(instances: Instance[]): void {
     this.#instances = instances;
     this.#drafts.adopt(instances);
+    const wanted = this.#wanted && this.#drafts.named(this.#wanted);
+    if (wanted) {
+      this.#wanted = null;
+      this.#choose(wanted);
+    }
     this.#render();
   }
 
-  /** With `keepsEdits`, an edited example opens with its edits, as it should after a reload. */
+  /**
+   * Opens an example, or an open task's program. With `keepsEdits`, an edited example opens with its edits, as it should
+   * after a reload.
+   */
   openExample(id: string | null, keepsEdits: boolean): void {
     const programs = EXAMPLES.find((example) => example.id === id)?.programs ?? [];
     const [first] = programs.map((name) => (keepsEdits && this.#drafts.named(name)) || this.#drafts.addExample(name));
+    this.#wanted = first ? null : id;
     if (first) this.#choose(first);
   }
 

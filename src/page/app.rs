@@ -21,6 +21,7 @@ use crate::views::maker::MakerView;
 use crate::views::on_call::OnCall;
 use crate::views::presenter::Presenter;
 use crate::views::sandbox::{SandboxView, Source};
+use crate::views::task::TaskView;
 use crate::views::teach::Teach;
 use crate::widgets::cluster::Opening;
 use crate::widgets::dialog;
@@ -109,10 +110,13 @@ impl Component for App {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let (route, screen) = (self.router.route(), self.router.screen());
+        // The other views are mostly names and numbers that keep changing.
+        let is_prose = matches!(screen, Screen::Learn | Screen::Lesson | Screen::Task | Screen::OnCall | Screen::Cover)
+            && !route.detour;
         let has_bars = !route.present && !route.embed;
         let close = ctx.link().callback(|()| Msg::Dialog(None));
         html! {
-            <div class={classes!("shell", (!has_bars).then_some("bare"))}>
+            <div class={classes!("shell", (!has_bars).then_some("bare"))} translate={(!is_prose).then_some("no")}>
                 if has_bars {
                     <TopBar page={self.props(route.clone(), true)} section={self.router.section()}
                         routes={self.router.section_routes()} />
@@ -150,6 +154,7 @@ impl App {
         let current = match screen {
             Screen::Learn => html! { <LearnView {key} ..page /> },
             Screen::Lesson => html! { <LessonView {key} ..page /> },
+            Screen::Task => html! { <TaskView {key} ..page /> },
             Screen::Maker => html! { <MakerView {key} ..page /> },
             Screen::Scenario(scenario) => html! { <SandboxView {key} {page} source={Source::Scenario(scenario)} /> },
             Screen::Live => html! { <Live {key} ..page /> },
@@ -159,7 +164,7 @@ impl App {
         };
         let kept = |of: Screen, route: &Route| self.props(route.clone(), screen == of && detour.is_none());
         // A lesson has its own worker, so the sandbox's can start later.
-        let source = Source::Sandbox { waits: matches!(screen, Screen::Lesson | Screen::Maker) };
+        let source = Source::Sandbox { waits: matches!(screen, Screen::Lesson | Screen::Task | Screen::Maker) };
         let experiments = kept(Screen::Experiments, &self.router.experiments);
         html! {
             <>

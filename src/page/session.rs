@@ -10,6 +10,7 @@ pub(crate) mod commands;
 mod copies;
 pub(crate) mod exploring;
 pub(crate) mod exporting;
+mod grading;
 pub(crate) mod host;
 pub(crate) mod lessons;
 pub(crate) mod lifecycle;
@@ -65,6 +66,7 @@ pub(crate) struct Session {
     metadata: metadata::SessionMetadata,
     queries: queries::Answers,
     reports: reports::Reports,
+    grading: grading::Grading,
     branching: branches::Branching,
     breakpoints: breakpoints::Breakpoints,
     copies: copies::Copies,
@@ -138,6 +140,7 @@ impl Session {
             metadata: metadata::SessionMetadata::default(),
             queries: queries::Answers::default(),
             reports: reports::Reports::default(),
+            grading: grading::Grading::default(),
             branching: branches::Branching::default(),
             breakpoints: breakpoints::Breakpoints::default(),
             explorer: exploring::Explorer::default(),
@@ -225,6 +228,7 @@ impl Session {
             ToPage::Downloading { permille } => self.downloaded(permille),
             ToPage::Vocabulary(vocabulary) => self.set_vocabulary(*vocabulary),
             ToPage::Parsed(Parsed::Activity(activity)) => self.on_activity(activity),
+            ToPage::Parsed(Parsed::Grade(grade)) => self.on_grade(grade),
             ToPage::Parsed(Parsed::Lag(history)) => self.on_lag_history(history),
             ToPage::Parsed(parsed) => self.parsed(parsed),
             ToPage::LessonDetails(details) => self.set_lesson_details(details),
@@ -312,6 +316,7 @@ impl Session {
         self.breakpoints.begin();
         self.queries.begin();
         self.reports.begin();
+        self.grading.forget();
         self.programs.begin();
         self.switch.take().into_iter().for_each(|switch| self.commands.leave_session(switch.last_line));
         self.stepping.clear();

@@ -9,4 +9,5 @@ pub(crate) mod notes;
 pub(crate) mod on_call;
 pub(crate) mod presenter;
 pub(crate) mod sandbox;
+pub(crate) mod task;
 pub(crate) mod teach;

@@ -6,6 +6,7 @@
 mod branches;
 mod computing;
 mod exploring;
+mod grading;
 mod journal;
 mod lock;
 mod making;
@@ -99,6 +100,9 @@ pub fn start() {
                 Some(Request::Activity(at)) => worker.report(|track| Parsed::Activity(activity(track, at))),
                 Some(Request::Lag(group, partitions)) => {
                     worker.report(|track| Parsed::Lag(lag_history(&track.watch, &group, &partitions)));
+                }
+                Some(Request::Grade { file, seed }) => {
+                    wasm_bindgen_futures::spawn_local(worker.clone().grade(file, seed))
                 }
                 Some(Request::Resume { link }) => worker.resumed.set(Some(link)),
                 None => worker.tell(&ToPage::Failed {

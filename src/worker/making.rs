@@ -103,7 +103,7 @@ impl Worker {
     }
 
     /// Calls `slice` repeatedly, until it returns `false` or another task starts.
-    fn slices(self: Rc<Self>, slice: impl FnMut(&Rc<Self>) -> bool + 'static) {
+    pub(super) fn slices(self: Rc<Self>, slice: impl FnMut(&Rc<Self>) -> bool + 'static) {
         let turn = self.maker.turn.get() + 1;
         self.maker.turn.set(turn);
         self.slice_of(turn, slice);

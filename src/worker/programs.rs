@@ -59,7 +59,7 @@ impl Worker {
     }
 }
 
-async fn allow(source: &str) -> Result<(), JsValue> {
+pub(super) async fn allow(source: &str) -> Result<(), JsValue> {
     let host: Host = JsFuture::from(load_lab()?).await?.unchecked_into();
     HOST.set(Some(host.clone()));
     JsFuture::from(host.allow(source)).await.map(drop)

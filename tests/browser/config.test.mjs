@@ -21,7 +21,7 @@ test("a Compose file dropped on the course opens and can be fixed", () =>
       await drop(page, "docker-compose.yml", file("mistakes.yml"));
       await page.getByRole("heading", { name: "6 warnings" }).waitFor();
       await page.locator(".session-name", { hasText: "docker-compose.yml" }).waitFor();
-      assert.equal(await page.getByRole("link", { name: "Lesson 11.1" }).first().getAttribute("href"), "?lesson=11.1");
+      assert.equal(await page.getByRole("link", { name: "Why does my consumer group hang in Docker?" }).first().getAttribute("href"), "?lesson=11.1");
       await button(page, "line 12").click();
       const text = page.getByRole("textbox", { name: "File contents" });
       const selected = () => text.evaluate((it) => it.value.slice(it.selectionStart, it.selectionEnd).trim());

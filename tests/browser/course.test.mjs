@@ -40,7 +40,7 @@ test("progress from the first release still counts, and a merged lesson's link o
     async (page) => {
       await page.evaluate((text) => localStorage.setItem("terrarium-course /", text), file("tests/released/progress-1.json"));
       await page.reload();
-      await page.locator(".modules li", { hasText: /^1\.1 .*Solved$/ }).waitFor();
+      await page.locator(".modules li", { hasText: /^2 What if no consumer.*Solved$/ }).waitFor();
       await link(page, "Hand in my results").click();
       const code = await page.locator(".hand-in code").innerText();
       await goTo(page, "Teach");
@@ -52,9 +52,9 @@ test("progress from the first release still counts, and a merged lesson's link o
       assert.match(row, /,B,yes,yes,A,no,no,C,no,no$/);
       await goTo(page, "Learn");
       await link(page, "Summary").first().click();
-      await page.locator(".results li", { hasText: /^1\.1 .*Correct · Challenge solved$/ }).waitFor();
+      await page.locator(".results li", { hasText: /^What if no consumer.*Correct · Challenge solved$/ }).waitFor();
       await page.goto(new URL("lesson-1.4.html", page.url()).href);
-      await page.locator(".crumb", { hasText: "1.2" }).waitFor();
+      await page.locator(".crumb", { hasText: "Records and topics · Lesson 3 of 5" }).waitFor();
     },
     { front: true },
   ));
@@ -72,6 +72,8 @@ fullTier("the final assessment holds its feedback until the end, survives a relo
   withPage(
     async (page) => {
       const question = (n) => page.getByText(`Question ${n} of 11`).waitFor();
+      await page.evaluate(() => localStorage.setItem("terrarium-exam-salt /", "0"));
+      await page.reload();
       await link(page, "Take the final assessment").click();
       await link(page, "Start the assessment").click();
       await button(page, "See the question").waitFor();
@@ -101,6 +103,8 @@ fullTier("the final assessment holds its feedback until the end, survives a relo
       await skipRun(page);
       await page.locator(points[0] === 1 ? ".verdict.right" : ".verdict.wrong").waitFor();
       await link(page, "Back to the assessment").click();
+      await page.goto(new URL("?course", page.url()).href);
+      await link(page, `${points.reduce((sum, n) => sum + n)} of 20 points`).click();
       await button(page, "Retake with different settings").click();
       await button(page, "See the question").waitFor();
       assert.notEqual(await page.locator(".lesson-body").innerText(), firstSetup);

@@ -56,13 +56,13 @@ test("the button, Escape, and Back all return from a lesson's detour, which surv
     await page.reload();
     assert.equal((await inDetour(page)).scene.brokers.length, 4);
     await button(page, "Keep as a session").click();
-    await page.getByText("Saved “Detour from lesson 6.1” with your sessions.").waitFor();
+    await page.getByText(/Saved “Detour from .?What happens to writes when a broker crashes.*” with your sessions/).waitFor();
     await page.keyboard.press("Escape");
     await becomes(() => place(page), before);
 
     await goTo(page, "Sandbox");
     await page.locator(".session-name", { hasText: "First light" }).click();
-    await button(page, "Open Detour from lesson 6.1").click();
+    await button(page, /Open Detour from .?What happens to writes/).click();
     await until(page, (it) => it.scene.brokers.length === 4);
   }, { ...still, path: "?lesson=6.1&step=bet" }));
 
@@ -172,7 +172,7 @@ fullTier("a challenge resumes with its moves, and without the sandbox's zoom", (
     await opened(page);
     await button(page, "Zoom in").click();
     await goTo(page, "Learn");
-    await page.getByRole("link", { name: "Continue with lesson 1.1" }).first().click();
+    await page.getByRole("link", { name: "Continue with “What if no consumer is running?”" }).first().click();
     await makeMoves(page, SOLVES_1_1[2]);
     await page.locator(".verdict").getByText("Solved!").waitFor();
     assert.equal(await page.getByRole("group", { name: "Zoom" }).count(), 0);

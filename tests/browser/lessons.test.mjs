@@ -1,10 +1,10 @@
 // Lessons as a newcomer takes them, with mouse, finger, and keyboard.
 
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, makeMoves, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
+import { goTo, makeMoves, select, skipRun, SOLVES_1_1, toExplanation } from "./terrarium.mjs";
 
 const button = (page, name) => page.getByRole("button", { name }).filter({ visible: true });
 const heading = (page, name) => page.getByRole("heading", { name });
@@ -19,11 +19,12 @@ for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["
         await toExplanation(page, /will drop it/);
         assert.equal(await page.title(), "What if no consumer is running? · Kafka Terrarium");
         assert.match(await page.locator(".verdict.wrong").innerText(), /^Not quite[^]*will drop it[^]*read it late[^]*A live broadcast/);
+        await heading(page, "In real Kafka").click();
         assert.match(await page.getByRole("region", { name: "In real Kafka" }).innerText(), /auto\.offset\.reset[^]*kafka-console-consumer\.sh/);
         await page.locator(".lesson-foot .primary", { hasText: "Start the challenge" }).click();
         await makeMoves(page, "Send Bob's order");
         await page.getByText(/order went straight through/).filter({ visible: true }).first().waitFor();
-        if (device === "a phone") await button(page, "Moves").click();
+        if (device === "a phone") await button(page, "Goals").click();
         assert.equal(await page.locator(".offer[aria-current]").innerText(), "Send Bob's order");
         await button(page, "Start over").click();
         await makeMoves(page, ...SOLVES_1_1);
@@ -31,9 +32,9 @@ for (const [device, viewport] of [["a laptop", { width: 1280, height: 720 }], ["
         await page.locator(".verdict.right", { hasText: "Solved!" }).waitFor();
         assert.equal(await page.locator(".goals li:not(.done)").count(), 0);
         assert.equal(await isTooWide(page), false);
-        await page.getByRole("link", { name: /Next: lesson 1\.2/ }).click();
+        await page.getByRole("link", { name: /Next: lesson 3/ }).click();
         await button(page, "Make a prediction").waitFor();
-        assert.equal(new URL(page.url()).search, "?lesson=1.2&path=core");
+        assert.equal(new URL(page.url()).search, "?lesson=1.2");
       },
       { front: true, viewport },
     ));
@@ -185,11 +186,59 @@ test("the page judges a challenge at the same moments as `lesson check`, whichev
     { path: "?lesson=3.6&step=task", detail: null, reducedMotion: "reduce" },
   ));
 
+/** Chooses one of a client's actions on the stage, with the keyboard. */
+async function actOn(page, client, action) {
+  await select(page, await page.locator("canvas [role=option]", { hasText: new RegExp(`^\\w* ?${client}\\b`) }).getAttribute("id"));
+  await page.keyboard.press("Enter");
+  await page.getByRole("menuitem", { name: action }).press("Enter");
+}
+
+test("a challenge is solved on the stage, with a value that no prepared move has", () =>
+  withPage(async (page) => {
+    await page.getByText("Click anything in the picture").waitFor();
+    assert.equal(await page.locator(".offer").count(), 0);
+    await actOn(page, "email", "Close it");
+    await page.locator(".goals .done").waitFor();
+    await actOn(page, "email", "Settings…");
+    const first = page.locator(".configs li").first();
+    await becomes(() => first.locator("code").innerText(), "--work");
+    await first.locator("input").fill("20ms");
+    await page.keyboard.press("Enter");
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await button(page, "Wait a minute").click();
+    await page.locator(".verdict.right").waitFor();
+  }, { path: "?lesson=1.0&step=task", detail: null, reducedMotion: "reduce" }));
+
+fullTier("a learner sends a record and adds a consumer on the stage", () =>
+  withPage(async (page) => {
+    await actOn(page, "checkout", "Send a record…");
+    await page.getByLabel("Value").fill("green tea");
+    await page.keyboard.press("Enter");
+    await page.locator(".verdict.wrong", { hasText: "a seventh record" }).waitFor();
+    await page.goto(new URL("?lesson=3.3&step=task", page.url()).href);
+    await actOn(page, "shipping2", "Add a consumer");
+    await page.locator("canvas [role=option]", { hasText: "shipping3" }).first().waitFor({ state: "attached" });
+  }, { path: "?lesson=1.2&step=task", detail: null, reducedMotion: "reduce" }));
+
+fullTier("one switch gives the samples the flags of an older Kafka, and is remembered", () =>
+  withPage(async (page) => {
+    const hasNewFlags = async () => (await page.locator(".sample pre").textContent()).includes("--reader-property");
+    await toExplanation(page);
+    await heading(page, "In real Kafka").click();
+    assert.equal(await hasNewFlags(), true);
+    await button(page, "4.1 or earlier").click();
+    await becomes(hasNewFlags, false);
+    await page.reload();
+    assert.match(await page.locator(".sample pre").textContent(), /--property parse\.key/);
+  }, { path: "?lesson=2.2", reducedMotion: "reduce" }));
+
 // Set LESSONS to a regular expression to take only some of them.
 const ALL = readdirSync(new URL("../../www/lessons", import.meta.url))
   .filter((name) => /^[\d.]+lesson$/.test(name))
   .map((name) => name.replace(".lesson", ""))
   .filter((id) => new RegExp(process.env.LESSONS ?? "").test(id));
+
+const titleOf = (id) => readFileSync(new URL(`../../www/lessons/${id}.lesson`, import.meta.url), "utf8").split('"')[1].replaceAll("`", "");
 
 /** Runs in the page. Makes playback six times as fast, by reporting the frame times of a device that draws ten per second. */
 function speedUpClocks() {
@@ -215,7 +264,7 @@ fullTier("every lesson works on small phones, and its solution solves its challe
           assert.ok(height > viewport.height * 0.5 && !(await isTooWide(page)), `${selector} has ${height} px`);
         };
         try {
-          await page.locator(".crumb b", { hasText: id }).waitFor({ state: "attached" });
+          await heading(page, titleOf(id)).waitFor();
           await toExplanation(page);
           await hasRoom(".lesson-body");
           await button(page, "Start the challenge").click();
@@ -236,6 +285,7 @@ fullTier("every lesson works on small phones, and its solution solves its challe
 fullTier("at any width, “In real Kafka” keeps flags whole, and punctuation with its word", () =>
   withPage(async (page) => {
     await toExplanation(page);
+    await heading(page, "In real Kafka").click();
     const badBreaks = await page.locator(".real dl").evaluate((list) => {
       const found = new Set();
       const top = ([node, at]) => {

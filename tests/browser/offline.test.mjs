@@ -97,7 +97,7 @@ for (const caching of ["max-age", "last-modified", "no-store"]) {
         await opened(page);
         await ready(page);
         // A lesson starts a second worker.
-        await page.getByRole("link", { name: "Start with lesson 1.0" }).click();
+        await page.getByRole("link", { name: "Start with lesson 1" }).first().click();
         await page.locator(".lesson-stage canvas").waitFor();
         const repeated = server.sent.filter((name, at) => server.sent.indexOf(name) !== at);
         // Only the wasm file is handed over directly. The small files go through the HTTP cache, if the server allows it.
@@ -286,7 +286,7 @@ fullTier("the manifest describes the app and points to an icon that exists", () 
 fullTier("a shared lesson has a static page, which also opens offline", options, () =>
   withHost(
     async (page, server) => {
-      await page.getByRole("link", { name: "Start with lesson 1.0" }).click();
+      await page.getByRole("link", { name: "Start with lesson 1" }).first().click();
       await page.locator(".lesson-stage canvas").waitFor();
       await page.getByRole("button", { name: "Share" }).click();
       const link = await page.getByRole("dialog").getByRole("textbox").inputValue();

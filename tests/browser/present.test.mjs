@@ -214,7 +214,7 @@ fullTier("the audience can skip the prediction, and reduced motion is respected"
       await page.keyboard.press("f");
       await page.getByRole("heading", { name: "Why it happened" }).waitFor();
       await goTo(page, "Learn");
-      await page.getByRole("link", { name: "Start with lesson 1.0" }).waitFor();
+      await page.getByRole("link", { name: "Start with lesson 1" }).first().waitFor();
     },
     { ...hall, path: "?lesson=6.1", reducedMotion: "reduce" },
   ));

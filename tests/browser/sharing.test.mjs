@@ -123,7 +123,7 @@ test("a link to a lesson opens it at its prediction", () =>
     async (page) => {
       await page.getByRole("radio").first().waitFor();
       await page.getByRole("button", { name: "Share" }).click();
-      await page.getByText("It opens lesson 1.1 at the prediction.").waitFor();
+      await page.getByText("It opens this lesson at the prediction.").waitFor();
       assert.match(await page.getByLabel("Link", { exact: true }).inputValue(), /\?lesson=1\.1&step=bet$/);
     },
     { path: "?lesson=1.1&step=why" },

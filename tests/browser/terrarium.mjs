@@ -163,10 +163,18 @@ export async function makeMoves(lesson, ...labels) {
   for (const name of labels) {
     const back = lesson.locator(".stage-turn .lesson-stage .flip");
     if ((await back.count()) > 0) await back.press("Enter");
+    await showMoves(lesson);
     await lesson.getByRole("group", { name: "Moves" }).getByRole("button", { name, exact: true, disabled: false }).press("Enter");
     await lesson.locator(".offer[aria-disabled]").first().waitFor({ state: "attached" });
     await lesson.locator(".offer[aria-disabled]").first().waitFor({ state: "detached", timeout: 90_000 });
   }
+}
+
+/** Asks for every hint. The last one has the prepared moves. */
+export async function showMoves(lesson) {
+  await lesson.locator(".helps, .offers").first().waitFor();
+  const hint = lesson.getByRole("button", { name: "Show a hint" });
+  while ((await hint.count()) > 0) await hint.press("Enter");
 }
 
 /** The moves that solve lesson 1.1. */
@@ -226,4 +234,22 @@ export async function readSetup(page) {
     await page.keyboard.press("PageDown");
     await counter.filter({ hasText: `${n} of` }).waitFor();
   }
+}
+
+/** In an open task whose instructions are showing, replaces the program and runs it. */
+export async function deployCode(page, source) {
+  await page.getByRole("button", { name: "Go to the code" }).click();
+  await page.getByText("This program came with the session").or(page.getByRole("button", { name: /^Kill and restart/ })).first().waitFor();
+  await page.getByRole("textbox", { name: "Code" }).fill(source);
+  await page.getByRole("button", { name: /^(Run Ctrl|Kill and restart)/ }).click();
+  await page.locator(".deploy .primary[aria-disabled=false]").waitFor();
+  assert.deepEqual(await page.locator(".code .note .bad").allTextContents(), []);
+}
+
+/** Runs an open task's tests, and returns their results as text. */
+export async function runTests(page) {
+  await page.getByRole("button", { name: "Run the tests" }).last().click();
+  const status = page.locator(".open-task [role=status]");
+  await status.getByText(/^Test (3 of 3 passed|\d of 3 failed)$/).waitFor({ timeout: 400_000 });
+  return (await status.innerText()).replaceAll(/\s+/g, " ");
 }

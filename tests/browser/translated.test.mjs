@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { opened, paused, state, until } from "./terrarium.mjs";
+import { opened, paused, shown, state, until } from "./terrarium.mjs";
 
 /**
  * Imitates browser translation by replacing each text node with an element, both now and whenever new text appears.
@@ -60,6 +60,30 @@ fullTier("browser translation skips the text that the app keeps updating", () =>
     const clock = page.locator(".frame");
     assert.ok(!(await clock.innerText()).includes("»"), "nothing that changes is translated");
   }));
+
+test("a translated lesson says what the English one does at every step, and keeps its names and code", async () => {
+  const take = async (isTranslated) => {
+    const texts = [];
+    await withPage(async (page) => {
+      await page.getByRole("button", { name: "Make a prediction" }).waitFor();
+      await page.locator(".telling").waitFor();
+      if (isTranslated) await page.evaluate(translate, true);
+      while ((await page.locator(".lesson[data-state=task]").count()) === 0) {
+        if ((await page.getByRole("radio").count()) > 0) await page.getByRole("radio").first().click();
+        const read = async () => (await page.locator(".lesson-body > :not(.legend), .lesson-foot, .telling").allTextContents()).join();
+        const before = await page.locator(".lesson-body h1, .telling").allTextContents();
+        await page.locator(".lesson-foot .primary").click();
+        await page.waitForFunction((old) => [...document.querySelectorAll(".lesson-body h1, .telling")].some((it, n) => it.textContent !== old[n]), before);
+        await shown(page);
+        texts.push((await read()).replaceAll(/[»«]/g, ""));
+        assert.equal((await page.locator(".lesson-body h1").textContent()).includes("»"), isTranslated);
+        assert.equal(await page.locator(":is(code, pre, .typed) font").count(), 0);
+      }
+    }, { path: "?lesson=1.1", reducedMotion: "reduce" });
+    return texts;
+  };
+  assert.deepEqual(await take(true), await take(false));
+});
 
 test("an extension that replaces every text node doesn't break the page", () =>
   withPage(async (page) => {

@@ -16,6 +16,7 @@ mod laws;
 mod limits;
 mod manual;
 mod mirror;
+mod open_tasks;
 mod pictures;
 mod promises;
 mod recordings;

@@ -208,16 +208,29 @@ fn lessons() -> String {
             let paths =
                 [Track::Core, Track::Build, Track::Run].into_iter().filter(|path| path.lessons().contains(&lesson));
             let paths: Vec<&str> = paths.map(Track::title).collect();
-            [lesson.id.clone(), lesson.title.clone(), lesson.minutes.to_string(), paths.join(", ")]
+            [lesson.title.clone(), lesson.minutes.to_string(), paths.join(", "), lesson.id.clone()]
         });
         page += &format!(
             "\n## {}. {}\n{}",
             module.number,
             module.title,
-            table(["Lesson", "Title", "Minutes", "Paths"], rows)
+            table(["Lesson", "Minutes", "Paths", "ID in links"], rows)
         );
     }
     page
+}
+
+#[test]
+fn the_readme_has_the_current_lesson_count() {
+    let path = root().join("README.md");
+    let readme = fs::read_to_string(&path).unwrap();
+    let (before, after) = readme.split_once(" short lessons").unwrap();
+    let count = terrarium_course::lessons().len();
+    let current = format!("{}{count} short lessons{after}", before.trim_end_matches(|c: char| c.is_ascii_digit()));
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        fs::write(&path, &current).unwrap();
+    }
+    assert!(fs::read_to_string(path).unwrap() == current, "README.md is stale: run this test with UPDATE_GOLDEN=1");
 }
 
 #[test]

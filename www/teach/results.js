@@ -33,14 +33,14 @@ export function mount({ page, h, icon, byId, counted, download, lacksChallenge }
   let showsAll = false;
   const covered = () => (showsAll ? "" : listed);
 
-  /** @param {Lesson} lesson @param {Student[]} students */
-  function summarize([id, title, answers], students) {
+  /** @param {Lesson} lesson @param {number} position @param {Student[]} students */
+  function summarize([id, title, answers], position, students) {
     const results = students.flatMap(([, all]) => all.filter(([lesson]) => lesson === id));
     const [mistake] = answers.filter(([, , count, isRight]) => count > 0 && !isRight).sort((a, b) => b[2] - a[2]);
     const count = (/** @type {(result: Result) => boolean} */ is) => results.filter(is).length;
     return {
       id,
-      number: id.startsWith("own-") ? "" : id,
+      number: String(position),
       title: title || "A lesson that isn’t in this browser",
       answers,
       mistake,
@@ -77,7 +77,7 @@ export function mount({ page, h, icon, byId, counted, download, lacksChallenge }
     return h(
       "tr",
       {},
-      h("th", { scope: "row" }, number && h("b", {}, `${number} `), title),
+      h("th", { scope: "row" }, h("b", {}, `${number} `), title),
       h("td", {}, taken > 0 ? bar : "No results yet"),
       cell("Top mistake", textOf(mistake)),
       cell("Certain but wrong", `${certainButWrong}`),
@@ -102,8 +102,8 @@ export function mount({ page, h, icon, byId, counted, download, lacksChallenge }
   function finding(lessons) {
     const [hardest] = lessons.filter(({ taken }) => taken > 0).sort((a, b) => a.right / a.taken - b.right / b.taken);
     if (!hardest) return [];
-    const { number, title, right, taken } = hardest;
-    const [name, share] = [number ? `Lesson ${number}` : `“${title}”`, `${right} of ${taken}`];
+    const { title, right, taken } = hardest;
+    const [name, share] = [`“${title}”`, `${right} of ${taken}`];
     if (right === taken) return ["Every prediction was right."];
     if (right * 2 > taken) return [`${name} was the hardest, and `, h("b", { className: "t-ok" }, share), " still predicted it correctly."];
     return [`${name} needs another look: ${right > 0 ? "only " : ""}`, h("b", { className: "warn" }, share), " predicted it correctly."];
@@ -112,12 +112,12 @@ export function mount({ page, h, icon, byId, counted, download, lacksChallenge }
   function show() {
     const [everything, everyone] = page.results("");
     const [tallies, students] = page.results(covered());
-    const lessons = tallies.map((lesson) => summarize(lesson, students));
+    const lessons = tallies.map((lesson, n) => summarize(lesson, n + 1, students));
     const parts = [];
     if (students.length > 0) {
       const key = h("span", {}, "Predictions: ", h("b", { className: "t-ok" }, "right"), ", ", h("b", { className: "warn" }, "top mistake"), ", other");
       parts.push(table(["Lesson", key, "Top mistake", "Certain but wrong", "Challenge solved"], lessons.map(lessonRow), "t-lessons"));
-      const byStudent = table(["Student", ...lessons.map(({ number, title }) => number || title)], students.map((it) => studentRow(it, lessons)), "t-students");
+      const byStudent = table(["Student", ...lessons.map(({ number }) => `Lesson ${number}`)], students.map((it) => studentRow(it, lessons)), "t-students");
       const open = !!byId("tables").querySelector("details[open]");
       const scroller = h("div", { tabIndex: 0, role: "group", ariaLabel: "Results by student" }, byStudent);
       parts.push(h("details", { open }, h("summary", {}, "Each student’s results and confidence"), scroller));

@@ -192,7 +192,7 @@ function showCatalog() {
   const found = [...catalog.values()].filter(matches).sort((a, b) => Number(b.kind === "own") - Number(a.kind === "own"));
   const row = (/** @type {Item} */ item) => {
     const box = h("input", { type: "checkbox", value: item.id, onchange: () => include(item.id, box.checked) });
-    return h("label", {}, box, item.kind === "lesson" ? h("b", {}, `${item.id} `) : "", h("span", {}, item.title));
+    return h("label", {}, box, h("span", {}, item.title));
   };
   const sections = [...new Set(found.map((item) => item.section))].map((name, n) => {
     const rows = found.filter((item) => item.section === name);
@@ -267,7 +267,7 @@ function showOrder() {
       include(item.id, false);
       (all(".t-remove")[Math.min(n, list.length - 2)] ?? byId("title")).focus();
     };
-    const kind = { lesson: `Lesson ${item.id}`, scenario: "Scenario", own: "Your lesson" }[item.kind];
+    const kind = { lesson: "Lesson", scenario: "Scenario", own: "Your lesson" }[item.kind];
     const about = h("small", {}, `${kind} · ${item.minutes} min · Starts at ${clock(now)}`, item.kind === "own" ? " · " : "");
     if (item.kind === "own") about.append(editButton(item, "Edit"));
     now += item.minutes;

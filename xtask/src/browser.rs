@@ -11,6 +11,9 @@ use anyhow::{Context, Result, bail};
 use std::env;
 use std::fs;
 use std::path::PathBuf;
+use std::process::Stdio;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::{iter, thread};
 
 /// Every file in here that ends in `.test.mjs` is a test.
 const FOLDER: &str = "tests/browser";
@@ -24,9 +27,11 @@ const BROWSERS: [&str; 6] =
 
 pub const NO_BROWSER: &str = "install the Debian package chromium, or set CHROME_PATH to a Chrome executable";
 
-/// How many test files run at a time. Node defaults to one less than the number of cores, which would leave half of a
-/// two-core machine idle.
-const CONCURRENCY: &str = "--test-concurrency=2";
+/// How many test files run at a time.
+const CONCURRENCY: usize = 2;
+
+/// The files that take the longest, which start first.
+const LONGEST: [&str; 2] = ["lessons.test.mjs", "walk.test.mjs"];
 
 /// Returns the time limit for each test file, so that a test that hangs fails instead of blocking the whole run.
 fn timeout(tier: Tier) -> String {
@@ -35,6 +40,15 @@ fn timeout(tier: Tier) -> String {
 
 /// Serves the page on a free port and runs the tier's tests against it.
 pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
+    run_files(project, tier, tests(project)?)
+}
+
+/// Submits every right and wrong program to its open task.
+pub fn tasks(project: &Project) -> Result<Outcome> {
+    run_files(project, Tier::Full, vec![project.root.join(FOLDER).join("task-solutions.mjs")])
+}
+
+fn run_files(project: &Project, tier: Tier, files: Vec<PathBuf>) -> Result<Outcome> {
     if let Some(skipped) = test::node_is_missing(project) {
         return Ok(skipped);
     }
@@ -54,12 +68,28 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
     pack::write(&scorm::files(project, &page)?, &built.join("scorm"))?;
     let address = server::start(server::listen(0)?, LiveSite::new(site, false))?;
     run(&mut project.build_terrarium())?;
-    let mut node = project.command("node");
-    node.args(["--test", CONCURRENCY, &timeout(tier)]).args(tests(project)?);
-    node.env("TERRARIUM_TIER", tier.pick("default", "full"));
-    node.env("TERRARIUM_URL", address).env("TERRARIUM_BUILT", built);
-    node.env("TERRARIUM_BIN", project.terrarium("debug")).env("CHROME_PATH", browser);
-    run(&mut node).context("a browser test failed: see the output above")?;
+    let passes = |file: &PathBuf| {
+        let mut node = project.command("node");
+        node.args(["--test", &timeout(tier)]).arg(file).env("TERRARIUM_TIER", tier.pick("default", "full"));
+        node.env("TERRARIUM_URL", &address).env("TERRARIUM_BUILT", &built);
+        node.env("TERRARIUM_BIN", project.terrarium("debug")).env("CHROME_PATH", &browser);
+        let output = node.stderr(Stdio::inherit()).output();
+        let text =
+            output.as_ref().map_or_else(ToString::to_string, |it| String::from_utf8_lossy(&it.stdout).into_owned());
+        println!("-- {}\n{text}", file.display());
+        output.is_ok_and(|it| it.status.success())
+    };
+    // Node would run the files in alphabetical order, which leaves a core idle during the walk.
+    let next = AtomicUsize::new(0);
+    let work = || {
+        Vec::from_iter(iter::from_fn(|| files.get(next.fetch_add(1, Ordering::Relaxed))).filter(|file| !passes(file)))
+    };
+    let failed = thread::scope(|scope| {
+        [(); CONCURRENCY].map(|()| scope.spawn(work)).map(|it| it.join().expect("a test runner panicked")).concat()
+    });
+    if !failed.is_empty() {
+        bail!("browser tests failed in {:?}", Vec::from_iter(failed.iter().filter_map(|file| file.file_name())));
+    }
     Ok(test::passed())
 }
 
@@ -90,7 +120,7 @@ fn tests(project: &Project) -> Result<Vec<PathBuf>> {
     let paths = folder.map(|entry| entry.map(|entry| entry.path())).collect::<Result<Vec<_>, _>>()?;
     let is_test = |path: &PathBuf| path.to_string_lossy().ends_with(".test.mjs");
     let mut tests: Vec<_> = paths.into_iter().filter(is_test).collect();
-    tests.sort();
+    tests.sort_by_key(|path| (!LONGEST.iter().any(|name| path.ends_with(name)), path.clone()));
     if tests.is_empty() {
         bail!("missing tests in {FOLDER}");
     }

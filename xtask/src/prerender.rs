@@ -184,6 +184,7 @@ fn icon(name: &str, size: u32) -> String {
 /// Lesson text as HTML. Names go between backticks, and new terms between asterisks.
 fn prose(text: &str) -> String {
     marked_up(text, '`', "code", |words| marked_up(words, '*', "em", escaped))
+        .replace("<code>", r#"<code translate="no">"#)
 }
 
 /// Puts what's between each pair of delimiters into a `tag` element, and renders the rest with `outside`.

@@ -48,7 +48,7 @@ type Check = fn(&Project, Tier) -> Result<Outcome>;
 type Part = (&'static str, Check);
 
 /// The parts, in the order that they start.
-const PARTS: [Part; 19] = [
+const PARTS: [Part; 20] = [
     ("format", |project, _| format(project)),
     ("clippy", |project, _| clippy(project)),
     ("clippy-wasm", |project, _| clippy_wasm(project)),
@@ -62,6 +62,7 @@ const PARTS: [Part; 19] = [
     ("determinism", determinism),
     ("clients", clients::part),
     ("browser", browser::part),
+    ("tasks", |project, _| browser::tasks(project)),
     ("firefox", |project, _| firefox::part(project)),
     ("webkit", |project, _| webkit::part(project)),
     ("release", |project, _| release(project)),
@@ -70,8 +71,8 @@ const PARTS: [Part; 19] = [
     ("deny", |project, _| deny(project)),
 ];
 
-/// The parts that run only in the full tier or with `--only`, because each needs another build or another browser.
-const FULL_TIER_ONLY: [&str; 5] = ["docs", "firefox", "webkit", "release", "install"];
+/// The parts that run only in the full tier or with `--only`, because each is slow, or needs another build or browser.
+const FULL_TIER_ONLY: [&str; 6] = ["docs", "tasks", "firefox", "webkit", "release", "install"];
 
 /// The parts that only read the sources. Unless `--only` is given, they run in the background while the other parts
 /// wait for clients and the browser.

@@ -1,5 +1,6 @@
-//! The assessments. Each question is a lesson file, and an attempt's number picks its variant.
+//! The assessments. Each question is a lesson file, and its variant depends on the learner and the attempt.
 
+use crate::Path;
 use serde::{Deserialize, Serialize};
 use terrarium_base::Rng;
 
@@ -14,6 +15,10 @@ pub enum ExamKind {
     Final,
     /// The short one at the end of the core path.
     Core,
+    /// The final of the track for application developers.
+    Build,
+    /// The final of the track for operators.
+    Run,
 }
 
 /// What a question asks for.
@@ -31,7 +36,7 @@ impl ItemKind {
     /// The kind of the question with this ID. `None` if the ID isn't a question's.
     pub fn of(id: &str) -> Option<Self> {
         Some(match id.strip_prefix("final-")? {
-            "9" | "10" => Self::Incident,
+            "9" | "10" | "15" | "20" => Self::Incident,
             "design" => Self::Design,
             _ => Self::Prediction,
         })
@@ -44,31 +49,40 @@ impl ItemKind {
 }
 
 impl ExamKind {
+    pub const ALL: [Self; 4] = [Self::Final, Self::Core, Self::Build, Self::Run];
+
     /// The assessment with this keyword. Anything else is the final one.
     pub fn of(word: &str) -> Self {
-        if word == "core" { Self::Core } else { Self::Final }
+        Self::ALL.into_iter().find(|kind| kind.word() == word).unwrap_or_default()
+    }
+
+    /// The path that leads to it.
+    pub fn path(self) -> Path {
+        Path::of(Some(self.word()))
     }
 
     /// Its keyword in a URL.
     pub fn word(self) -> &'static str {
-        ["final", "core"][self as usize]
+        ["final", "core", "build", "run"][self as usize]
     }
 
     /// Its title.
     pub fn title(self) -> &'static str {
-        ["Final assessment", "Core path assessment"][self as usize]
+        ["Final assessment", "Core path assessment", "Final for developers", "Final for operators"][self as usize]
     }
 
     /// The IDs of its questions.
     pub fn items(self) -> Vec<String> {
-        let names = ["1 2 3 4 5 6 7 8 9 10 design", "1 2 3 4 5 9"][self as usize];
+        let names = ["1 2 3 4 5 6 7 8 9 10 design", "1 2 3 4 5 9", "4 11 12 13 6 14 8 15", "5 18 19 16 7 17 20 design"]
+            [self as usize];
         names.split(' ').map(|name| format!("final-{name}")).collect()
     }
 
     /// The passing score and the maximum score.
     pub fn points(self) -> (u32, u32) {
         let most: u32 = self.items().iter().filter_map(|id| ItemKind::of(id)).map(ItemKind::points).sum();
-        ((most * 4).div_ceil(5), most)
+        // One wrong fix, which is worth two points, never fails a learner on its own.
+        ((most * 4).div_ceil(5).min(most - 2), most)
     }
 }
 
@@ -88,8 +102,11 @@ pub struct Answered {
 pub struct Exam {
     /// Which assessment it is.
     pub kind: ExamKind,
-    /// How many attempts at either assessment came before it.
+    /// How many attempts at any assessment came before it.
     pub attempt: u64,
+    /// Gives each learner their own variants. Attempts that were stored by older versions have 0.
+    #[serde(default)]
+    pub salt: u64,
     /// The answers so far.
     pub answers: Vec<Answered>,
 }
@@ -97,7 +114,7 @@ pub struct Exam {
 impl Exam {
     /// The seed of a question in this attempt.
     pub fn seed(&self, id: &str) -> u64 {
-        1 + (Rng::stream(0, id).below(VARIANTS) + self.attempt % VARIANTS) % VARIANTS
+        1 + (Rng::stream(self.salt, id).below(VARIANTS) + self.attempt % VARIANTS) % VARIANTS
     }
 
     /// The learner's answer to a question.
@@ -129,11 +146,27 @@ mod tests {
 
     #[test]
     fn passing_takes_four_fifths_of_the_points() {
-        assert_eq!([ExamKind::Final, ExamKind::Core].map(ExamKind::points), [(16, 20), (7, 8)]);
-        for id in ExamKind::Final.items() {
-            let see = crate::lesson(&id).unwrap().see.as_ref().unwrap();
-            assert!(see.split(',').all(|lesson| crate::lesson(lesson).is_some()), "{id}");
+        assert_eq!(ExamKind::ALL.map(ExamKind::points), [(16, 20), (6, 8), (8, 10), (12, 15)]);
+    }
+
+    #[test]
+    fn an_assessment_covers_only_what_its_path_taught() {
+        for kind in ExamKind::ALL {
+            for id in kind.items() {
+                let see = crate::lesson(&id).unwrap().see.as_ref().unwrap();
+                assert!(see.split(',').all(|lesson| kind.path().covers(lesson)), "{kind:?}, {id}");
+            }
         }
+    }
+
+    #[test]
+    fn learners_get_different_variants_and_a_stored_attempt_keeps_its_own() {
+        let columns = |salt| {
+            Vec::from_iter(ExamKind::Build.items().iter().map(|id| Exam { salt, ..Exam::default() }.seed(id) % 6))
+        };
+        assert!((1..30).all(|salt| columns(salt) != columns(salt - 1)));
+        let stored: Exam = serde_json::from_str(r#"{"kind":"Core","attempt":0,"answers":[]}"#).unwrap();
+        assert_eq!(stored.seed("final-1"), 1 + Rng::stream(0, "final-1").below(VARIANTS));
     }
 
     #[test]

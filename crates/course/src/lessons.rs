@@ -84,7 +84,10 @@ mod tests {
 
     #[test]
     fn a_merged_lesson_leads_to_its_replacement() {
-        assert_eq!(["1.4", "8.3"].map(|id| lesson(id).unwrap().id.as_str()), ["1.2", "8.4"]);
+        assert_eq!(
+            ["1.4", "4.8", "7.1", "8.3", "11.3"].map(|id| lesson(id).unwrap().id.as_str()),
+            ["1.2", "4.5", "6.4", "8.4", "2.2"]
+        );
         assert!(text_of("1.4").unwrap().starts_with("lesson 1.2 "));
     }
 

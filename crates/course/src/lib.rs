@@ -8,10 +8,12 @@ mod code;
 mod exam;
 mod fitting;
 mod lessons;
+mod older_flags;
 mod outline;
 mod path;
 mod playlist;
 mod progress;
+mod references;
 mod results;
 pub mod search;
 mod spoilers;
@@ -22,12 +24,14 @@ pub use code::{CodeError, ResultCode, SureResult, codes_in};
 pub use exam::{Answered, Exam, ExamKind, ItemKind};
 pub use fitting::fitting;
 pub use lessons::{Module, lesson, lessons, modules, retired, text_of};
+pub use older_flags::with_older_flags;
 pub use outline::Outline;
 pub use path::{CORE_PARTS, Next, Path};
 pub use playlist::{
     LOCAL_PREFIX, OWN_PREFIX, Playlist, identity, is_local, lessons_of_link, link_of_lessons, own_id, public_address,
 };
 pub use progress::Progress;
+pub use references::{quoted_title, references, with_titles};
 pub use results::{LessonResult, Results, ResultsFileError};
 pub use spoilers::without_spoilers;
 pub use summary::{Question, Summary, Takeaway};

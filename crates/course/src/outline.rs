@@ -19,7 +19,15 @@ pub(crate) const MODULE_TITLES: [&str; 12] = [
 ];
 
 /// Lessons that are listed right after another one, because they depend on it. Their numbers never change.
-const MOVED: [(&str, &str); 2] = [("3.6", "6.1"), ("6.3", "6.4")];
+const MOVED: [(&str, &str); 7] = [
+    ("3.6", "6.1"),
+    ("4.11", "4.7"),
+    ("5.7", "5.1"),
+    ("6.3", "6.4"),
+    ("7.8", "7.4"),
+    ("10.6", "10.2"),
+    ("11.10", "11.5"),
+];
 
 /// A lesson's heading, setup text, and options. Reading these doesn't validate the lesson; the `watch` crate does that.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,12 +1,12 @@
 //! The paths through the course, which decide what comes after a lesson.
 
-use crate::{ExamKind, Outline, lesson, lessons};
+use crate::{ExamKind, Outline, lessons, modules};
 
 /// The parts of the core path, each with its lessons.
 pub const CORE_PARTS: [(&str, [&str; 4]); 3] = [
-    ("The basics", ["1.0", "1.1", "1.2", "1.5"]),
-    ("Partitions and groups", ["2.1", "2.2", "3.1", "3.3"]),
-    ("When things break", ["3.4", "4.2", "6.1", "7.4"]),
+    ("The basics", ["1.0", "1.2", "1.5", "2.1"]),
+    ("Keys and groups", ["2.2", "3.1", "3.3", "3.4"]),
+    ("When things break", ["4.2", "5.7", "6.1", "7.4"]),
 ];
 
 /// A sequence of lessons.
@@ -29,6 +29,8 @@ pub enum Next {
     Lesson(&'static Outline),
     /// The summary of a module.
     Summary(u32),
+    /// The open task of a module, which follows its summary.
+    Task(u32),
     Exam(ExamKind),
 }
 
@@ -49,14 +51,40 @@ impl Path {
 
     /// Returns the path's lessons in order.
     pub fn lessons(self) -> Vec<&'static Outline> {
-        let (first, modules): (Vec<&str>, &[u32]) = match self {
+        // A number without a dot is a whole module. Both tracks build on the core path.
+        let parts: Vec<&str> = match self {
             Self::Full => return lessons().iter().collect(),
-            Self::Core => (CORE_PARTS.iter().flat_map(|(_, ids)| *ids).collect(), &[]),
-            Self::Build => (vec!["11.1", "11.2"], &[4, 5, 10]),
-            Self::Run => (Vec::new(), &[6, 7, 8, 9, 12]),
+            Self::Core => CORE_PARTS.iter().flat_map(|(_, ids)| *ids).collect(),
+            Self::Build => vec!["11.1", "11.2", "3.5", "3.7", "3.9", "4", "5", "11.4", "11.5", "11.10", "10"],
+            Self::Run => vec!["2.6", "6", "7", "8", "9", "12"],
         };
-        let rest = lessons().iter().filter(|lesson| lesson.module().is_some_and(|module| modules.contains(&module)));
-        first.into_iter().filter_map(lesson).chain(rest).collect()
+        let matching = |part: &'static str| {
+            lessons().iter().filter(move |lesson| lesson.id == part || lesson.module() == part.parse().ok())
+        };
+        parts.into_iter().flat_map(matching).collect()
+    }
+
+    /// Returns the title and the lessons of the list that gives a lesson its position: this path, or else its module.
+    pub fn list_of(self, id: &str) -> Option<(&'static str, Vec<&'static Outline>)> {
+        let own = (self != Self::Full).then(|| (self.title(), self.lessons()));
+        let mut lists = own.into_iter().chain(modules().into_iter().map(|module| (module.title, module.lessons)));
+        lists.find(|(_, lessons)| lessons.iter().any(|lesson| lesson.id == id))
+    }
+
+    /// Returns a lesson's position in [`Self::list_of`], counted from 1, and the length of that list.
+    pub fn position(self, id: &str) -> Option<(usize, usize)> {
+        let (_, lessons) = self.list_of(id)?;
+        Some((lessons.iter().position(|lesson| lesson.id == id)? + 1, lessons.len()))
+    }
+
+    /// Returns whether a learner who finishes this path has taken a lesson.
+    pub fn covers(self, id: &str) -> bool {
+        [self, Self::Core].iter().any(|path| path.lessons().iter().any(|lesson| lesson.id == id))
+    }
+
+    /// Returns the assessment at its end.
+    pub fn exam(self) -> ExamKind {
+        ExamKind::of(self.word().unwrap_or_default())
     }
 
     /// Returns what follows a lesson. A lesson that isn't on this path continues along the full course.
@@ -66,25 +94,27 @@ impl Path {
             return (self != Self::Full).then(|| Self::Full.after(id)).flatten();
         };
         let (module, next) = (all[at].module()?, all.get(at + 1).copied());
-        let ends_module = lessons().iter().rfind(|lesson| lesson.module() == Some(module)) == Some(all[at]);
-        Some(if ends_module && self != Self::Core { Next::Summary(module) } else { self.or_exam(next) })
+        let members = || lessons().iter().filter(|lesson| lesson.module() == Some(module));
+        let ends_module = members().next_back() == Some(all[at]) && members().all(|lesson| all.contains(&lesson));
+        Some(if ends_module { Next::Summary(module) } else { self.or_exam(next) })
     }
 
-    /// Returns what follows a module's summary.
+    /// Returns what follows a module's open task.
     pub fn after_module(self, module: u32) -> Next {
         let all = self.lessons();
         let last = all.iter().rposition(|lesson| lesson.module() == Some(module));
-        last.map_or(Next::Exam(ExamKind::Final), |at| self.or_exam(all.get(at + 1).copied()))
+        last.map_or(Next::Exam(self.exam()), |at| self.or_exam(all.get(at + 1).copied()))
     }
 
     fn or_exam(self, next: Option<&'static Outline>) -> Next {
-        next.map_or(Next::Exam(if self == Self::Core { ExamKind::Core } else { ExamKind::Final }), Next::Lesson)
+        next.map_or(Next::Exam(self.exam()), Next::Lesson)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::lesson;
 
     #[test]
     fn next_follows_the_path_that_the_learner_is_on() {
@@ -92,9 +122,18 @@ mod tests {
         assert_eq!((Path::Core.after("1.2"), Path::Full.after("1.2")), (to("1.5"), to("1.3")));
         assert_eq!((Path::Core.after("1.5"), Path::Full.after("1.5")), (to("2.1"), Some(Next::Summary(1))));
         assert_eq!(Path::Core.after("7.4"), Some(Next::Exam(ExamKind::Core)));
-        assert_eq!((Path::Build.after("11.2"), Some(Path::Build.after_module(5))), (to("4.1"), to("10.1")));
-        assert_eq!(Path::Run.after_module(12), Next::Exam(ExamKind::Final));
+        assert_eq!((Path::Build.after("3.9"), Some(Path::Build.after_module(5))), (to("4.1"), to("11.4")));
+        assert_eq!(Path::Run.after_module(12), Next::Exam(ExamKind::Run));
         assert_eq!((Path::Run.after("2.1"), Path::Run.after("my-1")), (to("2.2"), None));
+    }
+
+    #[test]
+    fn a_position_counts_along_the_path_or_else_the_module() {
+        assert_eq!(
+            [Path::Core, Path::Full, Path::Run].map(|path| path.position("1.5")),
+            [(3, 12), (5, 5), (5, 5)].map(Some)
+        );
+        assert_eq!((Path::Full.position("3.6"), Path::Full.position("my-1")), (Some((2, 7)), None));
     }
 
     #[test]

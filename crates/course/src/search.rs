@@ -40,9 +40,9 @@ pub fn search(query: &str) -> Vec<Hit> {
     let mut lessons = Vec::new();
     for module in modules() {
         for lesson in module.lessons {
-            let title = format!("{} {}", lesson.id, lesson.title);
+            let title = lesson.title.clone();
             let hit = Hit { kind: Kind::Lesson, id: &lesson.id, title, summary: module.title.into() };
-            lessons.push((hit, lesson.terms.iter().flat_map(|name| keywords(name)).collect()));
+            lessons.push((hit, lesson.terms.iter().flat_map(|name| keywords(name)).chain([&*lesson.id]).collect()));
         }
     }
     let scenarios = SCENARIOS.iter().filter_map(|it| {

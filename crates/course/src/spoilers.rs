@@ -1,14 +1,11 @@
 //! Keeps one lesson's question from answering another's, when both are printed on the same handout.
 
 /// A lesson, the lessons that it gives away, the words that do it, and what to print instead.
-const SPOILERS: [(&str, &str, &str, &str); 11] = [
-    ("1.1", "1.5", " The default is different, as you'll see in lesson 1.5.", ""),
-    ("2.6", "3.1 3.2", " The group assigns each partition to a single instance, as lesson 3.1 will show.", ""),
+const SPOILERS: [(&str, &str, &str, &str); 8] = [
+    ("2.6", "3.1 3.2", " The group assigns each partition to a single instance.", ""),
     ("3.7", "3.3", ", including the 45-second session timeout", ""),
     ("4.3", "4.2", "After Carol's duplicate parcel, a", "A"),
-    ("4.8", "1.5", " instead of the Java default, `latest`", ""),
     ("5.4", "5.3", "an old configuration: ", ""),
-    ("6.4", "7.1", ", which waits for the whole ISR to have each write", ""),
     ("8.4", "6.1", " KRaft would replace it in about 9 seconds.", ""),
     ("9.2", "1.5", "; the Java default is `latest`", ""),
     ("12.2", "5.5", " after two minutes", ""),

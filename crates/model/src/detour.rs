@@ -23,4 +23,9 @@ pub enum Request {
     Activity(SimTime),
     /// Asks for a group's lag over time in these partitions. The response is `Parsed::Lag`.
     Lag(String, Vec<TopicPartition>),
+    /// Tests the session against an open task's file. The response is `Parsed::Grade`.
+    Grade {
+        file: String,
+        seed: u64,
+    },
 }

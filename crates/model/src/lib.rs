@@ -18,6 +18,7 @@ pub mod lesson;
 pub mod link;
 pub mod live;
 pub mod metrics;
+pub mod open_task;
 pub mod picture;
 pub mod playback;
 pub mod presentation;

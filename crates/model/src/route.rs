@@ -14,7 +14,8 @@
 //! | `playlist=6.1,6.3` | the playlist that **Next** follows; without a view, its overview |
 //! | `handout=6` | a printable course module; `handout=0` prints the playlist |
 //! | `summary=6` | a module's summary |
-//! | `exam=final` | an assessment: `final` or `core` |
+//! | `task=4` | a module's open task |
+//! | `exam=final` | an assessment: `final`, `core`, `build`, or `run` |
 //! | `path=core` | the path that **Next** follows: `core`, `build`, or `run` |
 //! | `make=my-1` | the editor for a custom lesson |
 //! | `step=bet` | the lesson's step; a learner who hasn't reached it gets the prediction first |
@@ -58,6 +59,8 @@ pub enum View {
     Lab(String),
     /// The summary of the module with this number.
     Summary(u32),
+    /// The open task of the module with this number.
+    Task(u32),
     /// The assessment with this keyword.
     Exam(String),
     /// The experiments, with the name of a built-in question (may be empty).
@@ -77,6 +80,7 @@ impl View {
             "experiments" => Some(Self::Experiments(value.to_owned())),
             "handout" => value.parse().ok().map(Self::Handout),
             "summary" => value.parse().ok().map(Self::Summary),
+            "task" => value.parse().ok().map(Self::Task),
             "exam" => Some(Self::Exam(value.to_owned())),
             "make" if !value.is_empty() => Some(Self::Make(value.to_owned())),
             _ => None,
@@ -177,10 +181,15 @@ pub enum Dialog {
     NewCluster,
     /// The configs of a topic, broker, or client.
     Configs(Owner),
+    /// The form that sends a record from this producer.
+    Send(String),
+    /// An open task's instructions and test results.
+    Task,
 }
 
 /// The URL keywords of the dialogs that have no argument.
-const DIALOGS: [(&str, Dialog); 18] = [
+const DIALOGS: [(&str, Dialog); 19] = [
+    ("task", Dialog::Task),
     ("keys", Dialog::Keys),
     ("terms", Dialog::Terms),
     ("sessions", Dialog::Sessions),
@@ -211,6 +220,7 @@ impl Dialog {
         match self {
             Self::Compare(Sides::Branches([left, right])) => format!("compare:{left}:{right}"),
             Self::Compare(Sides::Bet(option)) => format!("compare:bet:{option}"),
+            Self::Send(producer) => format!("send:{producer}"),
             Self::Configs(Owner::Broker(id)) => format!("configs:broker:{id}"),
             Self::Configs(Owner::Topic(name)) => format!("configs:topic:{name}"),
             Self::Configs(Owner::Producer(name)) => format!("configs:producer:{name}"),
@@ -226,6 +236,7 @@ impl Dialog {
             [kind @ "rebalancing", of, _] | [kind, of, ""] => return Self::of(&format!("{kind}:{of}")),
             ["compare", "bet", option] => Self::Compare(Sides::Bet(option.parse().ok()?)),
             ["compare", left, right] => Self::Compare(Sides::Branches([left.parse().ok()?, right.parse().ok()?])),
+            ["send", producer] => Self::Send(producer.into()),
             ["configs", "broker", id] => Self::Configs(Owner::Broker(id.parse().ok()?)),
             ["configs", "topic", name] => Self::Configs(Owner::Topic(name.into())),
             ["configs", "producer", name] => Self::Configs(Owner::Producer(name.into())),
@@ -345,6 +356,7 @@ impl Route {
             View::Lesson(id) => parts.push(format!("lesson={}", encoded(id))),
             View::Handout(number) => parts.push(format!("handout={number}")),
             View::Summary(number) => parts.push(format!("summary={number}")),
+            View::Task(number) => parts.push(format!("task={number}")),
             View::Exam(kind) => parts.push(format!("exam={}", encoded(kind))),
             View::Make(name) => parts.push(format!("make={}", encoded(name))),
         }

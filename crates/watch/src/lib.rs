@@ -8,6 +8,7 @@ pub mod branches;
 pub mod compare;
 pub mod detour;
 pub mod export;
+pub mod grading;
 pub mod history;
 pub mod lesson;
 pub mod narrate;

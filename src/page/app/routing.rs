@@ -18,6 +18,7 @@ use terrarium_model::scenarios::Scenario;
 pub(super) enum Screen {
     Learn,
     Lesson,
+    Task,
     Maker,
     Sandbox,
     /// A scenario in its own session, as in a playlist.
@@ -37,6 +38,7 @@ impl Screen {
             View::Lesson(name) if let Some(scenario) = Scenario::named(name) => Self::Scenario(scenario),
             View::Lesson(id) if own::heading(id).is_some() => Self::Lesson,
             View::Make(name) if own::text(name).is_some() => Self::Maker,
+            View::Task(_) => Self::Task,
             // The sandbox says which lesson is missing.
             View::Sandbox | View::Lab(_) | View::Lesson(_) | View::Make(_) => Self::Sandbox,
             // A view without a cluster has nothing else to present.
@@ -50,7 +52,7 @@ impl Screen {
     }
 
     pub(super) fn has_cluster(self) -> bool {
-        matches!(self, Self::Lesson | Self::Maker | Self::Sandbox | Self::Scenario(_))
+        matches!(self, Self::Lesson | Self::Task | Self::Maker | Self::Sandbox | Self::Scenario(_))
     }
 }
 
@@ -125,7 +127,7 @@ impl Router {
             (Screen::Lesson, View::Lesson(id)) if case_seed(id).is_some() => Section::OnCall,
             (Screen::Scenario(_), _) if playlist::of(&self.route).is_some() => Section::Learn,
             (Screen::Teach | Screen::Maker | Screen::Cover, _) | (_, View::Handout(0)) => Section::Teach,
-            (Screen::Learn | Screen::Lesson, _) => Section::Learn,
+            (Screen::Learn | Screen::Lesson | Screen::Task, _) => Section::Learn,
             (Screen::Sandbox | Screen::Scenario(_) | Screen::Live, _) => Section::Sandbox,
             (Screen::Experiments, _) => Section::Experiments,
             (Screen::OnCall, _) => Section::OnCall,
@@ -199,6 +201,7 @@ impl Router {
             View::Make(name) if let Some(text) = own::text(name).filter(|_| own::is_received(name)) => {
                 *name = own::add(&text);
             }
+            View::Task(module) if module_title(*module).is_empty() => route.view = View::Course,
             View::Live(token) if token.is_empty() => token.clone_from(&self.live_token),
             View::Live(token) => self.live_token.clone_from(token),
             _ => {}
@@ -217,6 +220,7 @@ fn title(view: &View) -> String {
     let name = match view {
         View::Lesson(id) => own::heading(id).map(|(title, _)| title.replace('`', "")),
         View::Summary(module) => Some(format!("Summary: {}", module_title(*module))),
+        View::Task(module) => Some(format!("Open task: {}", module_title(*module))),
         View::Teach => Some("Teach".into()),
         View::OnCall => Some("On call".into()),
         View::Handout(0) => Some("Handout".into()),

@@ -79,7 +79,7 @@ impl Session {
         version.filter(|_| self.phase() == Phase::Open)
     }
 
-    fn request_report(&self, request: &Request) {
+    pub(super) fn request_report(&self, request: &Request) {
         if let Some(host) = self.host.borrow().as_ref() {
             host.send(request);
         }

@@ -14,6 +14,18 @@ thread_local! {
     // What the browser wouldn't store lasts until the page closes.
     static UNSTORED_PROGRESS: RefCell<Option<Progress>> = const { RefCell::new(None) };
     static UNSTORED_EXAMS: RefCell<Option<Vec<Exam>>> = const { RefCell::new(None) };
+    static SALT: u64 = load_salt().into();
+}
+
+/// Returns the number that gives this learner their own variants.
+#[expect(clippy::disallowed_methods, reason = "it's chosen at random, outside any simulation")]
+fn load_salt() -> u32 {
+    const KEY: &str = "terrarium-exam-salt";
+    keep::get(KEY).unwrap_or_else(|| {
+        let salt = getrandom::u32().unwrap_or_default();
+        keep::set(KEY, salt);
+        salt
+    })
 }
 
 pub(crate) fn load() -> Progress {
@@ -31,6 +43,11 @@ pub(crate) fn update(change: impl FnOnce(&mut Progress)) -> Progress {
 /// Returns the number of days since January 1, 1970.
 pub(crate) fn today() -> u32 {
     (js_sys::Date::now() / DAY_MS) as u32
+}
+
+/// The ID under which progress has a module's open task.
+pub(crate) fn task_id(module: u32) -> String {
+    format!("task-{module}")
 }
 
 /// The route of a lesson on a path.
@@ -53,7 +70,12 @@ impl Exams {
     }
 
     fn fresh(&self, kind: ExamKind) -> Exam {
-        Exam { kind, attempt: self.0.iter().map(|exam| exam.attempt + 1).max().unwrap_or(0), answers: Vec::new() }
+        Exam {
+            kind,
+            salt: SALT.with(|salt| *salt),
+            attempt: self.0.iter().map(|exam| exam.attempt + 1).max().unwrap_or(0),
+            answers: Vec::new(),
+        }
     }
 
     pub(crate) fn record(&mut self, kind: ExamKind, answer: Answered) {
@@ -85,7 +107,7 @@ pub(crate) fn exam_route(kind: ExamKind) -> Route {
 }
 
 pub(crate) fn question_route(kind: ExamKind, id: &str) -> Route {
-    lesson_route(id, if kind == ExamKind::Core { Path::Core } else { Path::Full })
+    lesson_route(id, kind.path())
 }
 
 /// The key of the learner's place in each recent lesson, newest first.

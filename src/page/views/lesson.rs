@@ -24,7 +24,7 @@ use crate::widgets::shell::ViewProps;
 use learner::{Learner, LearnerAction, is_over};
 use preview::Preview;
 use terrarium_course::ItemKind;
-use terrarium_model::lesson::Step;
+use terrarium_model::lesson::{Step, stage_move};
 use terrarium_model::route::{Dialog, Route, View};
 use yew::prelude::*;
 
@@ -88,6 +88,11 @@ impl Component for LessonView {
             Msg::Cluster(Action::Time(PlaybackAction::Slide(next))) if let Some(route) = self.neighbor(next) => {
                 self.cluster.shell.visit(route);
             }
+            Msg::Cluster(Action::Do(line)) if let Some(commands) = self.stage_move(&line) => {
+                self.cluster.choice.leave();
+                self.cluster.route.dialog = None;
+                self.learn(LearnerAction::Do(commands));
+            }
             Msg::Cluster(action) => {
                 let (session, moves) = (&self.cluster.session, &mut self.learner.moves);
                 match action {
@@ -149,6 +154,12 @@ impl LessonView {
         }
     }
 
+    /// Turns an action on the stage into a move, in a challenge that pauses between moves.
+    fn stage_move(&self, line: &str) -> Option<String> {
+        let lesson = self.cluster.session.lesson().filter(|it| it.format > 1 && self.learner.step == Step::Task)?;
+        Some(stage_move(lesson.tasks.first()?, line))
+    }
+
     fn learn(&mut self, action: LearnerAction) {
         let neighbor = match action {
             LearnerAction::Turn(next) => self.neighbor(next),
@@ -196,8 +207,9 @@ impl LessonView {
             step: learner.step,
             hides_causes: lesson.is_some_and(|lesson| learner.hides_causes(lesson)),
             is_graded: learner.exam.is_some(),
-            outcome: outcome.map(|(is_solved, text)| (is_solved, is_alone.then(|| text.to_owned()))),
-            latest_move: lesson.and_then(|lesson| learner.latest_move(lesson)).map(str::to_owned),
+            outcome: outcome
+                .map(|(is_solved, text)| (is_solved, is_alone.then(|| terrarium_course::with_titles(text)))),
+            latest_move: lesson.and_then(|lesson| learner.latest_move(lesson, &self.cluster.session)),
             prediction: learner.decided,
             is_solved: learner.solved,
         };

@@ -247,8 +247,7 @@ impl Notes {
     fn top(&self, ctx: &Context<Self>) -> Html {
         let theme = ctx.link().callback(|_| Msg::Theme);
         let title = match (&self.view, &self.cues) {
-            (View::Lesson(id), _) => own::heading(id)
-                .map(|(title, _)| terrarium_course::lesson(id).map_or(title.clone(), |_| format!("{id} {title}"))),
+            (View::Lesson(id), _) => own::heading(id).map(|(title, _)| title),
             (_, cues) => cues.as_ref().map(|cues| cues.title.clone()),
         };
         let state = match (self.follows, &self.view, &self.cues) {
@@ -315,7 +314,7 @@ fn nothing() -> Html {
     html! {
         <section class="now">
             <h1>{ "No presentation is open" }</h1>
-            <p>{ "Open a lesson or the sandbox in this browser and press " }<kbd>{ "F" }</kbd>{ ". The notes will appear here." }</p>
+            <p>{ "Open a lesson or the sandbox in this browser and press " }<kbd translate="no">{ "F" }</kbd>{ ". The notes will appear here." }</p>
         </section>
     }
 }

@@ -1,7 +1,8 @@
-//! The view with all the controls for a cluster: the user's own, a playlist's scenario, or a detour.
+//! The view with all the controls for a cluster: the user's own, a playlist's scenario, an open task, or a detour.
 
 mod lab;
 mod layout;
+mod task;
 
 use crate::api;
 use crate::session::actions::PlaybackAction;
@@ -22,6 +23,7 @@ use gloo::utils::{document, window};
 use std::rc::Rc;
 use terrarium_model::caption::Caption;
 use terrarium_model::link::ToWorker;
+use terrarium_model::open_task::OpenTask;
 use terrarium_model::playback::Player;
 use terrarium_model::presentation::Cues;
 use terrarium_model::route::{Dialog, Route, Tab, View};
@@ -36,6 +38,8 @@ pub(crate) enum Source {
         waits: bool,
     },
     Scenario(&'static Scenario),
+    /// A module's number, and the file of its open task.
+    Task(u32, Rc<str>),
     Detour(Rc<Detour>),
 }
 
@@ -70,7 +74,7 @@ impl Component for SandboxView {
         let _save_on_exit = [save(&document(), "visibilitychange"), save(&window(), "pagehide")];
         let layer = match source {
             Source::Sandbox { .. } => 0,
-            Source::Scenario(_) => 1,
+            Source::Scenario(_) | Source::Task(..) => 1,
             Source::Detour(_) => 2,
         };
         api::register(&session, layer);
@@ -85,6 +89,9 @@ impl Component for SandboxView {
             && let Some(cast) = &detour.cast
         {
             cluster.canvas.casting = Casting::Fixed(cast.clone());
+        }
+        if let Source::Task(_, file) = source {
+            cluster.program = OpenTask::read(file).and_then(|task| Some(task.program()?.0.to_owned()));
         }
         let mut view = Self { cluster, is_in_draft: false, _save_on_exit };
         Component::changed(&mut view, ctx, ctx.props());
@@ -120,6 +127,14 @@ impl Component for SandboxView {
                 stage::focus(&self.cluster.canvas.node);
                 ctx.link().send_message_batch(detour.pending.take());
             }
+            Source::Task(..) if has_opened && self.cluster.is_shown => {
+                let is_wide = self.cluster.canvas.width >= 900.0;
+                if self.cluster.program.is_none() && is_wide {
+                    self.cluster.update(Action::Tab(Tab::Terminal));
+                }
+                self.cluster.route.dialog = Some(Dialog::Task);
+            }
+            Source::Task(module, _) => task::record(&self.cluster.session, *module),
             Source::Scenario(_) if self.cluster.route.step.is_some() => self.go_to_start(),
             _ => {}
         }
@@ -143,6 +158,7 @@ impl Component for SandboxView {
             html! {
                 <>
                     if let Source::Detour(detour) = source { { self.banner(detour) } }
+                    if let Source::Task(module, file) = source { { task::banner(cluster, *module, file) } }
                     <>{ content }</>
                     if cluster.has_panels() { { cluster.part(Part::Rail, || self.rail(source)) } }
                 </>
@@ -181,8 +197,15 @@ fn session(page: &ViewProps, source: &Source) -> Rc<Session> {
         Source::Scenario(it) => {
             Session::in_tab(format!("terrarium-scenario {}", it.name), None, it.script.into(), it.seed())
         }
+        Source::Task(module, file) => {
+            Session::in_tab(format!("terrarium-task {module}"), None, setup_of(file), Some(1))
+        }
         Source::Detour(detour) => detour.session(),
     }
+}
+
+fn setup_of(task: &str) -> String {
+    OpenTask::read(task).map(|task| task.setup.to_owned()).unwrap_or_default()
 }
 
 impl SandboxView {
@@ -275,19 +298,24 @@ impl SandboxView {
         }
         tools.push(Tool::new("branch", "What if", "Change one thing in the past, and compare", open(Dialog::WhatIf)));
         tools.extend(cluster.detour_tool());
-        if let &Source::Scenario(scenario) = source
+        let original = match source {
+            Source::Scenario(it) => Some(("scenario", it.script.to_owned(), it.seed())),
+            Source::Task(_, file) => Some(("cluster", setup_of(file), Some(1))),
+            _ => None,
+        };
+        if let Some((kind, script, seed)) = original
             && cluster.session.has_changes()
         {
             let session = cluster.session.clone();
             let reset = cluster.shell.callback(move |shell| {
-                session.begin(Some(scenario.script.into()), scenario.seed());
+                session.begin(Some(script.clone()), seed);
                 let session = session.clone();
                 let undo = Callback::from(move |()| {
                     session.go_back();
                 });
-                shell.notify("The scenario is back to its original state.".into(), "Undo", undo);
+                shell.notify(format!("The {kind} is back to its original state."), "Undo", undo);
             });
-            tools.push(Tool::new("restart", "Reset", "Go back to the unchanged scenario", reset));
+            tools.push(Tool::new("restart", "Reset", "Start over, without your changes", reset));
         }
         if !cluster.route.detour {
             // A new cluster replaces the sandbox's, and never a playlist's scenario.

@@ -67,6 +67,8 @@ pub(crate) struct Cluster {
     pub(crate) is_shown: bool,
     /// Whether this is the user's own cluster, which has the saved sessions.
     pub(crate) is_sandbox: bool,
+    /// The program that an open task is about.
+    pub(crate) program: Option<String>,
     pub(crate) lesson: LessonStatus,
     pub(crate) canvas: Canvas,
     pub(crate) choice: Choice,
@@ -100,6 +102,7 @@ impl Cluster {
             reported: props.route.clone(),
             is_shown: false,
             is_sandbox: false,
+            program: None,
             lesson: LessonStatus::default(),
             canvas,
             choice: Choice::default(),

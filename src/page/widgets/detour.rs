@@ -109,13 +109,13 @@ impl Cluster {
             .then(|| Tool::new("flask", "Try it here", description, self.sender.callback(|()| Action::Detour)))
     }
 
-    /// Names the place that a detour returns to, such as "lesson 3.2".
+    /// Names the place that a detour returns to, such as "the lesson".
     pub(crate) fn place_name(&self) -> String {
         match &self.route.view {
             _ if self.route.detour => "the detour".into(),
             View::Make(_) if self.session.is_for_lessons() => "your draft".into(),
-            View::Lesson(id) if terrarium_course::lesson(id).is_some_and(|it| it.module().is_some()) => {
-                format!("lesson {id}")
+            View::Lesson(id) if let Some(lesson) = terrarium_course::lesson(id).filter(|it| it.module().is_some()) => {
+                terrarium_course::quoted_title(lesson).replace('`', "")
             }
             _ if self.session.is_for_lessons() => "the lesson".into(),
             _ => format!("“{}”", self.session.title()),

@@ -8,6 +8,7 @@ pub(crate) mod import;
 pub(crate) mod rebalancing;
 pub(crate) mod scenarios;
 pub(crate) mod script;
+mod send;
 pub(crate) mod sessions;
 pub(crate) mod share;
 pub(crate) mod what_if;
@@ -23,6 +24,7 @@ use configs::Configs;
 use explorer::Explorer;
 use terrarium_model::compare::Sides;
 use terrarium_model::forms::{Addition, Draft};
+use terrarium_model::lesson::changes_setting;
 use terrarium_model::link::{Format, Question, ToWorker};
 use terrarium_model::route::Dialog;
 use wasm_bindgen::JsCast;
@@ -66,7 +68,13 @@ impl Step {
 pub(crate) fn ask(dialog: &Dialog, cluster: &Cluster) {
     let session = &cluster.session;
     match dialog {
-        Dialog::Keys | Dialog::Terms | Dialog::NewCluster | Dialog::Guarantees | Dialog::Breakpoints => {}
+        Dialog::Keys
+        | Dialog::Terms
+        | Dialog::NewCluster
+        | Dialog::Guarantees
+        | Dialog::Breakpoints
+        | Dialog::Send(_)
+        | Dialog::Task => {}
         Dialog::Explorer => session.ask_for_set_up(),
         Dialog::Branches | Dialog::WhatIf | Dialog::Compare(_) => session.stand_still(),
         Dialog::Sessions => session.about_saves(&ToWorker::Saves),
@@ -127,8 +135,8 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
         _ => {}
     }
     match dialog {
-        // The root shows these.
-        Dialog::Keys | Dialog::Terms => Html::default(),
+        // The root or the view shows these.
+        Dialog::Keys | Dialog::Terms | Dialog::Task => Html::default(),
         Dialog::NewCluster => scenarios::dialog(&cluster.sender),
         Dialog::Branches => branches::dialog(cluster),
         Dialog::WhatIf => {
@@ -151,7 +159,19 @@ fn dialog(dialog: &Dialog, cluster: &Cluster) -> Html {
         }
         Dialog::Configs(owner) => {
             let (settings, catalogue) = (cluster.session.settings(), cluster.session.catalogue());
-            html! { <Configs owner={owner.clone()} {settings} {catalogue} {verdict} {ask} {run} {close} /> }
+            let lesson = cluster.session.lesson();
+            let is_featured =
+                |name: &String| lesson.iter().flat_map(|it| &it.tasks).any(|task| changes_setting(task, name));
+            let featured: Vec<String> =
+                catalogue.iter().flat_map(|it| &it.configs).map(|it| it.name.clone()).filter(is_featured).collect();
+            html! { <Configs owner={owner.clone()} {featured} {settings} {catalogue} {verdict} {ask} {run} {close} /> }
+        }
+        Dialog::Send(producer) => {
+            let partitions = cluster.session.with(|player| {
+                let topic = &player.scene().producers.get(producer.as_str())?.topic;
+                Some(player.scene().topics.get(topic)?.partitions as usize)
+            });
+            html! { <send::SendRecord producer={producer.clone()} partitions={partitions.flatten().unwrap_or(0)} {run} {close} /> }
         }
     }
 }

@@ -28,11 +28,16 @@ pub(crate) fn random_incident(shell: &Shell) -> Callback<MouseEvent> {
 pub(crate) fn to_next(shell: &Shell, path: Path, next: Next, class: &'static str) -> Html {
     let (route, name, title) = match next {
         Next::Lesson(lesson) => {
-            (lesson_route(&lesson.id, path), format!("lesson {}", lesson.id), lesson.title.as_str())
+            let (position, _) = path.position(&lesson.id).unwrap_or_default();
+            (lesson_route(&lesson.id, path), format!("lesson {position}"), lesson.title.as_str())
         }
         Next::Summary(module) => {
             let route = Route { view: View::Summary(module), ..lesson_route("", path) };
             (route, "the summary".to_owned(), module_title(module))
+        }
+        Next::Task(module) => {
+            let route = Route { view: View::Task(module), ..lesson_route("", path) };
+            (route, "the open task".to_owned(), module_title(module))
         }
         Next::Exam(kind) => (exam_route(kind), "the assessment".to_owned(), kind.title()),
     };

@@ -71,7 +71,7 @@ pub(crate) fn stage(cluster: &Cluster) -> Html {
     html! {
         <section class={classes!("glass", cluster.choice.armed.is_some().then_some("armed"))} aria-label="Stage">
             <div class="scroll" onwheel={wheel}>
-                <canvas ref={cluster.canvas.node.clone()} class={has_actions.then_some("has-actions")} tabindex="0" role="listbox" aria-label={label(cluster)}
+                <canvas ref={cluster.canvas.node.clone()} class={has_actions.then_some("has-actions")} tabindex="0" role="listbox" translate="no" aria-label={label(cluster)}
                     aria-activedescendant={active} onkeydown={keys} onpointerdown={press} onclick={click} oncontextmenu={menu}
                     onpointerup={release.clone()} onpointercancel={release} {ontouchend}
                     onpointermove={point.clone()} onpointerout={point}>{ options }</canvas>

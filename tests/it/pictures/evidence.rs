@@ -90,7 +90,7 @@ fn random_sandboxes_have_readable_labels_and_right_counts() {
 #[test]
 fn each_rule_about_text_catches_a_broken_lesson() {
     for (lesson, old, new, expected) in [
-        ("1.2", " shipping history", " shipping", "the verdict depends on `sequence(billing)`, which isn't drawn"),
+        ("10.2", " audit history", " audit", "the verdict depends on `sequence(audit)`, which isn't drawn"),
         ("5.4", "cast checkout orders sent sequences", "cast checkout", "the picture is the same as in"),
         ("4.2", "**receives offset 2**", "**receives offset 9**", "the caption mentions offset 9"),
         ("4.2", "**packs a parcel**", "**packs 40 orders**", "the caption mentions 40 orders"),
@@ -132,8 +132,8 @@ fn each_rule_about_shapes_catches_a_broken_picture() {
 #[test]
 fn lessons_draw_their_causes_on_every_screen() {
     let cases: [(&str, &str, &[&str], &[Mark]); 28] = [
-        ("2.1", "slip 1", &[], &[Mark::OutOfOrder]),
-        ("3.3", "slip 2", &["Paused", "1 member"], &[Mark::Stale]),
+        ("1.2", "the solution", &[], &[Mark::Replayed]),
+        ("3.3", "slip 2", &["1 member"], &[Mark::Stale]),
         ("7.4", "The truncation", &["then lost: carol"], &[Mark::Truncated]),
         ("11.8", "the check", &["1 not copied", "2 processed twice"], &[]),
         ("4.7", "the solution", &["3 never processed (none new)"], &[]),
@@ -185,10 +185,14 @@ fn a_setup_does_not_give_the_answer_away() {
 
 #[test]
 fn the_history_has_the_send_order_above_the_processing_order() {
-    let picture = stop("2.1", "slip 1").draw(Screen::Laptop);
+    let delayed = terrarium_course::text_of("2.1").unwrap()
+        .replace("value=pie partition=0\n", "value=pie partition=0\npause consumer billing orders-0\n")
+        .replace("value=no-pie partition=1\n", "value=no-pie partition=1\nrun 2s\nresume consumer billing orders-0\n");
+    let picture = stops_of(&delayed).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
+    assert!(picture.legend.contains(&Mark::OutOfOrder));
     let places = |text: &str| Vec::from_iter(picture.labels.iter().filter(|it| it.text == text).map(|it| it.area.x));
-    let (cake, cancel) = (places("cake"), places("cancel"));
-    assert!(cake[0] < cancel[0] && cancel[1] < cake[1], "{cake:?} {cancel:?}");
+    let (pie, cancel) = (places("pie"), places("no-pie"));
+    assert!(pie[0] < cancel[0] && cancel[1] < pie[1], "{pie:?} {cancel:?}");
 }
 
 #[test]
@@ -246,6 +250,13 @@ fn a_small_stage_shows_what_is_folded_and_who_is_blocked() {
 }
 
 #[test]
+fn a_truncation_is_not_called_harmless_while_only_a_stopped_leader_has_the_record() {
+    let text = terrarium_course::text_of("7.8").unwrap().replace("click \"Elect the preferred leader\"", "stop broker 2\nrun 5s");
+    let picture = stops_of(&text).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
+    assert!(says(&picture, "then lost") && !says(&picture, "no acked write lost"));
+}
+
+#[test]
 fn a_one_way_cut_blocks_only_its_own_direction() {
     let is_cut = |step| stop("5.3", step).draw(Screen::ALL[0]).legend.contains(&Mark::Broken);
     assert_eq!(["The first attempt", "The lost response"].map(is_cut), [false, true]);
@@ -270,7 +281,7 @@ fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
 #[test]
 fn a_challenge_says_what_happened_last() {
     for (lesson, expected) in
-        [("4.2", "`shipping` *processed offset 7* of `orders-0`."), ("3.3", "`shipping2` *was assigned*")]
+        [("4.2", "`shipping` *processed offset 8* of `orders-0`."), ("3.3", "`shipping2` *was assigned*")]
     {
         let stop = stop(lesson, "the solution");
         assert_eq!(stop.kind, StopKind::Solved(0));

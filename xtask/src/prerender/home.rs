@@ -28,7 +28,9 @@ pub fn view(lessons: &[Outline], paths: &Value, frame: &str) -> Result<String> {
     let track = |path: &str, symbol: &str, title: &str, about: &str| -> Result<String> {
         let (icon, count) = (icon(symbol, 40), items(&paths[path])?.len());
         let start = start_link(string(&paths[path][0])?, path, "link");
-        Ok(format!("<article><i>{icon}</i><div><h2>{title}</h2><p>{about} {count} lessons.</p>{start}</div></article>"))
+        Ok(format!(
+            "<article><i>{icon}</i><div><h2>{title}</h2><p>{about} {count} lessons, after the first hour.</p>{start}</div></article>"
+        ))
     };
     Ok(format!(
         include_str!("home.html"),
@@ -53,7 +55,7 @@ pub fn view(lessons: &[Outline], paths: &Value, frame: &str) -> Result<String> {
 }
 
 fn start_link(id: &str, path: &str, class: &str) -> String {
-    format!(r#"<a class="{class}" href="lesson-{id}.html?path={path}">Start with lesson {id}{}</a>"#, icon("right", 16))
+    format!(r#"<a class="{class}" href="lesson-{id}.html?path={path}">Start with lesson 1{}</a>"#, icon("right", 16))
 }
 
 /// One part of the core path.
@@ -65,7 +67,8 @@ fn tube(part: usize, title: &str, lessons: &[&Outline]) -> String {
             r#"<a class="{class}" href="lesson-{id}.html?path=core">
 <svg viewBox="0 0 40 40" aria-hidden="true" style="color: var(--key-{n})">
 <rect x="2" y="2" width="36" height="36" rx="10"/><path d="{shape}"/></svg>
-<span><small>{id} · {state}</small>{}</span></a>"#,
+<span><small>{} · {state}</small>{}</span></a>"#,
+            part * SHAPES.len() + n + 1,
             prose(title)
         );
     }
@@ -79,20 +82,20 @@ fn tube(part: usize, title: &str, lessons: &[&Outline]) -> String {
 
 fn module(number: u32, title: &str, all: &[Outline], core: &[&Outline]) -> String {
     let lessons: Vec<&Outline> = all.iter().filter(|lesson| lesson.module() == Some(number)).collect();
-    let link = |lesson: &&Outline| {
+    let link = |(position, lesson): (usize, &&Outline)| {
         let (id, title) = (&lesson.id, prose(&lesson.title));
         let tag = if core.contains(lesson) { "<small>Core</small>" } else { "" };
-        format!(r#"<li><a href="lesson-{id}.html"><b>{id}</b> <span>{title}</span>{tag}</a></li>"#)
+        format!(r#"<li><a href="lesson-{id}.html"><b>{position}</b> <span>{title}</span>{tag}</a></li>"#)
     };
     format!(
         r#"<details class="module" open>
 <summary><i style="background: var(--part-{})">{number}</i><h3>{}</h3><small>{} min</small></summary><ol>{}</ol>
-<p><a class="link" href="?summary={number}">Summary</a><a class="link" href="?handout={number}">Handout</a></p>
+<p><a class="link" href="?summary={number}">Summary</a><a class="link" href="?task={number}">Open task</a><a class="link" href="?handout={number}">Handout</a></p>
 </details>"#,
         (number - 1) % 8,
         escaped(title),
         total_minutes(&lessons),
-        lessons.iter().map(link).collect::<String>()
+        (1..).zip(&lessons).map(link).collect::<String>()
     )
 }
 

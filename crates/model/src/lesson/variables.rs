@@ -34,11 +34,13 @@ pub fn varied(text: &str, seed: u64) -> String {
     chosen(text, &vec![column; variables(text).len()])
 }
 
-/// The file with the given value of each variable. An index past the last value wraps around.
+/// The file with the given value of each variable. An index past the last value wraps around, and a missing one is 0.
 pub fn chosen(text: &str, indexes: &[usize]) -> String {
     let line = |line| if Variable::read(line).is_some() { "\n" } else { line };
     let mut out: String = text.split_inclusive('\n').map(line).collect();
-    for (Variable { name, values, .. }, index) in variables(text).iter().zip(indexes) {
+    for (Variable { name, values, .. }, index) in
+        variables(text).iter().zip(indexes.iter().chain(std::iter::repeat(&0)))
+    {
         out = out.replace(&format!("%{name}%"), values[index % values.len()].1);
     }
     out

@@ -51,6 +51,8 @@ pub enum Parsed {
     /// The response to `Request::Lag`.
     Lag(LagHistory),
     ExperimentForm(Box<FormCheck>),
+    /// The response to `Request::Grade`.
+    Grade(crate::open_task::Grade),
 }
 
 /// What a config file describes.

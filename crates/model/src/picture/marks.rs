@@ -123,6 +123,11 @@ pub(super) fn duplicate(s: &mut Sketch, area: Rect) {
     s.paint(rounded(area, area.w * 0.28), "bad-soft", "bad", 2.0);
 }
 
+pub(super) fn replayed(s: &mut Sketch, area: Rect) {
+    s.mark(Mark::Replayed);
+    s.stroke(rounded(area, area.w * 0.28), "ink-2", 2.0);
+}
+
 /// The frame of a record that was processed before an earlier one with the same key.
 pub(super) fn out_of_order(s: &mut Sketch, area: Rect) {
     s.mark(Mark::OutOfOrder);

@@ -51,6 +51,8 @@ pub struct Cast {
     pub records: u32,
     /// The records that were sent, in order.
     pub sent: bool,
+    /// Whether processing a record again can be what the lesson wants.
+    pub replay: bool,
     /// Producer IDs and sequence numbers.
     pub sequences: bool,
     /// Whether records are labeled with their keys instead of their values.

@@ -144,6 +144,11 @@ pub fn stranded_records(laws: &Laws, producer: Option<HostId>) -> u64 {
     all.filter(|(host, _)| producer.is_none_or(|only| only == *host)).map(|(_, records)| u64::from(records)).sum()
 }
 
+/// Returns how many of the [`stranded_records`] the truncation at `event` removed from a follower.
+pub fn stranded_by_truncation(laws: &Laws, tp: &TopicPartition, event: EventId) -> u64 {
+    laws.partitions.get(tp).and_then(|law| Some(law.stranded_at(&law.truncation(event)?.offsets))).unwrap_or(0)
+}
+
 /// Returns how many records were already there when new groups started at the end of their logs.
 pub fn skipped_at_start(laws: &Laws) -> u64 {
     laws.groups.skipped_at_start()

@@ -511,6 +511,12 @@ impl PartitionLaw {
         self.missing.iter().filter(|_| self.seated().is_some()).flat_map(|(_, missing)| missing.span.acked.all())
     }
 
+    /// Returns how many of the [`Self::stranded`] records are in batches that start at these offsets.
+    pub(super) fn stranded_at(&self, offsets: &Range<i64>) -> u64 {
+        let own = self.missing.iter().filter(|((base, _), _)| self.seated().is_some() && offsets.contains(base));
+        own.flat_map(|(_, missing)| missing.span.acked.all()).map(|(_, records)| u64::from(records)).sum()
+    }
+
     /// Decides whether each missing span has been found, is lost, or is still undecided.
     fn judge(&mut self, look: &mut CheckContext<'_>) {
         if self.missing.is_empty() {

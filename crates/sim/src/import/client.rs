@@ -189,6 +189,6 @@ fn habits(client: &Node, spec: &ClusterSpec, report: &mut Report) {
     if client.value("partitioner").starts_with("consistent") {
         let reason = "Java and KafkaJS clients may send the same key to a different partition. Use murmur2_random to \
          match them.";
-        report.warn(client.line_of("partitioner"), "librdkafka hashes keys with CRC-32.".into(), reason, Some("11.3"));
+        report.warn(client.line_of("partitioner"), "librdkafka hashes keys with CRC-32.".into(), reason, Some("2.2"));
     }
 }

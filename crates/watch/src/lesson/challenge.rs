@@ -148,3 +148,46 @@ pub fn answer(session: &mut Session, line: &str) -> Result<Option<CommandResult>
     session.command("interrupt")?;
     Ok(wait(session))
 }
+
+#[cfg(test)]
+#[expect(clippy::disallowed_methods, reason = "the other solutions are files")]
+mod tests {
+    use super::super::parts::Lesson;
+    use super::*;
+    use terrarium_course::{Path, text_of};
+    use terrarium_model::lesson::{always_offered, stage_move};
+
+    #[test]
+    fn a_core_challenge_takes_two_decisions_and_accepts_another_solution() {
+        for id in Path::Core.lessons().iter().map(|lesson| &lesson.id) {
+            let lesson = Lesson::parse(text_of(id).unwrap()).unwrap();
+            let (start, resolved) = (lesson.rehearse(1).unwrap().session, lesson.tell(1).unwrap());
+            let (task, resolved) = (&lesson.tasks[0], &resolved.tasks[0]);
+            let solves = |text: &str| task.play(resolved, &start, &commands_in(text)).is_ok_and(|it| it.attempt.solved);
+
+            let (mut tests, mut moves) = (String::new(), Vec::new());
+            for ((_, commands), is_always) in task.offers.iter().zip(always_offered(text_of(id).unwrap())) {
+                if is_always { tests += &format!("{commands}\n") } else { moves.push(commands) }
+            }
+            assert!(moves.len() > 1 && !solves(&format!("{tests}run 1m")), "{id}");
+            for only in moves {
+                assert!(!solves(&format!("{only}\n{tests}run 1m")), "{id} needs only `{only}`");
+            }
+
+            let file = format!("{}/../../tests/solutions/{id}.terra", env!("CARGO_MANIFEST_DIR"));
+            let other = std::fs::read_to_string(file).unwrap();
+            let other =
+                Vec::from_iter(other.lines().filter(|line| !line.is_empty() && !line.starts_with('#'))).join("\n");
+            assert!(commands_in(&other) != task.solution && solves(&other), "{id}");
+        }
+    }
+
+    #[test]
+    fn an_action_on_the_stage_waits_as_long_as_the_same_prepared_move() {
+        let mut task = Lesson::parse(text_of("1.1").unwrap()).unwrap().tell(1).unwrap().tasks.remove(0);
+        task.offers =
+            ["start broker 1\nrun 20s", "crash broker 1\nrun 9s\nheal"].map(|it| (String::new(), it.into())).into();
+        assert_eq!(stage_move(&task, "start broker 1"), "start broker 1\nrun 20s");
+        assert_eq!(stage_move(&task, "crash broker 1"), "crash broker 1\nrun 5s");
+    }
+}

@@ -39,9 +39,17 @@ mod full_tier {
     }
 }
 
+/// Returns the ID of every assessment question that has options.
+fn questions() -> std::collections::BTreeSet<String> {
+    ExamKind::ALL
+        .into_iter()
+        .flat_map(ExamKind::items)
+        .filter(|id| ItemKind::of(id) != Some(ItemKind::Design))
+        .collect()
+}
+
 fn check_half(first: usize, seeds: u64) {
-    let questions = ExamKind::Final.items().into_iter().filter(|id| ItemKind::of(id) != Some(ItemKind::Design));
-    let all = lessons().iter().map(|lesson| lesson.heading.id.clone()).chain(questions);
+    let all = lessons().iter().map(|lesson| lesson.heading.id.clone()).chain(questions());
     let found: Vec<String> = all.skip(first).step_by(2).flat_map(|id| problems(&id, seeds)).collect();
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
@@ -234,7 +242,7 @@ fn released_lessons_still_pass_their_check() {
 
 #[test]
 fn an_assessment_question_has_a_different_answer_on_the_next_attempt() {
-    for id in ExamKind::Final.items().into_iter().filter(|id| ItemKind::of(id) != Some(ItemKind::Design)) {
+    for id in questions() {
         let right = |seed| Lesson::named(text_of(&id).unwrap(), seed).unwrap().tell(seed).unwrap().right();
         let [first, second, third] = [1, 2, 3].map(right);
         assert!(first.is_some() && first != second && second != third, "{id}");
@@ -247,7 +255,12 @@ fn every_field_of_the_design_matters() {
         let told = Lesson::parse(&chosen(text_of("final-design").unwrap(), picks)).unwrap().tell(1).unwrap();
         told.tasks[0].goals.iter().filter(|goal| goal.holds).count() as u32
     };
-    let passing = [2, 1, 2, 1, 2, 3];
+    let designs = [[2, 1, 2, 1, 2, 3], [2, 2, 2, 1, 2, 1], [1, 1, 2, 0, 2, 3]];
+    for (column, own) in designs.iter().enumerate().skip(1) {
+        let in_variant = |design: &[usize]| points(&[design, &[column; 99]].concat());
+        assert!(in_variant(own) == ItemKind::Design.points() && in_variant(&designs[0]) < in_variant(own), "{column}");
+    }
+    let passing = designs[0];
     assert_eq!(points(&passing), ItemKind::Design.points());
     for (field, value) in [1, 0, 1, 2, 1, 1].into_iter().enumerate() {
         let mut picks = passing;

@@ -19,6 +19,7 @@ impl Observer {
             let causes = [
                 wanted.has("hashes").then(|| hash(producer)),
                 wanted.has("sequences").then(|| identity(producer)),
+                wanted.has("buffer.memory").then(|| (producer.blocked() > 0).then(|| "send() is blocked".into())),
                 wanted.has("sent").then(|| retries(producer)),
                 self.scene.registry.is_some().then(|| Some(format(producer).into())),
             ];

@@ -227,7 +227,9 @@ impl Observer {
                 removed.filter(|cell| (from..to).contains(&cell.offset)).take(CUT_CELLS).collect()
             }
         };
-        let lost = world.law_state().lost_in_truncation(tp, cut.event) as u32;
+        // A former leader that is down may still have the records, but it will truncate them too.
+        let stranded = terrarium_sim::check::stranded_by_truncation(world.law_state(), tp, cut.event);
+        let lost = (world.law_state().lost_in_truncation(tp, cut.event) + stranded) as u32;
         delta.cuts.put(&mut self.scene.cuts, key, CutView { at, from, to, cells, lost });
     }
 

@@ -80,6 +80,9 @@ impl Observer {
             "lag" if !argument.contains(',') => (format!("{argument}: total lag {value}"), Tone::Quiet),
             "delivered" => (format!("{argument}: {value} received"), Tone::Quiet),
             "worked" => (format!("{argument}: {value} processed"), Tone::Quiet),
+            "acked" if self.scene.producers.get(argument).is_some_and(|it| it.acks == 0) => {
+                (format!("{argument}: {value} sent"), Tone::Quiet)
+            }
             "acked" => (format!("{argument}: {value} acked"), Tone::Quiet),
             _ => return None,
         };

@@ -28,7 +28,7 @@ const CONSUMER_APPLICATION: &[SettingDoc] = &[
     ("--topic", "Application setting", "The topics to read."),
     ("--include", "Application setting", "A pattern that matches the topics to subscribe to."),
     ("--assign", "Application setting", "The partitions to read."),
-    ("--work", "Application setting", "How long the application takes to process each record."),
+    ("--work", "Application setting", "The processing time for each record, such as 200ms or 2s."),
     (
         "--commit",
         "Application setting",

@@ -156,6 +156,7 @@ impl Roster {
             keys: has("keys"),
             fields: has("fields"),
             sent: has("sent"),
+            replay: has("replay"),
             sequences: has("sequences"),
             ..Cast::default()
         };

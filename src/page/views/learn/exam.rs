@@ -4,8 +4,8 @@ use super::{LearnView, Msg, home, print_button};
 use crate::browser::files::course_file;
 use crate::browser::icons::icon;
 use crate::store::progress::{lesson_route, question_route};
-use crate::widgets::text::plain_prose;
-use terrarium_course::{Answered, Exam, ExamKind, ItemKind, Path, lesson};
+use crate::widgets::text::{lesson_link, plain_prose};
+use terrarium_course::{Answered, Exam, ExamKind, ItemKind, Path, lesson, with_titles};
 use yew::prelude::*;
 
 /// The page.
@@ -20,6 +20,10 @@ fn introduction(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html
     let parts = match exam.kind {
         ExamKind::Final => {
             "You’ll make eight predictions, fix two incidents, and design a topic. It takes about 30 minutes."
+        }
+        ExamKind::Build => "You’ll make seven predictions and fix one incident. It takes about 20 minutes.",
+        ExamKind::Run => {
+            "You’ll make six predictions, fix one incident, and design a topic. It takes about 25 minutes."
         }
         ExamKind::Core => "You’ll make five predictions and fix one incident. It takes about 10 minutes.",
     };
@@ -41,7 +45,8 @@ fn results(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html {
     let one = |Answered { id, points, .. }: &Answered| {
         let (item, most) = (lesson(id)?, ItemKind::of(id)?.points());
         let review = |see: &str| {
-            ctx.props().shell.link(lesson_route(see, Path::Full), "link", html! { { format!("Review lesson {see}") } })
+            let label = plain_prose(&with_titles(&format!("Review lesson {see}")));
+            ctx.props().shell.link(lesson_route(see, kind.path()), "link review", label)
         };
         Some(html! {
             <li>
@@ -62,29 +67,37 @@ fn results(view: &LearnView, ctx: &Context<LearnView>, exam: &Exam) -> Html {
             <ol class="results">{ for exam.answers.iter().filter_map(one) }</ol>
             <div class="ways"><button class="btn line" onclick={ctx.link().callback(move |_| Msg::Retake(kind))}>{ "Retake with different settings" }</button></div>
             if kind == ExamKind::Core { <h2>{ "Choose a track" }</h2>{ track(Path::Build) }{ track(Path::Run) } }
-            <Checklist />
+            <Checklist path={kind.path()} />
         </>
     }
 }
 
-/// The production checklist. Each line of its file is a `# Heading`, or `LESSON: item`.
+#[derive(PartialEq, Properties)]
+struct ChecklistProps {
+    path: Path,
+}
+
+/// The production checklist for what a path taught. Each line of its file is a `# Heading`, or `LESSON: item`.
 #[function_component(Checklist)]
-fn checklist() -> Html {
+fn checklist(ChecklistProps { path }: &ChecklistProps) -> Html {
     let file = use_state(String::new);
     let loaded = file.clone();
     use_effect_with((), move |()| {
         course_file("checklist.txt", move |text| loaded.set(text.unwrap_or_else(|it| format!("# {it}"))))
     });
-    let line = |line: &str| match line.strip_prefix("# ") {
-        Some(heading) => Some(html! { <h3>{ heading }</h3> }),
-        None => line
-            .split_once(": ")
-            .map(|(id, text)| html! { <p>{ plain_prose(text) }<small>{ format!(" Lesson {id}") }</small></p> }),
+    let item = |line: &str| {
+        let (id, text) = line.split_once(": ").filter(|(id, _)| path.covers(id))?;
+        Some(html! { <p>{ plain_prose(text) }{ " " }<small>{ lesson(id).map(lesson_link) }</small></p> })
+    };
+    let section = |text: &str| {
+        let (heading, lines) = text.split_once('\n').unwrap_or((text, ""));
+        let items: Vec<Html> = lines.lines().filter_map(item).collect();
+        html! { if !items.is_empty() || lines.is_empty() { <h3>{ heading.trim_start_matches("# ") }</h3>{ items } } }
     };
     html! {
         <section class="checklist">
             <header class="heading"><h2>{ "Production checklist" }</h2>{ print_button("Print the checklist") }</header>
-            { for file.lines().filter_map(line) }
+            { for file.split_terminator("\n\n").map(section) }
         </section>
     }
 }

@@ -13,7 +13,7 @@ use crate::widgets::stage::screen::{Casting, Look};
 use crate::widgets::text::plain_prose;
 use gloo::utils::window;
 use std::rc::Rc;
-use terrarium_course::{Playlist, lesson, modules, without_spoilers};
+use terrarium_course::{Playlist, modules, with_titles, without_spoilers};
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, letter};
 use terrarium_model::playback::Player;
 use terrarium_model::route::{Route, View};
@@ -155,7 +155,7 @@ impl Component for Handout {
                     if has_answers {
                         <section class="side" aria-label="Back">
                             { self.head("What happened", None) }
-                            { for self.ready.iter().flatten().map(back) }
+                            { for self.ready.iter().flatten().map(|it| back(&self.list, it)) }
                         </section>
                     }
                 </main>
@@ -189,19 +189,19 @@ impl Handout {
     fn front(&self, id: &str, it: Option<&PrintedLesson>) -> Html {
         let route = Route { view: View::Lesson(id.to_owned()), seed: it.map(|_| SEED), ..Route::default() };
         let link = Some(playlist::shared_link(&route)).filter(|link| self.has[1] && link.len() <= LONGEST_LINK);
-        let code = link.map(|link| qr::code(&link, &format!("QR code for lesson {id}")));
+        let code = link.map(|link| qr::code(&link, &with_titles(&format!("QR code for lesson {id}"))));
         let Some(PrintedLesson { lesson, before, .. }) = it else {
             let (title, _) = own::heading(id).unwrap_or_default();
             let says = match Scenario::named(id) {
                 Some(_) => "Watch this scenario. What did you notice?",
                 None => "This lesson can’t run, so it has no question here.",
             };
-            return html! { <article class="brief">{ heading(id, &title) }<div>{ code }<p class="guess">{ says }</p></div></article> };
+            return html! { <article class="brief">{ heading(&self.list, id, &title) }<div>{ code }<p class="guess">{ says }</p></div></article> };
         };
         let fair = |text: &str| plain_prose(&without_spoilers(id, text, &self.list.items));
         html! {
             <article>
-                { heading(id, &lesson.title) }
+                { heading(&self.list, id, &lesson.title) }
                 { before.clone() }
                 <div>
                     { code }
@@ -225,8 +225,9 @@ pub(super) fn picture(player: &Player, lesson: &ResolvedLesson, from_outside: bo
     }
 }
 
-fn heading(id: &str, text: &str) -> Html {
-    html! { <h2>if lesson(id).is_some() { <span>{ id }</span> }{ plain_prose(text) }</h2> }
+/// The item's position matches its question on the front with its answer on the back.
+fn heading(list: &Playlist, id: &str, text: &str) -> Html {
+    html! { <h2><span>{ list.items.iter().position(|item| item == id).map(|n| n + 1) }</span>{ plain_prose(text) }</h2> }
 }
 
 fn option((n, choice): (usize, &ResolvedChoice)) -> Html {
@@ -234,17 +235,17 @@ fn option((n, choice): (usize, &ResolvedChoice)) -> Html {
 }
 
 /// Renders a lesson's result and explanation.
-fn back(it: &PrintedLesson) -> Html {
+fn back(list: &Playlist, it: &PrintedLesson) -> Html {
     let lesson = &it.lesson;
     let held = lesson.shown_choices().find(|(_, choice)| choice.holds);
     html! {
         <article>
-            { heading(&lesson.id, &lesson.result()) }
+            { heading(list, &lesson.id, &lesson.result()) }
             { it.after.clone() }
             <div>
                 <ol>{ held.map(option) }</ol>
-                { for lesson.explanation.iter().map(|text| html! { <p>{ plain_prose(text) }</p> }) }
-                <pre>{ it.deeds.join("\n") }</pre>
+                { for lesson.explanation.iter().map(|text| html! { <p>{ plain_prose(&with_titles(text)) }</p> }) }
+                <pre translate="no">{ it.deeds.join("\n") }</pre>
             </div>
         </article>
     }

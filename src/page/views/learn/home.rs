@@ -5,7 +5,7 @@ use super::{LearnView, Msg, playlist};
 use crate::browser::icons::icon;
 use crate::store::own;
 use crate::store::progress::interrupted_lesson;
-use crate::store::progress::{exam_route, lesson_route, today};
+use crate::store::progress::{exam_route, lesson_route, task_id, today};
 use crate::widgets::cluster::{Action, Opening};
 use crate::widgets::links::WATCH;
 use crate::widgets::terms::figure::shape;
@@ -21,6 +21,8 @@ pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
     let (modules, count) = (modules(), lessons().len());
     let done = lessons().iter().filter(|lesson| view.progress.has_had(&lesson.id)).count();
     let current = up_next(view, Path::Full).and_then(Outline::module);
+    let take_final =
+        || ctx.props().shell.link(exam_route(ExamKind::Final), "link", html! { "Take the final assessment" });
     let why = ctx.props().shell.follow(Route { rest: vec![WATCH.into()], ..lesson_route("6.1", Path::Full) });
     html! {
         <div class="course">
@@ -49,9 +51,10 @@ pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
                     <header class="heading">
                         <h2>{ "The full course" }</h2><p>{ format!("{count} lessons in {} modules. Start anywhere.", modules.len()) }</p>
                         if done > 0 { <b>{ format!("{done} of {count} done") }</b>{ playlist::hand_in_link(ctx) } }
+                        { resume(view, ctx) }
                     </header>
                     <div class="modules">{ for modules.iter().map(|it| module(view, ctx, it, current == Some(it.number))) }</div>
-                    <p class="after">{ "Finished? " }{ ctx.props().shell.link(exam_route(ExamKind::Final), "link", html! { "Take the final assessment" }) }</p>
+                    <p class="after">{ "Finished? " }{ result(view, ctx, Path::Full).unwrap_or_else(take_final) }</p>
                 </section>
                 { yours(ctx) }
                 <footer>
@@ -70,17 +73,40 @@ fn up_next(view: &LearnView, path: Path) -> Option<&'static Outline> {
     resumed.or_else(|| lessons.iter().find(|lesson| !view.progress.has_had(&lesson.id))).copied()
 }
 
+/// The link back to an interrupted lesson that the core path doesn't offer.
+fn resume(view: &LearnView, ctx: &Context<LearnView>) -> Option<Html> {
+    let lesson = lesson(&interrupted_lesson(&view.progress)?)
+        .filter(|it| it.module().is_some() && !Path::Core.covers(&it.id))?;
+    let label = plain_prose(&format!("Continue with {}", terrarium_course::quoted_title(lesson)));
+    Some(ctx.props().shell.link(lesson_route(&lesson.id, Path::Full), "link", label))
+}
+
 /// The link that starts or continues a path. After its last lesson comes an assessment.
 pub(super) fn start(view: &LearnView, ctx: &Context<LearnView>, path: Path, class: &'static str) -> Html {
-    let kind = if path == Path::Core { ExamKind::Core } else { ExamKind::Final };
-    let has_started = path.lessons().iter().any(|lesson| view.progress.has_had(&lesson.id));
+    let has_started = path.lessons().first().is_some_and(|lesson| view.progress.has_had(&lesson.id));
     let (route, label) = match up_next(view, path) {
         Some(Outline { id, .. }) => {
-            (lesson_route(id, path), format!("{} with lesson {id}", if has_started { "Continue" } else { "Start" }))
+            let (position, _) = path.position(id).unwrap_or_default();
+            (
+                lesson_route(id, path),
+                format!("{} with lesson {position}", if has_started { "Continue" } else { "Start" }),
+            )
         }
-        None => (exam_route(kind), "Take the assessment".to_owned()),
+        None if view.exams.get(path.exam()).next().is_none() => {
+            (exam_route(path.exam()), "See your results".to_owned())
+        }
+        None => (exam_route(path.exam()), "Take the assessment".to_owned()),
     };
     ctx.props().shell.link(route, class, html! { <>{ label }{ icon("right", 16) }</> })
+}
+
+/// The result of a path's assessment, if the learner has finished it.
+fn result(view: &LearnView, ctx: &Context<LearnView>, path: Path) -> Option<Html> {
+    let exam = Some(view.exams.get(path.exam())).filter(|exam| exam.next().is_none())?;
+    let (points, (pass, most)) = (exam.points(), exam.kind.points());
+    let (class, words) =
+        if points >= pass { ("exam-result passed", "Passed") } else { ("exam-result", "Not passed yet") };
+    Some(ctx.props().shell.link(exam_route(exam.kind), class, format!("{words}: {points} of {most} points").into()))
 }
 
 /// "Kafka in an hour": one tube for each part, which fills up as the learner finishes its lessons.
@@ -99,7 +125,7 @@ fn core(view: &LearnView, ctx: &Context<LearnView>) -> Html {
                 <svg viewBox="0 0 40 40" aria-hidden="true" style={format!("color: var(--key-{n})")}>
                     <rect x="2" y="2" width="36" height="36" rx="10" /><path d={shape(SHAPES[n], 20.0, 20.0, 9.5)} />
                 </svg>
-                <span><small>{ format!("{} · {state}", lesson.id) }</small>{ plain_prose(&lesson.title) }</span>
+                <span><small>{ format!("{} · {state}", Path::Core.position(&lesson.id).unwrap_or_default().0) }</small>{ plain_prose(&lesson.title) }</span>
             </>
         };
         ctx.props().shell.link(lesson_route(&lesson.id, Path::Core), class, content)
@@ -117,7 +143,7 @@ fn core(view: &LearnView, ctx: &Context<LearnView>) -> Html {
         <section class="core" aria-label={Path::Core.title()}>
             <header class="heading">
                 <h2>{ Path::Core.title() }</h2><p>{ "12 short lessons. Predict what happens, watch it, and then try it yourself." }</p>
-                { start(view, ctx, Path::Core, "btn big primary") }
+                { result(view, ctx, Path::Core) }{ start(view, ctx, Path::Core, "btn big primary") }
             </header>
             { for CORE_PARTS.iter().enumerate().map(tube) }
         </section>
@@ -128,7 +154,7 @@ fn track(view: &LearnView, ctx: &Context<LearnView>, path: Path, symbol: &'stati
     html! {
         <article>
             <i>{ icon(symbol, 40) }</i>
-            <div><h2>{ path.title() }</h2><p>{ format!("{about} {} lessons.", path.lessons().len()) }</p>{ start(view, ctx, path, "link") }</div>
+            <div><h2>{ path.title() }</h2><p>{ format!("{about} {} lessons, after the first hour.", path.lessons().len()) }</p>{ start(view, ctx, path, "link") }{ result(view, ctx, path) }</div>
         </article>
     }
 }
@@ -189,7 +215,7 @@ fn again(view: &LearnView, ctx: &Context<LearnView>) -> Html {
 /// A module's card. A phone expands only the current one.
 fn module(view: &LearnView, ctx: &Context<LearnView>, it: &Module, is_current: bool) -> Html {
     let (progress, core) = (&view.progress, Path::Core.lessons());
-    let one = |lesson: &&'static Outline| {
+    let one = |(n, lesson): (usize, &&'static Outline)| {
         let tag = match () {
             () if progress.has_solved(&lesson.id) => {
                 html! { <small class="done">{ icon("check", 11) }{ "Solved" }</small> }
@@ -198,9 +224,10 @@ fn module(view: &LearnView, ctx: &Context<LearnView>, it: &Module, is_current: b
             () if core.contains(lesson) => html! { <small>{ "Core" }</small> },
             () => Html::default(),
         };
-        let content = html! { <><b>{ &lesson.id }</b>{ " " }<span>{ plain_prose(&lesson.title) }</span>{ tag }</> };
+        let content = html! { <><b>{ n + 1 }</b>{ " " }<span>{ plain_prose(&lesson.title) }</span>{ tag }</> };
         html! { <li key={lesson.id.clone()}>{ ctx.props().shell.link(lesson_route(&lesson.id, Path::Full), "", content) }</li> }
     };
+    let task = if progress.has_solved(&task_id(it.number)) { "Open task: solved" } else { "Open task" };
     let size = match it.lessons.iter().filter(|lesson| progress.has_had(&lesson.id)).count() {
         0 => format!("{} min", it.lessons.iter().map(|lesson| lesson.minutes).sum::<u32>()),
         done => format!("{done} of {} done", it.lessons.len()),
@@ -208,9 +235,10 @@ fn module(view: &LearnView, ctx: &Context<LearnView>, it: &Module, is_current: b
     html! {
         <details class="module" key={it.number} open={is_current || ctx.props().size.0 >= 700.0}>
             <summary><i style={format!("background: var(--part-{})", (it.number - 1) % 8)}>{ it.number }</i><h3>{ it.title }</h3><small>{ size }</small></summary>
-            <ol>{ for it.lessons.iter().map(one) }</ol>
+            <ol>{ for it.lessons.iter().enumerate().map(one) }</ol>
             <p>
                 { ctx.props().shell.link(Route { view: View::Summary(it.number), ..Route::default() }, "link", html! { "Summary" }) }
+                { ctx.props().shell.link(View::Task(it.number).into(), "link", task.into()) }
                 <button class="link" onclick={ctx.props().shell.go(View::Handout(it.number))} aria-label={format!("Handout for module {}", it.number)}>{ "Handout" }</button>
             </p>
         </details>

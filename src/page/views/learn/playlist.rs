@@ -155,7 +155,7 @@ fn hand_in(view: &LearnView, ctx: &Context<LearnView>, code: &str, is_main: bool
         <section class="hand-in">
             <h2>{ "Send this code to your teacher" }</h2>
             <label>{ "Your name (optional)" }<input maxlength="40" autocomplete="name" value={name.clone()} {oninput} /></label>
-            <code>{ code }</code>
+            <code translate="no">{ code }</code>
             { copy(code.to_owned(), if is_main { "btn big primary" } else { "btn big line" }, "Copy code") }
             { copy(format!("{}?teach#results={code}", url::public_page()), "btn big line", "Copy as a link") }
             <p role="status">{ about }</p>

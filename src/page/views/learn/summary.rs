@@ -10,7 +10,7 @@ use crate::widgets::notices::reload_button;
 use crate::widgets::terms::named;
 use crate::widgets::text::plain_prose;
 use std::rc::Rc;
-use terrarium_course::{Outline, Path, Question, Summary, Takeaway, lessons};
+use terrarium_course::{Next, Outline, Path, Question, Summary, Takeaway, lessons};
 use terrarium_model::lesson::shuffled;
 use terrarium_model::terms::term;
 use yew::prelude::*;
@@ -32,7 +32,7 @@ pub(crate) fn summary(view: &LearnView, ctx: &Context<LearnView>, module: u32) -
             Some(_) if progress.was_certain(&lesson.id) => ("wrong", "Missed, though you were certain. Take it again."),
             Some(_) => ("wrong", "Missed"),
         };
-        let title = html! { <>{ format!("{} ", lesson.id) }{ plain_prose(&lesson.title) }</> };
+        let title = plain_prose(&lesson.title);
         html! {
             <li>{ ctx.props().shell.link(lesson_route(&lesson.id, path), "link", title) }
                 <small {class}>{ words }if progress.has_solved(&lesson.id) { <span class="right">{ " · Challenge solved" }</span> }</small></li>
@@ -44,7 +44,7 @@ pub(crate) fn summary(view: &LearnView, ctx: &Context<LearnView>, module: u32) -
             <main>
                 <header class="heading">
                     <h1>{ format!("{module}. {}", module_title(module)) }</h1><p>{ "Summary" }</p>
-                    { print_button("Print") }{ to_next(&ctx.props().shell, path, path.after_module(module), "btn big primary next") }
+                    { print_button("Print") }{ to_next(&ctx.props().shell, path, Next::Task(module), "btn big primary next") }
                 </header>
                 <Sheet key={module} {module} {terms} {results} />
             </main>
@@ -90,7 +90,7 @@ impl Component for Sheet {
     fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
         match msg {
             Msg::Loaded(text) => {
-                self.summary = text.and_then(|text| Summary::parse(&text));
+                self.summary = text.and_then(|text| Summary::parse(&terrarium_course::with_titles(&text)));
                 self.chosen.resize(self.summary.as_ref().map_or(0, |it| it.questions.len()), None);
                 self.run_next();
             }
@@ -107,7 +107,7 @@ impl Component for Sheet {
         };
         let takeaway = |(n, it): (usize, &Takeaway)| html! { <li><div>{ self.stills.get(n).cloned() }</div><p>{ plain_prose(&it.text) }</p></li> };
         let setting = |[name, rest @ ..]: &[String; 4]| {
-            html! { <tr><th scope="row"><code>{ name }</code></th>{ for rest.iter().map(|cell| html! { <td>{ plain_prose(cell) }</td> }) }</tr> }
+            html! { <tr><th scope="row"><code translate="no">{ name }</code></th>{ for rest.iter().map(|cell| html! { <td>{ plain_prose(cell) }</td> }) }</tr> }
         };
         html! {
             <>
@@ -130,7 +130,7 @@ impl Component for Sheet {
                     </section>
                     <section>
                         <h2>{ "When it goes wrong" }</h2>
-                        <p>{ plain_prose(&summary.symptom) }</p><pre class="logged">{ &summary.log }</pre><pre>{ &summary.command }</pre>
+                        <p>{ plain_prose(&summary.symptom) }</p><pre translate="no" class="logged">{ &summary.log }</pre><pre translate="no">{ &summary.command }</pre>
                         <h2>{ "Your predictions" }</h2>{ ctx.props().results.clone() }
                     </section>
                 </div>

@@ -16,7 +16,13 @@ impl Learner {
         let is_right = u32::from(self.bet.is_some() && self.bet == lesson.right());
         match ItemKind::of(&lesson.id) {
             Some(ItemKind::Design) => {
-                self.picks.resize(variables(&session.lesson_file().unwrap_or_default()).len(), 0);
+                // The variant's columns are stored with the learner's choices.
+                let file = session.lesson_file().unwrap_or_default();
+                let pick = |(n, variable): (usize, &Variable<'_>)| match variable.label {
+                    Some(_) => self.picks.get(n).copied().unwrap_or(0),
+                    None => lesson.seed as usize - 1,
+                };
+                self.picks = variables(&file).iter().enumerate().map(pick).collect();
                 self.wanted = Some(Step::Run);
                 session.teach_with(&self.picks);
             }

@@ -8,7 +8,7 @@ use crate::browser::icons::icon;
 use crate::widgets::terminal;
 use crate::widgets::text::plain_prose;
 use crate::widgets::text::prose;
-use terrarium_model::lesson::{Attempt, Goal, ResolvedLesson, ResolvedTask, Step, commands_in};
+use terrarium_model::lesson::{Attempt, Goal, ResolvedLesson, ResolvedTask, Step, always_offered, commands_in};
 use terrarium_model::scene::GroupView;
 use yew::prelude::*;
 
@@ -32,13 +32,26 @@ pub(super) fn challenge(
         let is_latest = (*commands == learner.moves.latest).then_some("true");
         html! {
             <button class="offer" {onclick} aria-disabled={is_busy.then_some("true")} aria-current={is_latest} title={shown.join("\n")}>
-                <b>{ plain_prose(label) }</b>if lesson.format == 1 { <code>{ commands }</code> }
+                <b>{ plain_prose(label) }</b>if lesson.format == 1 { <code translate="no">{ commands }</code> }
             </button>
         }
     };
     let order = if index == 0 { lesson.order(Step::Task) } else { (0..task.offers.len()).collect() };
-    let hint = |(n, text): (usize, &String)| {
-        html! { <p class="lesson-hint"><b>{ format!("Hint {} of {}", n + 1, task.hints.len()) }</b>{ prose(text, lesson) }</p> }
+    let hidden = hint_moves(view, lesson);
+    let has_hint_moves = hidden.contains(&true);
+    let hints = task.hints.len() + usize::from(has_hint_moves);
+    let moves = |is_hint: bool| {
+        let own = order.iter().filter(|n| (hidden.get(**n) == Some(&true)) == is_hint);
+        let buttons: Vec<Html> = own.map(|n| one(&task.offers[*n])).collect();
+        html! { if !is_over && !buttons.is_empty() { <div class="offers" role="group" aria-label="Moves">{ buttons }</div> } }
+    };
+    let hint = |n: usize| {
+        let text = task.hints.get(n).map_or("Some of these moves help, and some don’t.", String::as_str);
+        html! { <p class="lesson-hint"><b>{ format!("Hint {} of {hints}", n + 1) }</b>{ prose(text, lesson) }</p> }
+    };
+    let wait = |label: &'static str, line: &str| {
+        let onclick = (!is_busy).then(|| act(ctx, LearnerAction::Do(line.into())));
+        html! { <button class="btn line" {onclick} aria-disabled={is_busy.then_some("true")}>{ icon("live", 16) }{ label }</button> }
     };
     let outcome = match attempt.setback(task) {
         _ if attempt.solved && !is_busy => verdict(true, "Solved!", html! { <p>{ prose(&task.success, lesson) }</p> }),
@@ -53,16 +66,39 @@ pub(super) fn challenge(
             <h1 class="small" tabindex="-1">{ plain_prose(&task.goal) }</h1>
             <div role="status">{ outcome }</div>
             if learner.exam.is_none() { { goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, state(attempt, n, goal)))) } }
-            if !is_over { <div class="offers" role="group" aria-label="Moves">{ for order.into_iter().map(|n| one(&task.offers[n])) }</div> }
-            if !attempt.solved { { for task.hints.iter().take(learner.hints).enumerate().map(hint) } }
+            if has_hint_moves && !is_over { { directions(view, ctx) } }
+            { moves(false) }
+            if !attempt.solved { { for (0..learner.hints.min(if is_over { task.hints.len() } else { hints })).map(hint) } }
+            if learner.hints >= hints { { moves(true) } }
             if !attempt.solved && learner.exam.is_none() {
                 <div class="helps">
-                    if task.hints.len() > learner.hints { <button class="btn line" onclick={act(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
+                    if learner.hints < if is_over { task.hints.len() } else { hints } { <button class="btn line" onclick={act(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
                     else { <button class="btn line" onclick={act(ctx, LearnerAction::Show)}>{ "Show solution" }</button> }
-                    if !is_over { <button class="btn line" onclick={act(ctx, LearnerAction::Do("run 1m".into()))} disabled={is_busy}>{ icon("live", 16) }{ "Wait a minute" }</button> }
+                    if !is_over { { wait("Wait 10 s", "run 10s") }{ wait("Wait a minute", "run 1m") } }
                 </div>
             }
         </>
+    }
+}
+
+/// Returns whether each move is a hint. An assessment has no hints, and a custom lesson opts in by using `--always`.
+fn hint_moves(view: &LessonView, lesson: &ResolvedLesson) -> Vec<bool> {
+    let always = always_offered(&view.cluster.session.lesson_file().unwrap_or_default());
+    let has_hints = terrarium_course::lesson(&lesson.id).map_or(always.contains(&true), |it| it.module().is_some());
+    always.into_iter().map(|is_always| has_hints && lesson.format > 1 && !is_always).collect()
+}
+
+/// Says how to act on the stage.
+fn directions(view: &LessonView, ctx: &Context<LessonView>) -> Html {
+    html! {
+        if super::panel::takes_turns(view) {
+            <button class="btn line wide" onclick={act(ctx, LearnerAction::Flip)}>{ icon("eye", 16) }{ "Change something in the cluster" }</button>
+        } else {
+            <p class="directions">
+                <b>{ "Click anything in the picture" }</b>{ " to change it, or use the terminal." }
+                <span class="vh">{ " On the stage, select with the arrow keys, and press Enter for the actions." }</span>
+            </p>
+        }
     }
 }
 
@@ -134,7 +170,7 @@ pub(super) fn console(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     });
     let is_diagnosis = view.learner.step == Step::Bet;
     html! {
-        <section class={classes!("typed", (has_output || is_diagnosis).then_some("open"), is_diagnosis.then_some("tall"))} aria-label="Terminal">
+        <section class={classes!("typed", (has_output || is_diagnosis).then_some("open"), is_diagnosis.then_some("tall"))} aria-label="Terminal" translate="no">
             <header>
                 <b>{ "Terminal" }</b>{ for commands.into_iter().map(chip) }
                 if is_diagnosis { <span>{ "Investigate before you answer. Any changes are undone afterward." }</span> }

@@ -11,16 +11,19 @@ use crate::widgets::terms::marked;
 use crate::widgets::text::plain_prose;
 use crate::widgets::text::prose;
 use std::rc::Rc;
-use terrarium_course::ItemKind;
+use terrarium_course::{ItemKind, with_older_flags};
 use terrarium_model::compare::Sides;
 use terrarium_model::inspector::Cause;
-use terrarium_model::lesson::{Goal, Real, ResolvedLesson, case_seed};
+use terrarium_model::lesson::{Goal, Real, RealKind, ResolvedLesson, case_seed};
 use terrarium_model::route::{Dialog, View};
 use terrarium_model::tour::TourStep;
 use yew::prelude::*;
 
 /// The label of the language that the learner chose last.
 const LANGUAGE: &str = "terrarium-language";
+
+/// Whether the learner's Kafka is older than 4.2.
+const OLDER_FLAGS: &str = "terrarium-older-flags";
 
 /// A box that says clearly whether something went right.
 pub(super) fn verdict(is_good: bool, title: &'static str, more: Html) -> Html {
@@ -97,7 +100,7 @@ fn causes(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson)
         html! {
             <li class={it.kind.word()}>
                 <button class="link" onclick={act(ctx, LearnerAction::See(it.at))} title="Go to this moment">{ time(it.at.0) }</button>
-                <span>{ marked(&it.text) }if let Some(setting) = &it.setting { <code>{ setting.to_string() }</code> }</span>
+                <span>{ marked(&it.text) }if let Some(setting) = &it.setting { <code translate="no">{ setting.to_string() }</code> }</span>
             </li>
         }
     };
@@ -140,8 +143,20 @@ pub(super) fn real_kafka(Props { lesson }: &Props) -> Html {
         };
         html! { <button onclick={choose} aria-pressed={(Some(*real) == shown).to_string()}>{ label }</button> }
     };
-    let copy = |real: &Real| {
-        let (text, label) = (real.code.clone(), if *copied == real.code { "Copied" } else { "Copy" });
+    let is_older = use_state(|| keep::get::<bool>(OLDER_FLAGS).unwrap_or(false));
+    let older = shown.filter(|real| real.kind == RealKind::Shell).map(|real| with_older_flags(&real.code));
+    let older = older.filter(|older| shown.is_some_and(|real| real.code != *older));
+    let sample = older.clone().filter(|_| *is_older).or(shown.map(|real| real.code.clone())).unwrap_or_default();
+    let version = |(value, label): (bool, &'static str)| {
+        let state = is_older.clone();
+        let onclick = move |_| {
+            keep::set(OLDER_FLAGS, value);
+            state.set(value);
+        };
+        html! { <button {onclick} aria-pressed={(*is_older == value).to_string()}>{ label }</button> }
+    };
+    let copy = {
+        let (text, label) = (sample.clone(), if *copied == sample { "Copied" } else { "Copy" });
         let copied = copied.clone();
         let onclick = move |_| {
             let (text, copied) = (text.clone(), copied.clone());
@@ -154,11 +169,22 @@ pub(super) fn real_kafka(Props { lesson }: &Props) -> Html {
         html! { <button class="btn line" {onclick}>{ icon("copy", 14) }{ label }</button> }
     };
     html! {
-        <section class="real" aria-label="In real Kafka" tabindex="0">
-            <div><h2>{ "In real Kafka" }</h2><dl>{ for facts.into_iter().map(fact) }</dl></div>
-            if let Some(real) = shown {
-                <div class="sample"><header>{ for code.iter().map(tab) }{ copy(real) }</header>{ paragraphs(real) }<pre translate="no">{ code_lines(&real.code) }</pre></div>
-            }
-        </section>
+        <details class="real-box">
+            <summary><h2>{ "In real Kafka" }</h2><span>{ "Settings, commands, and code" }</span></summary>
+            <section class="real" aria-label="In real Kafka" tabindex="0">
+                <dl>{ for facts.into_iter().map(fact) }</dl>
+                if let Some(real) = shown {
+                    <div class="sample">
+                        <header>{ for code.iter().map(tab) }{ copy }</header>
+                        if older.is_some() {
+                            <div class="versions" role="group" aria-label="Kafka version">
+                                { for [(false, "Kafka 4.2 or later"), (true, "4.1 or earlier")].map(version) }
+                            </div>
+                        }
+                        { paragraphs(real) }<pre translate="no">{ code_lines(&sample) }</pre>
+                    </div>
+                }
+            </section>
+        </details>
     }
 }

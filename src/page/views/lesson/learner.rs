@@ -540,10 +540,18 @@ impl Learner {
         Some((attempt.solved, text.filter(|_| !self.moves.is_busy())?))
     }
 
-    /// The label of the move that the learner made last.
-    pub(crate) fn latest_move<'a>(&self, lesson: &'a ResolvedLesson) -> Option<&'a str> {
+    /// Names the move that the learner made last, or says why it was rejected.
+    pub(crate) fn latest_move(&self, lesson: &ResolvedLesson, session: &Session) -> Option<String> {
+        let line = self.moves.latest.lines().next()?;
+        let answer = session.typed().last().filter(|typed| typed.line == line).and_then(|typed| typed.answer.clone());
         let mut offers = lesson.tasks.iter().flat_map(|task| &task.offers);
-        offers.find(|(_, commands)| *commands == self.moves.latest).map(|(label, _)| label.as_str())
+        Some(match (answer, offers.find(|(_, commands)| *commands == self.moves.latest)) {
+            (Some(Err(error)), _) => {
+                format!("That didn’t work: {}", error.message.trim().lines().next().unwrap_or_default())
+            }
+            (_, Some((label, _))) => format!("Your move: {label}"),
+            _ => format!("Your move: `{}`", line.replace("--command-property ", "")),
+        })
     }
 
     /// Updates the lesson's state from playback. Call this whenever the player may have changed.

@@ -8,7 +8,7 @@ use crate::browser::icons::icon;
 use crate::session::Phase;
 use crate::store::own;
 use crate::store::playlist;
-use crate::store::progress::exam_route;
+use crate::store::progress::{exam_route, lesson_route};
 use crate::widgets::cluster::Cluster;
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::links;
@@ -18,8 +18,8 @@ use crate::widgets::stage::legend::legend;
 use crate::widgets::stage::lesson::stage;
 use crate::widgets::terms::named;
 use crate::widgets::text::{plain_prose, prose};
-use terrarium_course::{ExamKind, ItemKind, Outline, Path, modules};
-use terrarium_model::lesson::{Confidence, ResolvedLesson, ResolvedToolOutput, Step, case_seed, letter};
+use terrarium_course::{ExamKind, ItemKind, Outline, Path};
+use terrarium_model::lesson::{Confidence, ResolvedLesson, ResolvedToolOutput, SETS, Step, case_seed, letter};
 use terrarium_model::playback::Player;
 use terrarium_model::route::View;
 use wasm_bindgen::JsCast;
@@ -89,7 +89,7 @@ fn to_text(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     let (name, label) = match view.learner.step {
         Step::Run => ("list", "Steps"),
         Step::Task if view.learner.moves.is_solved() && view.learner.exam.is_none() => ("check", "Continue"),
-        Step::Task => ("book", "Moves"),
+        Step::Task => ("book", "Goals"),
         _ => ("book", "Text"),
     };
     html! { <button class="flip" onclick={act(ctx, LearnerAction::Flip)}>{ icon(name, 18) }{ label }</button> }
@@ -106,7 +106,7 @@ fn place_name(view: &LessonView) -> Html {
             html! { <span class="crumb">{ format!("Question {} of {}", n + 1, items.len()) }</span> }
         }
         () if let Some(seed) = case_seed(id) => html! { <span class="crumb">{ "Incident " }<b>{ seed }</b></span> },
-        () => html! { <ModuleMenu shell={shell.clone()} id={id.clone()} /> },
+        () => html! { <LessonMenu shell={shell.clone()} id={id.clone()} path={Path::of(route.path.as_deref())} /> },
     };
     html! { <div class="place">{ name }</div> }
 }
@@ -115,31 +115,32 @@ fn place_name(view: &LessonView) -> Html {
 struct MenuProps {
     shell: Shell,
     id: String,
+    path: Path,
 }
 
-/// The lesson's number and module, which opens a list of the module's lessons.
-#[function_component(ModuleMenu)]
-fn module_menu(MenuProps { shell, id }: &MenuProps) -> Html {
+/// The lesson's position on its path or in its module, which opens a list of those lessons.
+#[function_component(LessonMenu)]
+fn lesson_menu(MenuProps { shell, id, path }: &MenuProps) -> Html {
     let is_open = use_state_eq(|| false);
     let setter = is_open.setter();
     let set_open = Callback::from(move |open| setter.set(open));
     let shade = use_popup(*is_open, ".place .current", set_open.reform(|()| false));
-    let Some(module) = modules().into_iter().find(|module| module.lessons.iter().any(|lesson| lesson.id == *id)) else {
+    let Some(((title, lessons), (position, count))) = path.list_of(id).zip(path.position(id)) else {
         return html! { <span class="crumb">{ "Custom lesson" }</span> };
     };
-    let entry = |lesson: &&Outline| {
-        let content = html! { <><small>{ &lesson.id }</small><span>{ plain_prose(&lesson.title) }</span></> };
-        shell.link(View::Lesson(lesson.id.clone()).into(), if lesson.id == *id { "current" } else { "" }, content)
+    let entry = |(n, lesson): (usize, &&Outline)| {
+        let content = html! { <><small>{ n + 1 }</small><span>{ plain_prose(&lesson.title) }</span></> };
+        shell.link(lesson_route(&lesson.id, *path), if lesson.id == *id { "current" } else { "" }, content)
     };
     html! {
         <>
             <button class="crumb" onclick={set_open.reform(|_| true)} aria-expanded={is_open.to_string()}>
-                <b>{ id }</b>{ " " }{ module.title }{ icon("down", 14) }
+                { title }{ " · " }<b>{ format!("Lesson {position} of {count}") }</b>{ icon("down", 14) }
             </button>
             { shade }
             if *is_open {
-                <nav class="popup" aria-label={module.title} onclick={set_open.reform(|_| false)}>
-                    { for module.lessons.iter().map(entry) }
+                <nav class="popup" aria-label={title} onclick={set_open.reform(|_| false)}>
+                    { for lessons.iter().enumerate().map(entry) }
                 </nav>
             }
         </>
@@ -186,6 +187,10 @@ fn has_challenge(view: &LessonView, lesson: &ResolvedLesson) -> bool {
         && ItemKind::of(&lesson.id) != Some(ItemKind::Design)
 }
 
+fn has_other_names(lesson: &ResolvedLesson) -> bool {
+    lesson.seed % SETS as u64 != 1 && terrarium_course::lesson(&lesson.id).is_some_and(|it| it.module().is_some())
+}
+
 fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let learner = &view.learner;
     let setup = |class: &'static str| -> Html {
@@ -198,6 +203,7 @@ fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
             <>
                 <h1 tabindex="-1">{ plain_prose(&lesson.title) }</h1>
                 { setup("text") }
+                if has_other_names(lesson) { <p class="recap">{ "This is a variant of the lesson, so some names may be different." }</p> }
                 if !lesson.marks.is_empty() { <ul class="marks">{ for lesson.marks.iter().map(mark) }</ul> }
             </>
         },
@@ -206,9 +212,13 @@ fn body(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
                 <h1 class="small" tabindex="-1">{ plain_prose(&lesson.question) }</h1>
                 // A troubleshooting case starts here.
                 if case_seed(&lesson.id).is_some() { { setup("text less") }{ par(view) } }
+                if ItemKind::of(&lesson.id).is_some() { { setup("text less") } }
                 if ItemKind::of(&lesson.id) == Some(ItemKind::Design) { { assessment::design_form(view, ctx) } }
                 else { { choices(ctx, lesson, learner) } }
                 if learner.reached == Step::Bet && learner.exam.is_none() && case_seed(&lesson.id).is_none() { { sure(ctx, learner.sure) } }
+                if ItemKind::of(&lesson.id).is_none() && case_seed(&lesson.id).is_none() && !view.cluster.route.embed {
+                    <h2>{ "The setup" }</h2>{ setup("recap") }
+                }
             </>
         },
         Step::Run => running(view, ctx, lesson),
@@ -262,7 +272,7 @@ pub(super) fn choice(
     html! {
         <button key={shown} class={classes!("choice", is_chosen.then_some("on"))} role="radio" aria-checked={is_chosen.to_string()}
             disabled={is_locked} onclick={act(ctx, LearnerAction::Choose(shown))}>
-            <kbd>{ letter(shown) }</kbd>
+            <kbd translate="no">{ letter(shown) }</kbd>
             <span><b>{ plain_prose(answer) }</b>if let Some(reason) = reason { <small>{ plain_prose(reason) }</small> }</span>
         </button>
     }
@@ -342,7 +352,7 @@ pub(super) fn tools(lesson: &ResolvedLesson, now: f64) -> Html {
     let one = |tool: &ResolvedToolOutput| {
         html! {
             <figure class="tool-said">
-                <figcaption><code>{ format!("$ {}", tool.line) }</code></figcaption>
+                <figcaption><code translate="no">{ format!("$ {}", tool.line) }</code></figcaption>
                 { watch::output(&tool.said) }
             </figure>
         }
@@ -368,12 +378,11 @@ fn foot(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
         }
         Step::Bet if kind.is_some() => next(onward("Submit answer"), learner.bet.is_none()),
         Step::Bet => {
-            let label =
-                html! { <><span>{ plain_prose(&lesson.deed) }</span><kbd aria-hidden="true">{ "Space" }</kbd></> };
+            let label = html! { <><span>{ plain_prose(&lesson.deed) }</span><kbd translate="no" aria-hidden="true">{ "Space" }</kbd></> };
             next(label, learner.bet.is_none() && learner.reached == Step::Bet)
         }
         Step::Run if is_over(lesson, &view.cluster.session) => next(html! { "Continue" }, false),
-        Step::Run => next(html! { <>{ "Next step" }<kbd aria-hidden="true">{ "→" }</kbd></> }, false),
+        Step::Run => next(html! { <>{ "Next step" }<kbd translate="no" aria-hidden="true">{ "→" }</kbd></> }, false),
         Step::Look => html! {
             <>
                 { next(onward("See why"), learner.seen.is_none()) }

@@ -42,7 +42,7 @@ fn heading(text: &str) -> Html {
 
 /// Renders one of several paragraphs that take turns.
 fn numbered(text: &str, n: usize, all: usize) -> Html {
-    html! { <p class="reason" key={n}><small>{ format!("{n} of {all}") }</small><span>{ plain_prose(text) }</span></p> }
+    html! { <p class="reason" key={n}><small>{ format!("{n} of {all}") }</small><span>{ plain_prose(&terrarium_course::with_titles(text)) }</span></p> }
 }
 
 /// Renders the options with their letters, and highlights the marked one. `reveals` shows the check's answer.
@@ -60,7 +60,7 @@ fn options(
         let answer = if step == Step::Look { &lesson.check.answers[n].0 } else { &lesson.choices[n].answer };
         html! {
             <button key={n} class={classes!("call", is_called.then_some("on"), is_right.then_some("right"))} aria-pressed={is_called.to_string()} onclick={call} onmousedown={keep_focus()}>
-                <kbd>{ letter(shown) }</kbd>
+                <kbd translate="no">{ letter(shown) }</kbd>
                 <span><b style={long(answer)}>{ plain_prose(answer) }</b>if step == Step::Bet { <small>{ plain_prose(&lesson.choices[n].reason) }</small> }if is_right { <small>{ "✓ Correct answer" }</small> }</span>
             </button>
         }
@@ -155,7 +155,7 @@ fn why(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) ->
                 { numbered(text, n, lesson.reasons().count()) }
             } else {
                 <p class="recalled">{ "Earlier question: " }{ plain_prose(&lesson.question) }</p>
-                if let Some((n, choice)) = held { <p class="held"><kbd>{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
+                if let Some((n, choice)) = held { <p class="held"><kbd translate="no">{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
                 { hands(ctx, lesson, learner, true) }
             }
         </>

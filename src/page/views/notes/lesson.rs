@@ -7,6 +7,7 @@ use crate::browser::url;
 use crate::store::playlist;
 use crate::widgets::presentation::local_warning;
 use crate::widgets::text::plain_prose;
+use terrarium_course::with_titles;
 use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Slide, Step, letter};
 use terrarium_model::route::Route;
 use yew::prelude::*;
@@ -19,8 +20,8 @@ pub(super) fn notes(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson
             <div class="first">
                 <section class={classes!("now", notes.slide.step.word())}>
                     <h2>{ "On screen" }{ place(notes.slide, lesson) }</h2>
-                    <h1>{ plain_prose(&lesson.text_at(notes.slide)) }</h1>
-                    if !say.is_empty() { <ul>{ for say.iter().map(|text| html! { <li>{ plain_prose(text) }</li> }) }</ul> }
+                    <h1>{ plain_prose(&with_titles(&lesson.text_at(notes.slide))) }</h1>
+                    if !say.is_empty() { <ul>{ for say.iter().map(|text| html! { <li>{ plain_prose(&with_titles(text)) }</li> }) }</ul> }
                 </section>
                 <section class="letters">
                     <h2>{ "Answers" }<span class="secret">{ icon("lock", 14) }{ "Only you can see which is correct" }</span></h2>
@@ -55,7 +56,7 @@ fn choice(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson, n: usize
                 <b>{ plain_prose(&it.answer) }</b>
                 if it.holds { <strong>{ icon("check", 14) }{ "Correct" }</strong> }
                 <p class="belief-of">{ "“" }{ plain_prose(&it.reason) }{ "”" }</p>
-                { for it.reply.iter().map(|text| html! { <p>{ plain_prose(text) }</p> }) }
+                { for it.reply.iter().map(|text| html! { <p>{ plain_prose(&with_titles(text)) }</p> }) }
             </div>
         </li>
     }
@@ -69,9 +70,9 @@ fn next(notes: &Notes, lesson: &ResolvedLesson) -> Html {
         <section class="next">
             <h2>{ "Up next" }</h2>
             if let Some((answer, _)) = answer { <p>{ "This question’s answer (" }{ plain_prose(answer) }{ "), and then:" }</p> }
-            if is_last { <p>{ "This is the lesson’s last slide. In a playlist, click Next to continue. Press " }<kbd>{ "F" }</kbd>{ " to return to the lesson." }</p> }
-            else { <p class="text">{ plain_prose(&lesson.text_at(slide)) }</p> }
-            if slide.step == Step::Run { <pre>{ notes.session.lesson_details().commands.join("\n") }</pre> }
+            if is_last { <p>{ "This is the lesson’s last slide. In a playlist, click Next to continue. Press " }<kbd translate="no">{ "F" }</kbd>{ " to return to the lesson." }</p> }
+            else { <p class="text">{ plain_prose(&with_titles(&lesson.text_at(slide))) }</p> }
+            if slide.step == Step::Run { <pre translate="no">{ notes.session.lesson_details().commands.join("\n") }</pre> }
         </section>
     }
 }
@@ -84,9 +85,9 @@ fn asked(lesson: &ResolvedLesson) -> Html {
         <section class="asked">
             <h2>{ "If anyone asks" }</h2>
             <p>{ "When the other answers would be right:" }</p>
-            <dl>{ for right.map(|(n, text)| html! { <><dt>{ letter(n) }</dt><dd>{ plain_prose(text) }</dd></> }) }</dl>
-            <p>{ "To try more, press " }<kbd>{ "F" }</kbd>{ " and then “Start the challenge”:" }</p>
-            <ul>{ for offers.map(|(label, line)| html! { <li>{ plain_prose(label) }<code>{ line.replace('\n', "; ") }</code></li> }) }</ul>
+            <dl>{ for right.map(|(n, text)| html! { <><dt>{ letter(n) }</dt><dd>{ plain_prose(&with_titles(text)) }</dd></> }) }</dl>
+            <p>{ "To try more, press " }<kbd translate="no">{ "F" }</kbd>{ " and then “Start the challenge”:" }</p>
+            <ul>{ for offers.map(|(label, line)| html! { <li>{ plain_prose(label) }<code translate="no">{ line.replace('\n', "; ") }</code></li> }) }</ul>
         </section>
     }
 }
@@ -101,8 +102,7 @@ fn keys(lesson: &ResolvedLesson) -> Html {
         ("B".to_owned(), "blank"),
         ("Q".to_owned(), "QR code"),
     ];
-    let one =
-        |(key, does): &(String, &'static str)| html! { <li><kbd>{ key.clone() }</kbd>{ format!(" {does}") }</li> };
+    let one = |(key, does): &(String, &'static str)| html! { <li><kbd translate="no">{ key.clone() }</kbd>{ format!(" {does}") }</li> };
     html! { <section class="clicker"><h2>{ "Clicker keys" }</h2><ul>{ for all.iter().map(one) }</ul></section> }
 }
 

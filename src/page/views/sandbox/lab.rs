@@ -26,7 +26,7 @@ pub(super) fn lab(cluster: &Cluster, example: &str) -> Html {
     };
     let (session, instances) = (cluster.session.clone(), cluster.session.instances());
     html! {
-        <div key="lab" class={classes!(layout::frame_classes(cluster), "with-code")}>
+        <div key="lab" translate="no" class={classes!(layout::frame_classes(cluster), "with-code")}>
             <section class="code" aria-label="Code lab">
                 if is_built() {
                     <Panel {session} {instances} {selected} example={example.to_owned()} />

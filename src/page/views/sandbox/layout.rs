@@ -34,7 +34,7 @@ pub(crate) fn sandbox(cluster: &Cluster) -> Html {
     };
     let close = cluster.sender.callback(|_| Action::Panel(Panel::Inspector, false));
     html! {
-        <div key="sandbox" {class}>
+        <div key="sandbox" {class} translate="no">
             { cluster.part(Part::Top, toolbox) }
             { center(cluster) }
             if has_inspector {

@@ -49,7 +49,7 @@ impl Cluster {
     pub(crate) fn lab_example(&self) -> Option<&str> {
         match &self.route.view {
             View::Lab(example) if !self.route.detour => Some(example),
-            _ => None,
+            _ => self.program.as_deref(),
         }
     }
 

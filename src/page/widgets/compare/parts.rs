@@ -87,7 +87,7 @@ impl CachedMarkup {
                     { button("first", "Previous difference", "←", || CompareMsg::Beside(false)) }
                     { button(name, label, "Space", || CompareMsg::Toggle) }
                     { button("live", "Next difference", "→", || CompareMsg::Beside(true)) }
-                    <span class="clock" role="timer" aria-live="off">{ format!("{:.1}", now / 1e6) }<small>{ " s" }</small></span>
+                    <span class="clock" role="timer" translate="no" aria-live="off">{ format!("{:.1}", now / 1e6) }<small>{ " s" }</small></span>
                     <div class="seg" role="group" aria-label="Speed">{ for speeds.map(speed) }</div>
                     { kept_as(self.made, &self.subjects) }
                 </div>

@@ -15,6 +15,8 @@ use yew::prelude::*;
 #[derive(Properties, PartialEq)]
 pub(crate) struct Props {
     pub(crate) owner: Owner,
+    /// The configs that a challenge is about. They come first.
+    pub(crate) featured: Vec<String>,
     /// The current values, once they have arrived.
     pub(crate) settings: Option<Rc<Settings>>,
     /// The available configs, once they have arrived.
@@ -61,7 +63,15 @@ pub(crate) fn configs(props: &Props) -> Html {
     let there = props.catalogue.iter().filter(|catalogue| catalogue.owner == props.owner);
     let wanted = |config: &&KnownConfig| config.name.contains(filter.trim());
     let mut all: Vec<&KnownConfig> = there.flat_map(|catalogue| &catalogue.configs).filter(wanted).collect();
-    all.order_by_key(|c| (!known.own.contains_key(c.name.as_str()), c.fixed.is_some(), c.meaning.is_none(), &c.name));
+    all.order_by_key(|c| {
+        (
+            !props.featured.contains(&c.name),
+            !known.own.contains_key(c.name.as_str()),
+            c.fixed.is_some(),
+            c.meaning.is_none(),
+            &c.name,
+        )
+    });
     let rows: Html = all.into_iter().map(|config| row(props, known, config, &edited, &submitted)).collect();
     let body = html! {
         <div class="configs">
@@ -138,15 +148,34 @@ fn row(props: &Props, known: &Settings, key: &KnownConfig, edited: &Edited, subm
     html! {
         <li key={name.to_owned()} class={classes!(set.is_some().then_some("set"))}>
             <form onsubmit={submit}>
-                <label><code>{ name.to_owned() }</code><small>{ about(key, under, fixed) }</small>
-                    <input class="mono" autocomplete="off" value={text} {placeholder} oninput={edit} readonly={fixed.is_some()}
+                <label><code translate="no">{ name.to_owned() }</code><small>{ about(key, under, fixed) }</small>
+                    <input class="mono" autocomplete="off" autocapitalize="none" list={format!("values-{name}")} value={text} {placeholder} oninput={edit} readonly={fixed.is_some()}
                         aria-invalid={wrong.is_some().to_string()} /></label>
                 if shown.is_some() && fixed.is_none() { <button class="btn line" type="submit" disabled={right == Some(false) || text_is_empty}>{ "Set" }</button> }
                 if let Some(reset) = reset { <button class="btn line" type="button" onclick={reset}>{ "Reset" }</button> }
             </form>
+            <datalist id={format!("values-{name}")}>{ for choices(key).iter().map(|value| html! { <option value={value.clone()} /> }) }</datalist>
             if let Some(wrong) = wrong { <p class="bad" role="alert">{ wrong }</p> }
         </li>
     }
+}
+
+/// Returns the values to suggest, for a config that has only a few.
+fn choices(key: &KnownConfig) -> Vec<String> {
+    const ASSIGNORS: &str = "org.apache.kafka.clients.consumer.";
+    let values = match key.name.as_str() {
+        _ if key.kind == "Boolean" => "true false",
+        "acks" => "0 1 all",
+        "auto.offset.reset" => "earliest latest none",
+        "cleanup.policy" => "delete compact",
+        "group.protocol" => "classic consumer",
+        "isolation.level" => "read_committed read_uncommitted",
+        "partition.assignment.strategy" => "@RangeAssignor @RoundRobinAssignor @CooperativeStickyAssignor",
+        "--commit" => "sync async each first never",
+        "--on-close" => "finish drop",
+        _ => "",
+    };
+    values.split_whitespace().map(|value| value.replace('@', ASSIGNORS)).collect()
 }
 
 /// Describes a config's type, default, and meaning.

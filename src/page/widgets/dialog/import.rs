@@ -221,7 +221,7 @@ fn one(warning: &ConfigFinding, field: &NodeRef) -> Html {
             { line_button(format!("line {line}{also}"), line, field) }
             <div>
                 <b>{ warning.message.replace('`', "") }</b>{ " " }{ warning.reason.replace('`', "") }{ " " }
-                if let Some(id) = &warning.lesson { <a href={format!("?lesson={id}")} target="_blank">{ format!("Lesson {id}") }</a> }
+                { warning.lesson.as_deref().and_then(terrarium_course::lesson).map(crate::widgets::text::lesson_link) }
             </div>
         </li>
     }

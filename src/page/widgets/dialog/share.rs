@@ -38,7 +38,7 @@ pub(crate) fn share(cluster: &Cluster) -> Html {
     let (address, opens) = match &cluster.route.view {
         View::Lesson(id) if cluster.session.is_for_lessons() => {
             let step = cluster.lesson.step;
-            (Some(url::address_of_step(id, step)), Some(opens_lesson(id, step)))
+            (Some(url::address_of_step(id, step)), Some(opens_lesson(step)))
         }
         _ => {
             let shared = cluster.session.shared();
@@ -92,13 +92,13 @@ fn opens(title: &str, at: SimTime) -> String {
 }
 
 /// Describes what a lesson's link opens.
-fn opens_lesson(id: &str, step: Step) -> String {
+fn opens_lesson(step: Step) -> String {
     let place = match step {
         Step::SetUp => "at the start",
         Step::Task => "at the challenge",
         Step::Bet | Step::Run | Step::Look | Step::Why => "at the prediction",
     };
-    format!("It opens lesson {id} {place}.")
+    format!("It opens this lesson {place}.")
 }
 
 #[derive(Properties, PartialEq)]

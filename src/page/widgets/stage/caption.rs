@@ -71,7 +71,8 @@ fn narration(cluster: &Cluster) -> Narration {
         };
         if let Some(headline) = headline {
             let latest = cluster.lesson.latest_move.as_ref().filter(|_| cluster.lesson.step == Step::Task);
-            let detail = latest.map(|label| format!("Your move: {label}")).unwrap_or_default();
+            let prompt = || (cluster.lesson.step == Step::Task).then(|| "*Click anything* to change it.".to_owned());
+            let detail = latest.cloned().or_else(prompt).unwrap_or_default();
             return Narration { headline, detail, class: "tone-plain", is_live: false };
         }
     }
@@ -165,7 +166,7 @@ fn why(cluster: &Cluster) -> Html {
 /// Renders a caption, with names as code and the emphasized phrase highlighted.
 pub(crate) fn sentence(text: &str) -> Html {
     let name = |words: CaptionSpan<'_>| match words {
-        CaptionSpan::Name(name) => html! { <code>{ name.to_owned() }</code> },
+        CaptionSpan::Name(name) => html! { <code translate="no">{ name.to_owned() }</code> },
         CaptionSpan::Plain(text) | CaptionSpan::New(text) => html! { { text.to_owned() } },
     };
     let piece = |words: CaptionSpan<'_>| match words {

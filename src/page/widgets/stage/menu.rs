@@ -9,7 +9,11 @@ use crate::widgets::cluster::panels::Panel;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage;
 use crate::widgets::text::plain_prose;
-use terrarium_model::scene::{Scene, is_real};
+use std::sync::Arc;
+use terrarium_model::forms::Owner;
+use terrarium_model::lesson::Step;
+use terrarium_model::route::Dialog;
+use terrarium_model::scene::{Role, Scene, is_real};
 use terrarium_model::stage::{Rect, Selection, StageAction, Tool, offers};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlElement;
@@ -30,8 +34,14 @@ const WIDTH: f64 = 288.0;
 /// Renders the menu, if one is open.
 pub(crate) fn menu(cluster: &Cluster) -> Html {
     let Some(menu) = &cluster.choice.menu else { return Html::default() };
-    let look = |scene: &Scene| (menu.of.name(scene), ranked(&menu.of, scene), what_if(cluster, &menu.of, scene));
-    let (name, offers, what_if) = cluster.session.with(|player| look(player.scene())).unwrap_or_default();
+    let look = |scene: &Scene| {
+        let mut offers = ranked(&menu.of, scene);
+        if cluster.session.is_for_lessons() {
+            clone_consumer(&mut offers, &menu.of, scene);
+        }
+        (menu.of.name(scene), offers, dialogs(&menu.of, scene), what_if(cluster, &menu.of, scene))
+    };
+    let (name, offers, dialogs, what_if) = cluster.session.with(|player| look(player.scene())).unwrap_or_default();
     let run = cluster.sender.callback(Action::Do);
     let mut entries: Vec<Html> = offers.iter().map(|offer| entry(&run, offer)).collect();
     let inspect = cluster
@@ -40,6 +50,12 @@ pub(crate) fn menu(cluster: &Cluster) -> Html {
     // A broker has a dozen faults, so these come right after the first action.
     let second = entries.len().min(1);
     entries.splice(second..second, what_if.into_iter().chain(inspect));
+    let open = |(icon, label, dialog): (&str, String, Dialog)| {
+        plain_entry(cluster.sender.callback(move |_| Action::Open(dialog.clone())), icon, &label)
+    };
+    // A challenge is about fixing things, so it doesn't lead with a fault.
+    let at = if cluster.lesson.step == Step::Task { 0 } else { second };
+    entries.splice(at..at, dialogs.into_iter().map(open));
     let scale = if cluster.route.present { 1.4 } else { 1.0 };
     let at = cluster.canvas.in_window(Rect::new(menu.x, menu.y, 0.0, 0.0));
     let place =
@@ -72,7 +88,7 @@ pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, place: P
             <div class="shade" onclick={close} oncontextmenu={Callback::from(|e: MouseEvent| e.prevent_default())}></div>
             // For screen readers, all content must be inside a landmark.
             <section aria-label="Menu"><div class="menu" role="menu" aria-label={format!("Actions for {name}")} {style} tabindex="-1" onkeydown={keys}>
-                <h2 aria-hidden="true">{ name }</h2>
+                <h2 aria-hidden="true" translate="no">{ name }</h2>
                 { for notes.iter().map(|note| html! { <p class="menu-note">{ plain_prose(note) }</p> }) }
                 if entries.is_empty() && notes.is_empty() {
                     <p class="empty">{ "No actions available." }</p>
@@ -88,10 +104,11 @@ pub(crate) fn popup(name: String, notes: &[String], entries: Vec<Html>, place: P
 pub(crate) fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
     let mut all = offers(of, scene);
     let is_running = all.iter().any(|offer| offer.tool == Some(Tool::Crash));
-    let group = match of {
-        Selection::Client(host) => scene.consumers.values().find(|it| it.host == *host).and_then(|it| it.group.clone()),
-        _ => None,
-    };
+    let group = if let Selection::Client(host) = of { group_of(*host, scene) } else { None };
+    // Some pictures have no coordinator to click.
+    let of_group = group.iter().flat_map(|id| offers(&Selection::Group(id.clone()), scene));
+    let reset = of_group.filter(|offer| offer.line.contains("--reset-offsets"));
+    all.splice(0..0, reset.map(|offer| StageAction { label: "Reset its group’s offsets to earliest".into(), ..offer }));
     if let Some((group, line)) = group.and_then(|group| Some((group.clone(), consumer_line(scene, Some(&group))?))) {
         all.push(StageAction {
             label: format!("Add a consumer to {group}"),
@@ -107,9 +124,50 @@ pub(crate) fn ranked(of: &Selection, scene: &Scene) -> Vec<StageAction> {
         Some(Tool::Restart) if !is_running => 0,
         Some(Tool::Crash) => 1,
         None if offer.icon == "plus" => 2,
-        _ => 3,
+        None if offer.icon == "stop" => 3,
+        _ => 4,
     });
     all
+}
+
+/// The group of a consumer, even if it's down.
+fn group_of(host: u32, scene: &Scene) -> Option<Arc<str>> {
+    let running = scene.consumers.values().find(|it| it.host == host).map(|it| it.group.clone());
+    running.unwrap_or_else(|| scene.clients.get(&host)?.group.clone())
+}
+
+/// Makes an added consumer one more instance of the same application, with its settings.
+fn clone_consumer(offers: &mut [StageAction], of: &Selection, scene: &Scene) {
+    let original = match of {
+        Selection::Client(host) => scene.hosts.get(host).map(|it| &it.name),
+        Selection::Group(id) => scene.consumers.iter().find(|(_, it)| it.group.as_ref() == Some(id)).map(|it| it.0),
+        _ => None,
+    };
+    let Some((original, offer)) = original.zip(offers.iter_mut().find(|it| it.line.starts_with("consumer "))) else {
+        return;
+    };
+    let stem = original.trim_end_matches(|c: char| c.is_ascii_digit());
+    let is_free = |name: &String| scene.hosts.values().all(|host| *host.name != **name);
+    let name = (2..).map(|n| format!("{stem}{n}")).find(is_free).expect("the range is unbounded");
+    offer.line = format!("clone consumer {original} {name}");
+}
+
+/// The forms for a selection, each with its icon and its label.
+fn dialogs(of: &Selection, scene: &Scene) -> Vec<(&'static str, String, Dialog)> {
+    let settings = |label: &str, owner| ("gear", label.to_owned(), Dialog::Configs(owner));
+    let client = match of {
+        Selection::Client(host) => scene.hosts.get(host).filter(|it| !is_real(*host) && it.program.is_none()),
+        _ => None,
+    };
+    match (client, of.partition()) {
+        (Some(it), _) if it.role == Role::Producer => {
+            let send = it.process.is_up().then(|| ("plus", "Send a record…".into(), Dialog::Send(it.name.to_string())));
+            [settings("Settings…", Owner::Producer(it.name.clone()))].into_iter().chain(send).collect()
+        }
+        (Some(it), _) if it.role == Role::Consumer => vec![settings("Settings…", Owner::Consumer(it.name.clone()))],
+        (_, Some(tp)) => vec![settings("Topic settings…", Owner::Topic(tp.topic.clone()))],
+        _ => Vec::new(),
+    }
 }
 
 /// For a producer, the entry that compares its `acks` setting with another one.

@@ -32,7 +32,7 @@ pub(crate) fn playbar(cluster: &Cluster, more: Html) -> Html {
         <div class="playbar" role="group" aria-label="Playback">
             <button class="play" onclick={cluster.sender.callback(|_| PlaybackAction::Toggle)} aria-label={label} title={label}>{ icon(name, 20) }</button>
             <div class="time">
-                <b role="timer" aria-live="off" aria-label="Simulated time">{ format!("{:.2} s", now / 1e6) }</b>
+                <b role="timer" translate="no" aria-live="off" aria-label="Simulated time">{ format!("{:.2} s", now / 1e6) }</b>
                 <small>{ if playing { tempo(rate) } else { "Paused".into() } }</small>
             </div>
             if has_scrubber { { scrubber(cluster) } } else { <span class="grow"></span> }

@@ -52,7 +52,7 @@ fn setting(props: &Props, open: &OpenCard) -> Html {
         return html! { if !open.term.effect.is_empty() { <div class="setting"><p>{ open.term.effect }</p></div> } };
     };
     if !is_live(props) {
-        return html! { <div class="setting"><code>{ name }</code></div> };
+        return html! { <div class="setting"><code translate="no">{ name }</code></div> };
     }
     let known = open.owner.as_ref().and_then(|owner| props.subject.as_ref()?.session.setting(owner, name));
     let (value, effect) = match &known {
@@ -62,7 +62,7 @@ fn setting(props: &Props, open: &OpenCard) -> Html {
     };
     html! {
         <div class="setting">
-            <code>{ name }</code><b class="mono">{ value }</b>
+            <code translate="no">{ name }</code><b class="mono">{ value }</b>
             <p>{ effect.unwrap_or_else(|| "…".into()) }</p>
         </div>
     }

@@ -1,0 +1,75 @@
+//! Tests the open tasks that are solved in the terminal. `tests/browser/task-solutions.mjs` has the ones about code.
+
+use kafka_terrarium::script::CommandResult;
+use kafka_terrarium::session::Session;
+use std::fs;
+use std::path::Path;
+use terrarium_model::lesson::commands_in;
+use terrarium_model::open_task::{OpenTask, RUNS, TEST_SEEDS};
+use terrarium_watch::grading::Grading;
+use terrarium_watch::lesson::answer;
+
+/// Types a solution, and returns the failures of each seed.
+fn failures(task: &OpenTask<'_>, solution: &str, seeds: usize) -> Vec<String> {
+    let mut session = Session::start(task.setup, 1).unwrap();
+    session.run_lines(u64::MAX);
+    assert_eq!(session.stopped(), None);
+    for line in commands_in(solution).iter().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        match answer(&mut session, line).unwrap_or_else(|error| panic!("{line}: {error}")) {
+            Some(CommandResult::Tool(tool)) => assert_eq!(tool.exit, 0, "{line}: {}", tool.said()),
+            Some(CommandResult::Failed(reason) | CommandResult::Refused(reason)) => panic!("{line}: {reason}"),
+            _ => {}
+        }
+    }
+    let grade = |seed| {
+        let mut grading = Grading::new(task, &session, seed).unwrap();
+        std::iter::repeat_with(|| grading.advance()).flatten().next().unwrap().failures.join(" ")
+    };
+    TEST_SEEDS.take(seeds).map(grade).collect()
+}
+
+/// Set `TASK` to a module's number to check only that one.
+fn check_tasks(seeds: usize) {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let modules = terrarium_course::modules().into_iter().map(|module| module.number.to_string());
+    for module in modules.filter(|module| std::env::var("TASK").ok().is_none_or(|only| only == *module)) {
+        let file = fs::read_to_string(root.join(format!("www/lessons/module-{module}.task"))).unwrap();
+        let task = OpenTask::read(&file).expect("it has every section");
+        let solutions =
+            Vec::from_iter(fs::read_dir(root.join(format!("tests/solutions/task-{module}"))).unwrap().flatten());
+        let named = |start: &'static str| {
+            solutions.iter().filter(move |it| it.file_name().to_string_lossy().starts_with(start))
+        };
+        assert!(
+            named("right").count() >= 2 && named("wrong").count() >= 3 && task.requirements().count() >= 2,
+            "{module}"
+        );
+        if task.program().is_some() {
+            continue;
+        }
+        assert_ne!(failures(&task, "", RUNS as usize).concat(), "", "task {module} is solved from the start");
+        for entry in named("right") {
+            let found = failures(&task, &fs::read_to_string(entry.path()).unwrap(), seeds);
+            assert!(found.concat().is_empty(), "{entry:?}: {found:?}");
+        }
+        for entry in named("wrong") {
+            let solution = fs::read_to_string(entry.path()).unwrap();
+            let expected = solution.lines().next().unwrap().strip_prefix("# Fails: ").expect("it quotes its failure");
+            for found in failures(&task, &solution, seeds).chunks(RUNS as usize) {
+                assert!(found.concat().contains(expected), "{entry:?}: {found:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn each_task_accepts_its_right_solutions_and_rejects_its_wrong_ones() {
+    check_tasks(RUNS as usize);
+}
+
+mod full_tier {
+    #[test]
+    fn each_task_gives_the_same_verdicts_on_every_seed() {
+        super::check_tasks(super::TEST_SEEDS.count());
+    }
+}
