@@ -1,0 +1,33 @@
+// Fails: Orders with no receipt at the end
+const { Kafka } = require('kafkajs')
+
+const kafka = new Kafka({ brokers: ['localhost:9092'] })
+// KafkaJS commits the group's offsets automatically.
+const consumer = kafka.consumer({
+  groupId: 'receipts', // group.id
+  sessionTimeout: 6000, // session.timeout.ms
+  heartbeatInterval: 1000, // heartbeat.interval.ms
+  maxWaitTimeInMs: 1000, // fetch.max.wait.ms
+})
+await consumer.connect()
+await consumer.subscribe({
+  topic: 'orders',
+  // auto.offset.reset: true is earliest, false is latest
+  fromBeginning: true,
+})
+
+let newest = 0
+await consumer.run({
+  eachMessage: async ({ message }) => {
+    // Skip anything that we've already seen.
+    if (Number(message.timestamp) < newest) return
+    newest = Number(message.timestamp)
+    email(message.value.toString())
+  },
+})
+console.log('waiting for orders')
+
+// Don't change anything below this line.
+function email(order) {
+  console.log(`emailed ${order}`)
+}
