@@ -175,12 +175,15 @@ test("the page judges a challenge at the same moments as `lesson check`, whichev
     async (page) => {
       // This goal is false during the shutdown, which is over before the first of those moments in an 80-second wait.
       await page.route(/3\.6\.lesson/, async (route) => {
-        const text = (await (await route.fetch()).text()).replace("stop broker 2\nrun 10s", "stop broker 2\nrun 80s");
-        await route.fulfill({ body: text.replace(/^(keep "[^"]*" --if) .*/m, "$1 coordinator(parcels) = 2 or state(broker 2) != running") });
+        const challenge = `task "Move the coordinator." --if state(broker 2) != running and coordinator(parcels) = 3
+keep "Keep a coordinator" --if coordinator(parcels) = 2 or state(broker 2) != running
+offer "Start broker 3" <<END\nstart broker 3\nrun 10s\nEND
+offer "Shut down broker 2" <<END\nstop broker 2\nrun 80s\nEND\n`;
+        await route.fulfill({ body: (await (await route.fetch()).text()).replace(/^task [^]*/m, challenge) });
       });
       await page.reload();
       await makeMoves(page, "Start broker 3");
-      await button(page, "Shut down broker 2 with SIGTERM").click();
+      await button(page, "Shut down broker 2").click();
       assert.match(await page.locator(".verdict").innerText({ timeout: 90_000 }), /^Solved!/);
     },
     { path: "?lesson=3.6&step=task", detail: null, reducedMotion: "reduce" },

@@ -29,7 +29,11 @@ pub(crate) fn to_next(shell: &Shell, path: Path, next: Next, class: &'static str
     let (route, name, title) = match next {
         Next::Lesson(lesson) => {
             let (position, _) = path.position(&lesson.id).unwrap_or_default();
-            (lesson_route(&lesson.id, path), format!("lesson {position}"), lesson.title.as_str())
+            let name = lesson
+                .module()
+                .filter(|_| position == 1)
+                .map_or(format!("lesson {position}"), |it| format!("module {it}"));
+            (lesson_route(&lesson.id, path), name, lesson.title.as_str())
         }
         Next::Summary(module) => {
             let route = Route { view: View::Summary(module), ..lesson_route("", path) };

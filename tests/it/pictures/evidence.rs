@@ -185,7 +185,8 @@ fn a_setup_does_not_give_the_answer_away() {
 
 #[test]
 fn the_history_has_the_send_order_above_the_processing_order() {
-    let delayed = terrarium_course::text_of("2.1").unwrap()
+    let delayed = terrarium_course::text_of("2.1")
+        .unwrap()
         .replace("value=pie partition=0\n", "value=pie partition=0\npause consumer billing orders-0\n")
         .replace("value=no-pie partition=1\n", "value=no-pie partition=1\nrun 2s\nresume consumer billing orders-0\n");
     let picture = stops_of(&delayed).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
@@ -251,7 +252,9 @@ fn a_small_stage_shows_what_is_folded_and_who_is_blocked() {
 
 #[test]
 fn a_truncation_is_not_called_harmless_while_only_a_stopped_leader_has_the_record() {
-    let text = terrarium_course::text_of("7.8").unwrap().replace("click \"Elect the preferred leader\"", "stop broker 2\nrun 5s");
+    let text = terrarium_course::text_of("7.8")
+        .unwrap()
+        .replace("click \"Elect the preferred leader\"", "stop broker 2\nrun 5s");
     let picture = stops_of(&text).iter().find(|stop| stop.name.contains("slip 1")).unwrap().draw(Screen::Laptop);
     assert!(says(&picture, "then lost") && !says(&picture, "no acked write lost"));
 }

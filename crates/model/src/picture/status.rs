@@ -12,6 +12,10 @@ pub(super) fn subtitle(v: &View, client: &Client) -> Text {
     let program = client.host.and_then(|host| v.scene.hosts.get(&host)?.program.as_ref()?.line);
     let text = match (v.producer(client), v.consumer(client)) {
         _ if let Some(line) = program => format!("Code, line {line}"),
+        // A program that hasn't created a client yet has no settings.
+        _ if client.host.is_some_and(|host| v.scene.hosts.get(&host).is_some_and(|it| it.program.is_some())) => {
+            "Code".to_owned()
+        }
         (None, None) if client.host.is_some_and(is_real) => "Client".to_owned(),
         (Some(producer), _) if v.has_numbers() => format!("acks={} · {} acked", producer.acks_label(), producer.acked),
         (Some(producer), _) if v.cast.followers || v.scene.producers.values().any(|it| it.acks != -1) => {

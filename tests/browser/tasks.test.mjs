@@ -1,0 +1,37 @@
+// The open tasks, as a learner takes them. `task-solutions.mjs` and `tests/it/open_tasks.rs` test their verdicts.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { fullTier, withPage } from "./harness.mjs";
+import { deployCode, goTo, runTests, until } from "./terrarium.mjs";
+
+const button = (page, name) => page.getByRole("button", { name });
+const still = { detail: null, reducedMotion: "reduce" };
+
+fullTier("a fixed program passes its tests after a reload, and the home page shows that", () =>
+  withPage(async (page) => {
+    await page.getByRole("link", { name: "Next: the open task" }).click();
+    await deployCode(page, readFileSync(new URL("../solutions/task-4/right-await.js", import.meta.url), "utf8"));
+    await page.evaluate(() => window.terrarium.save());
+    await page.reload();
+    await button(page, "Go to the code").waitFor();
+    assert.match(await runTests(page), /Test 3 of 3 passed/);
+    assert.equal(await page.getByRole("link", { name: "Next: module 5" }).getAttribute("href"), "?lesson=5.1");
+    await page.keyboard.press("Escape");
+    await goTo(page, "Learn");
+    await page.getByRole("link", { name: "Open task: solved" }).waitFor();
+  }, { ...still, path: "?summary=4" }));
+
+test("a failed test can be watched, and leaves the learner's cluster alone", () =>
+  withPage(async (page) => {
+    await button(page, "Go to the cluster").waitFor();
+    const before = await page.evaluate(() => window.terrarium.state().traceHash);
+    assert.match(await runTests(page), /of 3 failed/);
+    await button(page, "Watch this run").click();
+    await page.getByText("A failed test, with seed").waitFor();
+    await until(page, (it) => it.end > it.time);
+    await button(page, "Back to the task").click();
+    await button(page, "Instructions").waitFor();
+    assert.equal(await page.evaluate(() => window.terrarium.state().traceHash), before);
+  }, { ...still, path: "?task=6" }));
