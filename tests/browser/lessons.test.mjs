@@ -205,6 +205,10 @@ test("a challenge is solved on the stage, with a value that no prepared move has
     await actOn(page, "email", "Settings…");
     const first = page.locator(".configs li").first();
     await becomes(() => first.locator("code").innerText(), "--work");
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({ width, height: 720 });
+      await becomes(() => page.locator(".dialog .body").evaluate((it) => it.scrollWidth > it.clientWidth), false);
+    }
     await first.locator("input").fill("20ms");
     await page.keyboard.press("Enter");
     await page.getByRole("dialog").waitFor({ state: "detached" });

@@ -136,7 +136,7 @@ fn lessons_draw_their_causes_on_every_screen() {
         ("3.3", "slip 2", &["1 member"], &[Mark::Stale]),
         ("7.4", "The truncation", &["then lost: carol"], &[Mark::Truncated]),
         ("11.8", "the check", &["1 not copied", "2 processed twice"], &[]),
-        ("4.7", "the solution", &["3 never processed (none new)"], &[]),
+        ("4.7", "the solution", &["3 never processed (from before)"], &[]),
         ("12.4", "the solution", &["3 replayed"], &[]),
         ("1.0", "the check", &["email: lag 8"], &[Mark::Backlog]),
         ("1.5", "the solution", &["Committed: 5", "lag 0"], &[]),
@@ -244,7 +244,7 @@ fn a_small_stage_shows_what_is_folded_and_who_is_blocked() {
         let (player, _) = end_of(&format!("{}\n{faults}", Scenario::named("first").unwrap().script), 1);
         picture(&player, &Cast::everyone(), SANDBOXES[2], Detail::Simple)
     };
-    assert!(says(&after(""), "+4 followers"));
+    assert!(says(&after(""), "4 followers hidden"));
     let two = "crash broker 1\nrun 13s\ncrash broker 2\nrun 20s\n";
     assert!(says(&after(two), "Readable to"));
     assert!(!says(&after(&format!("{two}crash broker 3\nrun 20s\n")), "Sending"));

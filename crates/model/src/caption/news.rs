@@ -202,7 +202,10 @@ fn out_of_sync(now: &CaptionContext<'_>, all: &[TopicPartition]) -> Option<Capti
 /// Returns the caption for a partition that rejects `acks=all` writes.
 pub(super) fn refuses(now: &CaptionContext<'_>, tp: &TopicPartition, weight: CaptionWeight) -> Caption {
     let in_sync = now.scene.partitions.get(tp).map_or(0, |view| view.isr.len());
-    let detail = format!("It needs {} in-sync replicas but has {in_sync}.", now.scene.min_isr(tp));
+    let mut detail = format!("It needs {} in-sync replicas but has {in_sync}.", now.scene.min_isr(tp));
+    if !now.scene.groups.is_empty() && now.scene.leader_replica(tp).is_some_and(|(_, log)| log.leo > log.hw + 3) {
+        detail += " Lag counts only readable records.";
+    }
     Caption::new(weight, format!("{} is *rejecting writes* with acks=all.", name(tp)), detail)
         .about(Some(Selection::Partition(tp.clone())))
 }

@@ -1,6 +1,6 @@
 //! How a challenge's prepared moves relate to what a learner does on the stage.
 
-use super::{ResolvedTask, commands_in};
+use super::ResolvedTask;
 
 /// The time that passes after an action on the stage, so that it has an effect.
 const AFTER_ACTION: &str = "run 5s";
@@ -12,12 +12,12 @@ pub fn always_offered(file: &str) -> Vec<bool> {
 
 /// Returns the commands for an action on the stage. If a prepared move does only that, it knows how long to wait.
 pub fn stage_move(task: &ResolvedTask, line: &str) -> String {
-    let is_same = |commands: &&String| {
-        matches!(&commands_in(commands)[..], [first, waits @ ..]
-            if first == line && !waits.is_empty() && waits.iter().all(|it| it.starts_with("run ")))
+    let waits = |(_, commands): &(String, String)| {
+        let (first, rest) = commands.split_once('\n')?;
+        let is_same = first == line || [first, line].iter().all(|it| it.starts_with("clone "));
+        (is_same && rest.lines().all(|it| it.starts_with("run "))).then(|| rest.to_owned())
     };
-    let prepared = task.offers.iter().map(|(_, commands)| commands).find(is_same);
-    prepared.cloned().unwrap_or_else(|| format!("{line}\n{AFTER_ACTION}"))
+    format!("{line}\n{}", task.offers.iter().find_map(waits).as_deref().unwrap_or(AFTER_ACTION))
 }
 
 /// Returns whether any prepared move changes a setting, whether or not that helps.

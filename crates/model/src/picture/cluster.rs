@@ -95,7 +95,7 @@ fn folded_followers(v: &View, l: &Layout, side: usize) -> String {
     let drawn = own.map(|it| (it.replicas.len(), l.tubes.iter().filter(|tube| tube.shown.tp == it.tp).count()));
     match drawn.filter(|(_, tubes)| *tubes > 0).map(|(replicas, tubes)| replicas.saturating_sub(tubes)).sum::<usize>() {
         0 => String::new(),
-        folded => format!(" · +{}", count(folded as i64, "follower")),
+        folded => format!(" · {} hidden", count(folded as i64, "follower")),
     }
 }
 

@@ -28,7 +28,7 @@ fn worded(v: &View, readout: &Readout) -> (String, Tone) {
         (earlier @ 1.., Ok(all)) if all > earlier => {
             (format!("{} ({} new)", readout.text, all - earlier), readout.tone)
         }
-        (1.., Ok(1..)) => (format!("{} (none new)", readout.text), Tone::Quiet),
+        (1.., Ok(1..)) => (format!("{} (from before)", readout.text), Tone::Quiet),
         _ => (readout.text.clone(), readout.tone),
     }
 }
@@ -42,7 +42,7 @@ fn lines(v: &View) -> Vec<Vec<Text>> {
         let (ink, back) = match tone {
             Tone::Bad => ("bad", "bad-soft"),
             Tone::Warn => ("warn", "warn-soft"),
-            Tone::Plain => ("ink", "accent-soft"),
+            Tone::Plain => ("ink", "bg"),
             Tone::Quiet => ("ink-2", "bg"),
         };
         for text in Text::new(words, Rank::Essential).pill(ink, back).wrapped(width) {

@@ -123,6 +123,9 @@ fn consumer_status(v: &View, client: &Client, consumer: &ConsumerView) -> (Strin
     let is_committing = v.flights.iter().any(|it| it.from == consumer.host && it.signal == Signal::Offsets);
     let is_down = |tp| v.shown(tp).is_some_and(|it| !v.is_broker_up(it.home));
     let is_cut_off = !consumer.positions.is_empty() && consumer.positions.iter().all(|(tp, _)| is_down(tp));
+    let is_held = |(tp, offset): &(_, i64)| {
+        v.scene.hw_held(tp) && v.scene.leader_replica(tp).is_some_and(|(_, log)| (log.hw..log.leo).contains(offset))
+    };
     let received = format!("{} received", consumer.delivered);
     let (words, color) = match consumer.overworked {
         _ if v.hides_progress(client) => ("", "ink-2"),
@@ -155,6 +158,9 @@ fn consumer_status(v: &View, client: &Client, consumer: &ConsumerView) -> (Strin
         }
         _ if knowledge.is_some_and(|it| it.backlog > 0) => ("Processing", "ink-2"),
         _ if is_cut_off => ("Can't fetch", "warn"),
+        _ if !v.is_guided() && !consumer.positions.is_empty() && consumer.positions.iter().all(is_held) => {
+            ("Blocked", "warn")
+        }
         _ if is_committing && v.cast.commits => ("Committing", "ink-2"),
         _ if consumer.rebalances && v.cast.coordinator => ("Still reading", "accent"),
         _ if v.is_guided() && consumer.delivered <= 14 && v.cast.records > 0 => return (received, "ink-2"),

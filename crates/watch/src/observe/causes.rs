@@ -7,7 +7,7 @@ use crate::base::HostId;
 use crate::client::Producer;
 use crate::sim::World;
 use terrarium_clients::client::{key_hash, retry_queue, uses_avro};
-use terrarium_model::scene::{Readout, Tone, is_system_topic, key_label, own_text};
+use terrarium_model::scene::{Cell, Readout, Tone, is_system_topic, key_label, own_text};
 use terrarium_model::text::{count, list};
 
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -17,14 +17,26 @@ impl Observer {
         let mut all = Vec::new();
         for (_, producer) in world.producers() {
             let causes = [
-                wanted.has("hashes").then(|| hash(producer)),
+                wanted.has("hashes").then(|| match self.annals.details.named_partitions.get(producer.name()) {
+                    Some(Some(partition)) => Some(format!("chose P{partition} itself, without a hash")),
+                    _ => hash(producer),
+                }),
                 wanted.has("sequences").then(|| identity(producer)),
-                wanted.has("buffer.memory").then(|| (producer.blocked() > 0).then(|| "send() is blocked".into())),
                 wanted.has("sent").then(|| retries(producer)),
-                self.scene.registry.is_some().then(|| Some(format(producer).into())),
+                (self.scene.registry.is_some() && !wanted.has("compatibility")).then(|| Some(format(producer).into())),
             ];
             let named = causes.into_iter().flatten().flatten().map(|text| format!("{}: {text}", producer.name()));
             all.extend(named.map(|text| readout(text, Tone::Plain)));
+            if wanted.has("buffer.memory") && producer.blocked() > 0 {
+                all.push(readout(format!("{}: send() is blocked", producer.name()), Tone::Warn));
+            }
+        }
+        for subject in self.scene.registry.iter().flat_map(|it| &*it.subjects).filter(|_| wanted.has("compatibility")) {
+            all.push(readout(format!("Compatibility: {}", subject.level), Tone::Plain));
+            for version in &subject.versions[subject.versions.len().saturating_sub(2)..] {
+                let names: Vec<&str> = version.fields.iter().filter_map(|it| it.split([':', ' ']).next()).collect();
+                all.push(readout(format!("v{}: {}", version.version, names.join(", ")), Tone::Plain));
+            }
         }
         for (host, _) in self.scene.clients.iter().filter(|(_, it)| it.unreachable.is_some()) {
             let reason = self.annals.details.unreachable.get(&HostId(*host));
@@ -63,6 +75,10 @@ impl Observer {
             if let Some(first) = partition.replicas.first().filter(|_| wanted.has("preferred")) {
                 all.push(readout(format!("Preferred leader of {tp}: broker {first}"), Tone::Plain));
             }
+            for id in partition.replicas.iter().filter(|_| wanted.has("epochs")) {
+                let tail = self.scene.replicas.get(&(tp.clone(), *id)).map(|it| &it.tail).filter(|it| !it.is_empty());
+                all.extend(tail.map(|tail| readout(format!("Broker {id}: {}", epochs(tail)), Tone::Plain)));
+            }
             if wanted.has("flushes") {
                 let is_dirty = |id: &i32| world.replica(*id, tp).is_some_and(|log| log.unflushed(world.now()) > 0);
                 let dirty: Vec<i32> = partition.replicas.iter().copied().filter(is_dirty).collect();
@@ -91,6 +107,15 @@ impl Observer {
         }
         all
     }
+}
+
+/// Lists the offsets of some records by leader epoch.
+fn epochs(cells: &[Cell]) -> String {
+    let runs = cells.chunk_by(|a, b| a.epoch == b.epoch).map(|run| match run {
+        [first, .., last] => format!("{}–{} from epoch {}", first.offset, last.offset, first.epoch),
+        _ => format!("{} from epoch {}", run[0].offset, run[0].epoch),
+    });
+    runs.collect::<Vec<_>>().join(", ")
 }
 
 fn format(producer: &Producer) -> &'static str {

@@ -56,6 +56,10 @@ impl History {
 }
 
 impl ClientHistories {
+    pub(super) fn has_restarted(&self, host: HostId) -> bool {
+        self.0.get(&host).is_some_and(|history| history.restarts > 0)
+    }
+
     /// Takes in an event, and reports each host whose history it changed.
     pub(super) fn hear(&mut self, event: &TraceEvent, changed: &mut dyn FnMut(HostId)) {
         let Some(host) = event.host else { return };

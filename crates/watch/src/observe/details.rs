@@ -58,6 +58,8 @@ pub(crate) struct DetailNotes {
     /// `None` unless this is a lesson or a scenario with a cast.
     pub(crate) wanted: Option<Arc<Wanted>>,
     sent: Vec<Cell>,
+    /// The partition that each producer's last `send` named, which bypasses the partitioner.
+    pub(super) named_partitions: SortedMap<String, Option<i32>>,
     /// The partitions that were revoked since the newest consumer started.
     pub(super) revoked: Vec<TopicPartition>,
     /// Each host's latest error, until it restarts or the same operation succeeds.
@@ -76,13 +78,14 @@ pub(super) enum Operation {
     CreateTopic,
     Deserialize,
     Process,
+    Request,
 }
 
 impl DetailNotes {
     pub(super) fn hear(&mut self, event: &TraceEvent) {
         let Some(wanted) = &self.wanted else { return };
         match (&event.kind, event.host) {
-            (TraceKind::Commanded { line }, _) if wanted.has("sent") => self.note_send(line),
+            (TraceKind::Commanded { line }, _) if wanted.has("sent") || wanted.has("hashes") => self.note_send(line),
             (TraceKind::Started { name }, Some(host)) => {
                 self.errors.retain(|(own, ..)| *own != host);
                 if name.starts_with("consumer ") {
@@ -95,9 +98,12 @@ impl DetailNotes {
     }
 
     fn note_send(&mut self, line: &str) {
-        let Ok(Statement::Change(Command::Send { key, value, .. })) = Line::parse(line).map(|line| line.kind) else {
+        let Ok(Statement::Change(Command::Send { producer, key, value, partition, .. })) =
+            Line::parse(line).map(|line| line.kind)
+        else {
             return;
         };
+        self.named_partitions.insert(producer, partition);
         let offset = self.sent.last().map_or(0, |last| last.offset + 1);
         let (is_tombstone, key, text) = (value.is_none(), key.map(Into::into), value.map(Into::into));
         self.sent.push(Cell { offset, epoch: 0, key, text, transaction: None, is_tombstone });
@@ -117,6 +123,9 @@ impl DetailNotes {
             }
             Fact::ClientError { message } if message.starts_with("the application fails on") => {
                 (Operation::Process, message.clone())
+            }
+            Fact::Refused { partition, error } if self.wanted.as_ref().is_some_and(|it| it.has("rejections")) => {
+                (Operation::Request, format!("rejected a request for {partition}: {error}"))
             }
             Fact::CommitFailed { .. } => (Operation::Commit, "its last offset commit failed".into()),
             Fact::TopicNotCreated { topic, error, .. } => {
@@ -160,7 +169,7 @@ impl Observer {
         }
         let mut details = StageDetails {
             readouts: self.readouts(world, &wanted),
-            sent: self.annals.details.sent.clone(),
+            sent: if wanted.has("sent") { self.annals.details.sent.clone() } else { Vec::new() },
             ..StageDetails::default()
         };
         if wanted.has("database") {

@@ -8,6 +8,7 @@ use crate::cluster::config_defs::{broker_config, topic_config};
 use crate::queries::{catalogue, setting_in_force};
 use crate::sim::World;
 use std::sync::Arc;
+use terrarium_clients::client::OnFailure;
 use terrarium_model::forms::Owner;
 use terrarium_model::scene::{Readout, Role, Tone, is_system_topic};
 use terrarium_model::text::{count, long};
@@ -48,7 +49,15 @@ impl Observer {
         // Most calls aren't counters, and evaluating them on every frame would be wasted.
         self.counted(&counter.call, String::new(), false)?;
         let value = counter.expression.tell(world).ok().filter(|value| value != "none")?;
-        self.counted(&counter.call, value, counter.is_predicted)
+        let readout = self.counted(&counter.call, value.clone(), counter.is_predicted)?;
+        // A record that goes to a retry or dead-letter topic isn't dropped.
+        let group = counter.call.strip_prefix("unprocessed(").and_then(|it| it.strip_suffix(')'));
+        Some(match group.filter(|group| value != "0" && forwards_failures(world, group)) {
+            Some(group) => {
+                Readout { text: format!("{value} not processed by {group} itself"), tone: Tone::Plain, ..readout }
+            }
+            None => readout,
+        })
     }
 
     /// Formats a function's value. Returns `None` for a function that the rest of the picture shows.
@@ -86,6 +95,11 @@ impl Observer {
             "acked" => (format!("{argument}: {value} acked"), Tone::Quiet),
             _ => return None,
         };
+        // A client's own counters start over with its process.
+        let mut hosts = self.scene.hosts.iter().filter(|(_, host)| *host.name == *argument);
+        let is_reset = matches!(function, "delivered" | "worked" | "acked")
+            && hosts.any(|(id, _)| self.annals.clients.has_restarted(HostId(*id)));
+        let text = if is_reset { format!("{text} since restart") } else { text };
         let is_harm = matches!(tone, Tone::Bad | Tone::Warn);
         Some(Readout {
             text: if is_harm && value == "0" { String::new() } else { text },
@@ -165,6 +179,11 @@ impl Observer {
         }
         all.into_iter().map(|text| readout(text, Tone::Quiet)).collect()
     }
+}
+
+fn forwards_failures(world: &World, group: &str) -> bool {
+    let mut members = world.consumers().filter(|(_, it)| it.group() == Some(group));
+    members.any(|(_, it)| matches!(it.config().application.on_failure, OnFailure::Forward(_) | OnFailure::Divert(_)))
 }
 
 /// Formats a config. A list of Java classes is too long for that, and its first class says enough.

@@ -12,7 +12,7 @@ use terrarium_model::tour::{Actor, Cast};
 /// The most records of a partition that the stage makes room for.
 const MOST_RECORDS: i64 = 14;
 
-const KEYWORDS: [&str; 21] = [
+const KEYWORDS: [&str; 24] = [
     "controller",
     "voters",
     "followers",
@@ -34,6 +34,9 @@ const KEYWORDS: [&str; 21] = [
     "rebalances",
     "translation",
     "replay",
+    "epochs",
+    "rejections",
+    "compatibility",
 ];
 
 /// What is known about a partition.

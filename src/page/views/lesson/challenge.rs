@@ -50,6 +50,7 @@ pub(super) fn challenge(
         html! { <p class="lesson-hint"><b>{ format!("Hint {} of {hints}", n + 1) }</b>{ prose(text, lesson) }</p> }
     };
     let wait = |label: &'static str, line: &str| {
+        let is_busy = is_busy && view.cluster.session.playing();
         let onclick = (!is_busy).then(|| act(ctx, LearnerAction::Do(line.into())));
         html! { <button class="btn line" {onclick} aria-disabled={is_busy.then_some("true")}>{ icon("live", 16) }{ label }</button> }
     };

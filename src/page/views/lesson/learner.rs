@@ -389,6 +389,7 @@ impl Learner {
                 self.show_stage(!text.starts_with("kafka-") || text.contains('\n'));
                 self.moves.queue(commands_in(&text));
                 self.moves.latest = text;
+                self.moves.unpause(session);
                 self.moves.advance(&lesson, session);
             }
             LearnerAction::Do(line) => session.command(&line),

@@ -65,6 +65,16 @@ impl Moves {
         self.lines.extend(lines);
     }
 
+    /// Continues a wait that the learner has paused, because their next move has to come after it.
+    pub(super) fn unpause(&self, session: &Session) {
+        if let Waiting::Time(until) = self.waiting
+            && !session.playing()
+            && session.playhead() < until.0 as f64
+        {
+            session.pass_until(until);
+        }
+    }
+
     /// Returns an attempt that repeats a log up to `end` without slowing down, and then runs the `queued` commands.
     pub(super) fn resume(log: Vec<LogEntry>, queued: Vec<String>, end: Option<SimTime>, resumes_playing: bool) -> Self {
         let end = end.filter(|_| !log.is_empty() && queued.is_empty()).map(|at| LogEntry { at, command: None });

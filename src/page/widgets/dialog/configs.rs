@@ -125,8 +125,13 @@ fn row(props: &Props, known: &Settings, key: &KnownConfig, edited: &Edited, subm
     let wrong = known_of.and_then(|verdict| verdict.wrong.clone()).filter(|_| !text.is_empty());
     let fixed = key.fixed.as_deref();
     let edit = {
-        let (edited, name) = (edited.clone(), name.to_owned());
-        Callback::from(move |event: InputEvent| edited.set(Some((name.clone(), value(&event)))))
+        let (edited, name, choices) = (edited.clone(), name.to_owned(), choices(key));
+        Callback::from(move |event: InputEvent| {
+            // Kafka needs a class's package too.
+            let typed = value(&event);
+            let class = choices.iter().find(|choice| choice.ends_with(&format!(".{typed}")));
+            edited.set(Some((name.clone(), class.cloned().unwrap_or(typed))));
+        })
     };
     let reset = props.owner.reset_line(key).filter(|_| set.is_some() && shown.is_none()).map(|line| {
         let (run, edited) = (does(props), edited.clone());
