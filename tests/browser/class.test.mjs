@@ -310,7 +310,7 @@ fullTier("a playlist's handout can leave out the answers, and one question doesn
   withPage(
     async (page) => {
       await page.getByLabel("Search lessons").fill("max.poll.interval.ms");
-      await page.getByRole("checkbox", { name: /^3\.5 / }).waitFor();
+      await page.getByRole("checkbox", { name: /^What if one order takes minutes/ }).waitFor();
       for (const id of ["4.2", "4.3", "leader-crash"]) {
         await page.getByLabel("Search lessons").fill(id);
         await page.locator(`input[value="${id}"]`).check();

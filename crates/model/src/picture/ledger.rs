@@ -87,8 +87,12 @@ pub(super) fn ledger(s: &mut Sketch, v: &View, area: Rect) {
     }
 }
 
-fn repeated(s: &mut Sketch, v: &View, area: Rect) {
-    if v.cast.replay { marks::replayed(s, area) } else { marks::duplicate(s, area) }
+fn repeated(s: &mut Sketch, v: &View, row: &Row, area: Rect) {
+    if v.cast.replay || v.cast.replayers.contains(&row.client.name) {
+        marks::replayed(s, area)
+    } else {
+        marks::duplicate(s, area)
+    }
 }
 
 fn name(name: &str) -> Text {
@@ -142,7 +146,7 @@ fn grid(s: &mut Sketch, v: &View, rows: &[Row], left: f64, mut area: Rect) -> bo
         for last in (0..v.teams.len()).filter_map(|team| rows.iter().rposition(|row| row.team == team && repeats(row)))
         {
             let first = rows.iter().position(|row| row.team == rows[last].team && find(row).is_some()).unwrap_or(last);
-            repeated(s, v, square((x, y(first)), size + 5.0).around(&square((x, y(last)), size + 5.0)));
+            repeated(s, v, &rows[last], square((x, y(first)), size + 5.0).around(&square((x, y(last)), size + 5.0)));
         }
         for (n, row) in rows.iter().enumerate() {
             let is_last = rows.get(n + 1).is_none_or(|next| next.team != row.team);
@@ -226,7 +230,7 @@ fn in_order(s: &mut Sketch, v: &View, rows: &[Row], left: f64, mut area: Rect) -
     for (n, (row, record)) in all.iter().enumerate().filter(|(n, _)| column(*n) >= hidden) {
         let at = at(column(n), row + first);
         if is_duplicate(v, rows, rows[*row].team, record) {
-            repeated(s, v, square(at, size + 6.0));
+            repeated(s, v, &rows[*row], square(at, size + 6.0));
         } else if all[n + 1..].iter().any(|(_, later)| overtakes(v, sent, record, later)) {
             marks::out_of_order(s, square(at, size + 6.0));
         }

@@ -53,6 +53,8 @@ pub struct Cast {
     pub sent: bool,
     /// Whether processing a record again can be what the lesson wants.
     pub replay: bool,
+    /// The consumers for which it is, even without `replay`.
+    pub replayers: Vec<Arc<str>>,
     /// Producer IDs and sequence numbers.
     pub sequences: bool,
     /// Whether records are labeled with their keys instead of their values.

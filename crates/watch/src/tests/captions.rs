@@ -370,7 +370,8 @@ fn now(scene: &Scene) -> Caption {
 #[test]
 fn a_lasting_problem_is_captioned_when_nothing_is_pending() {
     let now = now(&fixture::two_faults());
-    let text = "orders-0 is rejecting writes with acks=all. It needs 2 in-sync replicas but has 1.";
+    let text = "orders-0 is rejecting writes with acks=all. It needs 2 in-sync replicas but has 1. \
+                Lag counts only readable records.";
     assert_eq!((now.plain().as_str(), now.weight), (text, CaptionWeight::State));
 }
 

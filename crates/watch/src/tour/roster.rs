@@ -160,6 +160,7 @@ impl Roster {
             fields: has("fields"),
             sent: has("sent"),
             replay: has("replay"),
+            replayers: words.iter().filter_map(|(word, _)| word.strip_prefix("replay:")).map(Into::into).collect(),
             sequences: has("sequences"),
             ..Cast::default()
         };
@@ -173,7 +174,8 @@ impl Roster {
                     cast.expected.push(client.clone());
                 }
             }
-            if !known.contains(&word.as_str()) && !is_setting(word) {
+            let word = word.strip_prefix("replay:").unwrap_or(word);
+            if !known.contains(&word) && !is_setting(word) {
                 let advice = nearest(word, &known).map_or_else(
                     || {
                         format!(
