@@ -9,5 +9,4 @@ pub(crate) mod notes;
 pub(crate) mod on_call;
 pub(crate) mod presenter;
 pub(crate) mod sandbox;
-pub(crate) mod task;
 pub(crate) mod teach;

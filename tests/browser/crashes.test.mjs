@@ -143,7 +143,7 @@ fullTier("after a crash, a lesson resumes at its step, and the next lesson gets 
     await page.getByRole("heading", { name: "Why it happened" }).waitFor();
     await crash();
     await goTo(page, "Learn");
-    await page.getByRole("link", { name: "Continue with lesson 1" }).first().click();
+    await page.getByRole("link", { name: "Start with lesson 1" }).first().click();
     await page.locator(".lesson-stage canvas").waitFor();
   }, options));
 

@@ -59,7 +59,7 @@ fullTier("a lesson runs, and its progress survives a reload", () =>
     await goTo(page, "Learn");
     await page.getByText(/^1 of \d+ done$/).first().waitFor();
     await page.reload();
-    await page.getByRole("link", { name: "Continue with lesson 1" }).first().waitFor();
+    await page.getByText(/^1 of \d+ done$/).first().waitFor();
   }));
 
 fullTier("the file doesn't use its storage while it's loading, and still gets its saved theme", () =>

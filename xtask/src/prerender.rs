@@ -224,7 +224,7 @@ mod tests {
         add(&mut site, include_str!("../../index.html"), &lessons).unwrap();
 
         let [home, page] = ["index.html", "lesson-2.1.html"].map(|name| text(&site, name).unwrap());
-        assert!(home.contains(r#"<a href="lesson-2.1.html"><b>2.1</b> <span>Is a &lt; b?</span>"#));
+        assert!(home.contains(r#"<a href="lesson-2.1.html"><b>1</b> <span>Is a &lt; b?</span>"#));
         assert!(home.contains(r#"<meta name="lesson-previews" content="2.1 2.9">"#));
         assert!(page.contains("<title>Is a &lt; b? · Kafka Terrarium</title>"), "{page}");
         assert!(page.contains(r#"<meta property="og:description" content="billing says &quot;hi&quot;.">"#));

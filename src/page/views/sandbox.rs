@@ -3,6 +3,7 @@
 mod lab;
 mod layout;
 mod task;
+pub(crate) mod task_view;
 
 use crate::api;
 use crate::session::actions::PlaybackAction;

@@ -133,7 +133,7 @@ fn each_rule_about_shapes_catches_a_broken_picture() {
 fn lessons_draw_their_causes_on_every_screen() {
     let cases: [(&str, &str, &[&str], &[Mark]); 33] = [
         ("2.4", "slip 1", &["chose P0 itself"], &[]),
-        ("4.9", "the solution", &["itself"], &[]),
+        ("4.9", "the solution", &["set 4 aside"], &[]),
         ("5.7", "Rejected", &["MESSAGE_TOO_LARGE"], &[]),
         ("7.8", "The same length", &["0–3 from epoch 0", "3 from epoch 1"], &[]),
         ("11.10", "the check", &["BACKWARD", "v1: item, count, coupon", "v2: item, count"], &[]),
@@ -291,7 +291,7 @@ fn a_challenge_says_what_happened_last() {
     for (lesson, expected) in [
         ("4.2", "`shipping` *processed offset 8* of `orders-0`."),
         ("3.3", "`shipping2` is *running*"),
-        ("3.4", "`shipping4` *was assigned*"),
+        ("3.8", "`shipping2` *was assigned*"),
     ] {
         let stop = stop(lesson, "the solution");
         assert_eq!(stop.kind, StopKind::Solved(0));

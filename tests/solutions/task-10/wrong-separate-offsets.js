@@ -16,7 +16,7 @@ const consumer = kafka.consumer({
 //   consumerGroupId,
 //   topics: [{ topic, partitions: [{ partition, offset }] }],
 // }). Offsets, including message.offset, are strings.
-async function transfer({ topic, partition, message }) {
+async function transfer({ message }) {
   const txn = await producer.transaction()
   try {
     await txn.send(entry('debits', message.value))

@@ -13,7 +13,7 @@ const consumer = kafka.consumer({
 //   consumerGroupId,
 //   topics: [{ topic, partitions: [{ partition, offset }] }],
 // }). Offsets, including message.offset, are strings.
-async function transfer({ topic, partition, message }) {
+async function transfer({ message }) {
   try {
     await producer.send(entry('debits', message.value))
     await producer.send(entry('credits', message.value))

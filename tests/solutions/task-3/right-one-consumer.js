@@ -21,14 +21,12 @@ async function startService(name, handle) {
   console.log(`started ${name}`)
   return consumer
 }
-const consumers = await Promise.all([
-  startService('both', (order) => {
-    charge(order)
-    ship(order)
-  }),
-])
+const both = await startService('both', (order) => {
+  charge(order)
+  ship(order)
+})
 process.on('SIGTERM', async () => {
-  await Promise.all(consumers.map((it) => it.disconnect()))
+  await both.disconnect()
   process.exit()
 })
 

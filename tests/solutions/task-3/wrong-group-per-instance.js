@@ -22,7 +22,7 @@ async function startService(name, handle) {
   console.log(`started ${name}`)
   return consumer
 }
-const consumers = await Promise.all([
+await Promise.all([
   startService('billing', charge),
   startService('shipping', ship),
 ])

@@ -16,7 +16,7 @@ await consumer.subscribe({
 await consumer.run({
   autoCommit: true, // enable.auto.commit, after each batch
   autoCommitThreshold: 1, // or after this many records
-  eachMessage: async ({ topic, partition, message }) => {
+  eachMessage: async ({ message }) => {
     const order = message.value.toString()
     try {
       await pack(order)

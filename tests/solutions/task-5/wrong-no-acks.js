@@ -19,7 +19,7 @@ async function place(id, note) {
       messages: [{ value: id, headers: { note } }],
     })
     confirm(id)
-  } catch (error) {
+  } catch {
     decline(id)
   }
 }

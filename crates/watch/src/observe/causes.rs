@@ -75,9 +75,13 @@ impl Observer {
             if let Some(first) = partition.replicas.first().filter(|_| wanted.has("preferred")) {
                 all.push(readout(format!("Preferred leader of {tp}: broker {first}"), Tone::Plain));
             }
-            for id in partition.replicas.iter().filter(|_| wanted.has("epochs")) {
-                let tail = self.scene.replicas.get(&(tp.clone(), *id)).map(|it| &it.tail).filter(|it| !it.is_empty());
-                all.extend(tail.map(|tail| readout(format!("Broker {id}: {}", epochs(tail)), Tone::Plain)));
+            if wanted.has("epochs") {
+                let log =
+                    |id: &i32| self.scene.replicas.get(&(tp.clone(), *id)).map_or(String::new(), |it| epochs(&it.tail));
+                for same in partition.replicas.chunk_by(|a, b| log(a) == log(b)).filter(|it| !log(&it[0]).is_empty()) {
+                    let names: Vec<String> = same.iter().map(|id| format!("B{id}")).collect();
+                    all.push(readout(format!("{}: {}", names.join(", "), log(&same[0])), Tone::Plain));
+                }
             }
             if wanted.has("flushes") {
                 let is_dirty = |id: &i32| world.replica(*id, tp).is_some_and(|log| log.unflushed(world.now()) > 0);

@@ -53,9 +53,7 @@ impl Observer {
         // A record that goes to a retry or dead-letter topic isn't dropped.
         let group = counter.call.strip_prefix("unprocessed(").and_then(|it| it.strip_suffix(')'));
         Some(match group.filter(|group| value != "0" && forwards_failures(world, group)) {
-            Some(group) => {
-                Readout { text: format!("{value} not processed by {group} itself"), tone: Tone::Plain, ..readout }
-            }
+            Some(group) => Readout { text: format!("{group} set {value} aside"), tone: Tone::Plain, ..readout },
             None => readout,
         })
     }

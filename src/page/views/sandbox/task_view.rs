@@ -1,6 +1,6 @@
 //! A module's open task. It downloads the task's file, and then opens its cluster with the sandbox's controls.
 
-use super::sandbox::{SandboxView, Source};
+use super::{SandboxView, Source};
 use crate::browser::files::course_file;
 use crate::widgets::notices::reload_button;
 use crate::widgets::shell::ViewProps;
