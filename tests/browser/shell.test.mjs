@@ -48,7 +48,7 @@ test("one search finds terms, lessons, and scenarios, and leaves the sandbox as 
     await search.press("Enter");
     await page.getByRole("dialog", { name: "group coordinator" }).waitFor();
     await page.keyboard.press("Escape");
-    await page.getByRole("option", { name: /^3\.6 / }).click();
+    await page.getByRole("option", { name: /^What if the group coordinator crashes/ }).click();
     await page.waitForURL(/lesson=3\.6/);
     await search.fill("zombie giraffe");
     await page.getByText("No results for “zombie giraffe”").waitFor();

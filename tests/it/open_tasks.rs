@@ -1,5 +1,7 @@
 //! Tests the open tasks that are solved in the terminal. `tests/browser/task-solutions.mjs` has the ones about code.
 
+#![expect(clippy::disallowed_methods, reason = "the tasks and their solutions are files")]
+
 use kafka_terrarium::script::CommandResult;
 use kafka_terrarium::session::Session;
 use std::fs;

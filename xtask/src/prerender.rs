@@ -228,7 +228,10 @@ mod tests {
         assert!(home.contains(r#"<meta name="lesson-previews" content="2.1 2.9">"#));
         assert!(page.contains("<title>Is a &lt; b? · Kafka Terrarium</title>"), "{page}");
         assert!(page.contains(r#"<meta property="og:description" content="billing says &quot;hi&quot;.">"#));
-        assert!(page.contains("<code>billing</code> says &quot;hi&quot;.</p>") && !page.contains("The answer"));
+        assert!(
+            page.contains(r#"<code translate="no">billing</code> says &quot;hi&quot;.</p>"#)
+                && !page.contains("The answer")
+        );
         assert!(page.contains("value=\"1\">\n<kbd>A</kbd><span><b><em>Yes</em></b><small>2 * 3</small>"));
         assert_eq!(text(&site, "lesson-2.9.html").unwrap(), page);
         assert!(text(&site, "lesson-final-1.html").unwrap().contains("./?lesson=final-1"));

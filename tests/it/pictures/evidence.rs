@@ -288,14 +288,17 @@ fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
 
 #[test]
 fn a_challenge_says_what_happened_last() {
-    for (lesson, expected) in [
-        ("4.2", "`shipping` *processed offset 8* of `orders-0`."),
-        ("3.3", "`shipping2` is *running*"),
-        ("3.8", "`shipping2` *was assigned*"),
-    ] {
+    for (lesson, expected) in
+        [("4.2", "`shipping` *processed offset 8* of `orders-0`."), ("3.3", "`shipping2` is *running*")]
+    {
         let stop = stop(lesson, "the solution");
         assert_eq!(stop.kind, StopKind::Solved(0));
         let text = latest_event(stop.player.scene(), &stop.cast).unwrap();
         assert!(text.starts_with(expected), "{text}");
     }
+    // With a steady producer, an assignment is news, but a single record isn't.
+    let mut stop = stop("3.4", "the solution");
+    stop.cast.records = 0;
+    let text = latest_event(stop.player.scene(), &stop.cast).unwrap();
+    assert!(text.starts_with("`shipping4` *was assigned*"), "{text}");
 }
