@@ -37,6 +37,7 @@ use yew::prelude::*;
 
 const TOAST_MS: u32 = 20_000;
 
+#[expect(clippy::large_enum_variant, reason = "messages are rare, and are handled right away")]
 pub(super) enum Msg {
     Shell(ShellAction),
     Resized,
