@@ -1,4 +1,4 @@
-//! The `override` command, which changes a client's settings before it starts. A restart has effects of its own, so a
+//! The `override` command, which changes a client's settings before it starts. A restart has side effects, so a
 //! what-if uses this to isolate a setting.
 
 use crate::client::{ConfigError, ConsumerChanges, ConsumerConfig, ProducerChanges};
