@@ -91,7 +91,7 @@ test("a saved session survives a reload", () =>
       await window.terrarium.advance(1);
     });
     assert.equal(await page.evaluate(() => window.terrarium.save()), true);
-    await page.waitForFunction(() => document.body.textContent.includes("Saved in this browser"));
+    await page.waitForFunction(() => document.querySelector(".saved")?.textContent === "Saved");
     const saved = await state(page);
     assert.ok(saved.scene.topics.includes("saved"));
     await page.reload();
