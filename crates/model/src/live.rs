@@ -31,7 +31,7 @@ const SLOW_MOTION: f64 = 0.25;
 const RUN_UP: SimDuration = SimDuration::from_secs(1);
 const REPLAY: SimDuration = SimDuration::from_secs(10);
 
-/// One sample of the cluster. [`Head`] must match its first fields.
+/// One sample of the cluster. `Head` must match its first fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Update {
     pub at: SimTime,
