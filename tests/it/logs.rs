@@ -214,3 +214,20 @@ fn zookeeper_mode_has_no_kraft_lines() {
     }
     assert_eq!(Regex::new("Raft|Quorum|Lifecycle|[fF]encing|name=heartbeat").unwrap().find(&all), None);
 }
+
+#[test]
+fn a_fenced_auto_commit_stops_its_consumer_before_the_next_heartbeat() {
+    let flags = "--topic t --group static --command-property group.instance.id=i \
+                 --command-property heartbeat.interval.ms=40000 --command-property auto.commit.interval.ms=500";
+    let mut session = run(&format!(
+        "{SHOP}consumer old {flags}\nrun 8s\nconsumer new {flags}\nrun 3s\nexpect state(consumer old) != running\n"
+    ));
+    let (log, _) = typed(&mut session, "logs old");
+    assert!(log.contains("Get fenced exception for group.instance.id i, current member.id is i-"), "{log}");
+}
+
+#[test]
+fn a_filter_without_a_log_changes_nothing() {
+    let changes = |line| terrarium_watch::queries::check_line(line).changes;
+    assert_eq!(["grep WARN server.log", "ls", "echo a > b"].map(changes), [false, false, true]);
+}

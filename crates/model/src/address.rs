@@ -354,7 +354,7 @@ pub(crate) const STEPS: [&str; 6] = ["set-up", "bet", "run", "look", "why", "tas
 const LAST: f64 = 366.0 * 86_400.0;
 
 pub(crate) fn moment(text: &str) -> Option<SimTime> {
-    let seconds: f64 = text.parse().ok()?;
+    let seconds = crate::text::decimal(text)?;
     (0.0..=LAST).contains(&seconds).then(|| SimTime((seconds * 1e6).round() as u64))
 }
 

@@ -20,7 +20,18 @@ pub fn capital(text: &str) -> String {
         return format!("ZooKeeper {rest}");
     }
     let mut chars = text.chars();
-    chars.next().map_or(String::new(), |first| first.to_uppercase().chain(chars).collect())
+    chars.next().map_or(String::new(), |first| format!("{}{}", first.to_ascii_uppercase(), chars.as_str()))
+}
+
+/// Parses a number such as `12.5` or `1e3`. The last digit may be rounded differently than by `str::parse`, whose tables
+/// would add 13 kB to the page's download.
+pub fn decimal(text: &str) -> Option<f64> {
+    let (number, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let digits: i128 = format!("{whole}{fraction}").parse().ok().filter(|_| !fraction.starts_with(['+', '-']))?;
+    let shift = i64::from(exponent.parse::<i8>().ok()?) - fraction.len() as i64;
+    let scale = (0..shift.abs()).fold(1.0, |scale, _| scale * 10.0);
+    Some(if shift < 0 { digits as f64 / scale } else { digits as f64 * scale })
 }
 
 /// Formats a count with its noun: `1 record`, `3 records`.
@@ -56,6 +67,22 @@ pub fn text(bytes: &[u8]) -> String {
         _ => {
             let shown: String = bytes.iter().take(32).map(|byte| format!("{byte:02x}")).collect();
             if bytes.len() > 32 { format!("0x{shown}… ({} bytes)", bytes.len()) } else { format!("0x{shown}") }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn decimals_agree_with_the_standard_parser() {
+        let mut rng = crate::base::Rng::stream(7, "decimals");
+        for _ in 0..20_000 {
+            let mut text: String =
+                (0..rng.below(7)).map(|_| char::from(b"0159..-+ x"[rng.below(10) as usize])).collect();
+            text += ["", "", "e3", "E-2", "e"][rng.below(5) as usize];
+            assert_eq!(decimal(&text), text.parse().ok(), "{text}");
         }
     }
 }

@@ -219,6 +219,7 @@ impl LessonView {
             outcome: outcome
                 .map(|(is_solved, text)| (is_solved, is_alone.then(|| terrarium_course::with_titles(text)))),
             latest_move: lesson.and_then(|lesson| learner.latest_move(lesson, &self.cluster.session)),
+            moved_at: learner.moves.latest_at,
             prediction: learner.decided,
             is_solved: learner.solved,
         };

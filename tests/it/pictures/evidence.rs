@@ -131,7 +131,9 @@ fn each_rule_about_shapes_catches_a_broken_picture() {
 
 #[test]
 fn lessons_draw_their_causes_on_every_screen() {
-    let cases: [(&str, &str, &[&str], &[Mark]); 46] = [
+    let cases: [(&str, &str, &[&str], &[Mark]); 48] = [
+        ("5.1", "The script exits", &["Exited early"], &[]),
+        ("12.6", "Still alive", &["In the ISR"], &[]),
         ("3.1", "slip 1", &[], &[Mark::Duplicate]),
         ("3.7", "the solution", &["0 rebalances since shipping1 exited"], &[]),
         ("3.9", "the solution", &["Start offset"], &[]),
@@ -351,4 +353,36 @@ consumer c --topic orders --group g --command-property group.protocol=consumer\n
     );
     let readouts = &terrarium_model::scene::StageDetails::of(player.scene()).unwrap().readouts;
     assert_eq!(Vec::from_iter(readouts.iter().map(|readout| &readout.text)), ["group.protocol=consumer"]);
+}
+
+#[test]
+fn a_phone_has_room_for_a_large_quorum() {
+    for voters in [4, 5, 7] {
+        let (player, _) =
+            end_of(&format!("cluster --brokers 3 --controllers {voters}\ncrash controller 102\nrun 9s\n"), 1);
+        let picture = picture(&player, &Cast { voters: true, ..Cast::everyone() }, SANDBOXES[3], Detail::Simple);
+        assert!((1..=voters).all(|n| says(&picture, &(100 + n).to_string())) && says(&picture, "Down"), "{voters}");
+        assert!(!says(&picture, "…"), "{voters}: {:?}", picture.labels);
+    }
+}
+
+#[test]
+fn a_failed_record_keeps_its_key_until_newer_records_replace_it() {
+    let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t --config max.message.bytes=90\nproducer p --topic t\n\
+                  send p key=bob value=0123456789012345678901234567890123456789\nrun 2s\n";
+    for (later, is_drawn) in [(2, true), (3, false)] {
+        let (player, _) = end_of(&(script.to_owned() + &"send p key=alice value=a\nrun 1s\n".repeat(later)), 1);
+        assert!(player.scene().clients.values().any(|it| it.failed_key.as_deref() == Some("bob")));
+        let picture = picture(&player, &Cast::default(), SANDBOXES[0], Detail::Simple);
+        assert_eq!(picture.legend.contains(&Mark::Failed), is_drawn, "after {later} records");
+    }
+}
+
+#[test]
+fn connect_and_mirror_maker_are_wired_to_their_topics() {
+    for (lesson, topic, writes) in [("11.7", "orders", true), ("11.8", "orders", false), ("11.8", "B/A.orders", true)] {
+        let stop = stop(lesson, "the check");
+        let mut used = stop.player.scene().clients.values().flat_map(|it| &it.used);
+        assert!(used.any(|(tp, own)| (&*tp.topic, *own) == (topic, writes)), "{lesson}: {topic}");
+    }
 }

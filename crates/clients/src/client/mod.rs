@@ -37,8 +37,8 @@ pub use metadata::CachedLeaders;
 pub use producer::{
     Burst, GroupMetadata, Keys, LoadStats, Outcome, PartitionQueue, Produced, Producer, ProducerChanges,
     ProducerConfig, ProducerRecord, ProducerState, SendError, TransactionError, TransactionManager, TransactionOffset,
-    TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_hash, producer_memory, retry_queue,
-    sample_workload, write_backlog,
+    TransactionStatus, TransactionalRequest, WaitingWrites, Workload, key_hash, last_failure, producer_memory,
+    retry_queue, sample_workload, write_backlog,
 };
 
 use crate::base::{earlier, exponential_backoff};

@@ -36,6 +36,7 @@ pub fn latest_event(scene: &Scene, cast: &Cast) -> Option<String> {
             Process::Running => "is *running*",
             Process::Paused => "is frozen",
             Process::Stopped if client.is_none_or(|it| !it.has_died) => "has *shut down*",
+            Process::Crashed if cast.exits && client.is_some() => "exited without calling `close()`",
             Process::Stopped | Process::Crashed => "crashed",
         };
         offer(view.since, PROCESS_LEAD, format!("{who} {state}."));

@@ -223,7 +223,7 @@ impl Results {
     pub(super) fn smallest(&self, variants: &[usize]) -> Option<usize> {
         // The values can be listed in any order.
         let rank = |(at, (_, values)): (usize, &(String, Vec<String>))| {
-            let numbers: Vec<f64> = values.iter().map(|value| value.parse().unwrap_or(0.0)).collect();
+            let numbers: Vec<f64> = values.iter().map(|value| crate::text::decimal(value).unwrap_or(0.0)).collect();
             numbers.iter().filter(|number| **number < numbers[at]).count()
         };
         variants.iter().copied().min_by_key(|variant| {

@@ -200,7 +200,7 @@ fn segments(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowle
     bracket(0, replica.start, "Deleted".into(), "ink-2", None);
     let configs = v.scene.topics.get(&tube.shown.tp.topic).map(|topic| &topic.configs);
     let is_compacted = super::tubes::is_compacted(v, tube.shown.tp);
-    let retention: Option<f64> = configs.and_then(|it| it.get("retention.ms")?.value.parse().ok());
+    let retention = configs.and_then(|it| crate::text::decimal(&it.get("retention.ms")?.value));
     for (n, (base, expires)) in knowledge.segments.iter().enumerate() {
         let next = knowledge.segments.get(n + 1).map(|(base, _)| *base);
         // The default retention is a week, which isn't worth a countdown.
@@ -275,6 +275,7 @@ fn note(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView) {
         ReplicaStatus::InSync { .. } | ReplicaStatus::Paused { .. } if let Some(left) = expires => {
             (if left > 0.0 { format!("Out of sync in {left} s") } else { "Leaving the ISR".into() }, "warn")
         }
+        ReplicaStatus::InSync { .. } if v.cast.isr => ("In the ISR".into(), "ink-2"),
         _ if behind > 0 && (tube.is_left_behind || (replica.leo as f64) < tube.first) => {
             (format!("{behind} behind"), "ink-2")
         }

@@ -102,7 +102,7 @@ pub(super) fn card(s: &mut Sketch, v: &View, card: &Card) {
         Some(_) => s.card(area, r, "shelf", "line-2"),
     }
     if let Some(process) = process.filter(|it| *it != Process::Running) {
-        marks::wreck(s, area, r, process == Process::Crashed);
+        marks::wreck(s, area, r, process == Process::Crashed && !v.cast.exits);
     }
     let (ports, has_chips) = ports(v, card);
     let x = area.x + if card.team.is_some() && !v.phone { 19.0 } else { 8.0 };
@@ -202,11 +202,11 @@ fn tray(s: &mut Sketch, v: &View, client: &Client, area: Rect) {
             s.badges.push(square(at(n), size));
         }
     } else {
-        let has_failed = v.has_failures(client);
+        let has_failed = v.has_failures(client) && !knowledge.is_failure_old;
         let outbox = &knowledge.outbox[usize::from(has_failed && knowledge.outbox.len() == 3)..];
         let earlier = outbox.iter().filter(|it| it.acked.is_some() && it.acked <= knowledge.failed_at).count();
         if has_failed {
-            marks::failed_tile(s, None, at(earlier), size);
+            marks::failed_tile(s, knowledge.failed_key.as_ref().map(|key| v.token(Some(key))), at(earlier), size);
         }
         for (n, record) in outbox.iter().enumerate().filter(|_| is_up) {
             let n = n + usize::from(has_failed && n >= earlier);

@@ -86,7 +86,7 @@ pub(super) fn seats(v: &View, id: &Arc<str>, row: Rect) -> Vec<Seat> {
 pub(super) fn initial(name: &str) -> String {
     let digits = name.rsplit(|c: char| !c.is_ascii_digit()).find(|run| !run.is_empty()).filter(|run| run.len() < 3);
     let word = name.rsplit('-').next().filter(|last| last.len() == 1).unwrap_or(name);
-    digits.map_or_else(|| word.chars().take(1).flat_map(char::to_uppercase).collect(), str::to_owned)
+    digits.map_or_else(|| crate::text::capital(word).chars().take(1).collect(), str::to_owned)
 }
 
 fn panel(s: &mut Sketch, row: Rect, title: Text, status: String, is_busy: bool, end: f64) {

@@ -11,6 +11,9 @@ use crate::scene::{Process, RaftRole, ZooKeeperRole, is_recent};
 use crate::stage::{Rect, Selection};
 use crate::text::{capital, list};
 
+/// A voter's card that is narrower than this has no room for its icon.
+const NARROW: f64 = 92.0;
+
 /// A controller or a ZooKeeper server.
 pub(super) struct Voter {
     pub(super) id: i32,
@@ -215,6 +218,9 @@ impl Dome {
         if !is_up {
             marks::wreck(s, area, area.h / 2.0, process == Process::Crashed);
         }
+        if area.w < NARROW {
+            return narrow_voter(s, voter, process);
+        }
         let (at, r) = ((area.x + area.h / 2.0, area.middle()), area.h / 2.0 - 8.0);
         let since = v.scene.quorum_of(voter.id).leaderless_since;
         match (since.zip(voter.patience), voter.leads) {
@@ -239,6 +245,21 @@ impl Dome {
         };
         s.label(role.within(room), (x, area.middle() + 8.0), Align::Left);
     }
+}
+
+/// Writes a voter's ID, and its state if that fits.
+fn narrow_voter(s: &mut Sketch, voter: &Voter, process: Process) {
+    let state = match process {
+        Process::Running => Text::new(voter.role, Rank::Status),
+        Process::Paused => Text::new("Paused", Rank::Status).bold("bad"),
+        Process::Crashed | Process::Stopped => Text::new("Down", Rank::Status).bold("bad"),
+    };
+    let (x, mut y) = (voter.area.center(), voter.area.middle());
+    if state.width() <= voter.area.w {
+        s.label(state, (x, y + 8.0), Align::Center);
+        y -= 8.0;
+    }
+    s.label(Text::new(voter.id, Rank::Essential).bold("ink"), (x, y), Align::Center);
 }
 
 /// A broker's session, as the active controller or ZooKeeper sees it.

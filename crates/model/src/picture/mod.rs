@@ -213,6 +213,7 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     l.shelves.iter().for_each(|shelf| cluster::shelf_back(s, v, l, shelf));
     l.shelves.iter().for_each(|shelf| cluster::panels(s, v, shelf));
     let breaks = wires.draw(s);
+    let background = s.picture.ops.len();
     l.shelves.iter().for_each(|shelf| cluster::shelf(s, v, l, shelf));
     domes.iter().flatten().for_each(|dome| dome.draw(s, v));
     l.cards.iter().for_each(|card| clients::card(s, v, card));
@@ -223,7 +224,11 @@ pub fn draw(moment: Moment<'_>, setup: &Setup) -> Picture {
     wires.faults(s);
     messages::messages(s, &wires);
     if let Some(area) = setup.selected.as_ref().and_then(|selected| s.picture.area_of(selected)) {
-        s.behind_labels(|s| s.stroke(rounded(area.grown(3.0), 14.0), "select", 2.5));
+        // Badges and flags sit on an actor's edge, so its outline goes behind them, unless another actor would cover it.
+        let is_on_top =
+            matches!(setup.selected, Some(Selection::Controller(_) | Selection::ZooKeeper(_) | Selection::Packet(_)));
+        let outline = |s: &mut Sketch| s.stroke(rounded(area.grown(3.0), 14.0), "select", 2.5);
+        if is_on_top { s.behind_labels(outline) } else { s.insert(background, outline) }
     }
     s.picture.rows = rows(v, l, &domes, &s.picture);
     sketch.finish(setup.detail.most_words())

@@ -381,6 +381,14 @@ impl Sketch {
         self.picture.ops.append(&mut front);
     }
 
+    /// Draws in front of only the first `index` ops, which must be behind the labels.
+    pub(super) fn insert(&mut self, index: usize, draw: impl FnOnce(&mut Self)) {
+        let mut front = self.picture.ops.split_off(index);
+        draw(self);
+        self.behind = self.behind.map(|behind| behind + self.picture.ops.len() - index);
+        self.picture.ops.append(&mut front);
+    }
+
     /// Adds a symbol to the legend.
     pub(super) fn mark(&mut self, mark: Mark) {
         if let Err(index) = self.picture.legend.binary_search(&mark) {

@@ -35,6 +35,9 @@ pub(super) fn subtitle(v: &View, client: &Client) -> Text {
 pub(super) fn status(v: &View, client: &Client) -> (String, Color) {
     let Some(host) = client.host else { return ("Not running".into(), "ink-2") };
     let process = v.process(host);
+    if process == Process::Crashed && v.cast.exits {
+        return ("Exited early".into(), "bad");
+    }
     if let Some(words) = process_words(process) {
         let color = match process {
             Process::Crashed => "bad",

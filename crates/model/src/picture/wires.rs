@@ -9,6 +9,7 @@ use super::shapes::{Align, Color, Point, Shape};
 use super::shelving::Item;
 use super::sketch::{Rank, Sketch, Text, mix, square};
 use super::view::{Client, View};
+use crate::base::reports::TaskHealth;
 use crate::base::{SimTime, TopicPartition};
 use crate::scene::{Held, Process, Role, ShareState, Signal, is_real};
 use crate::stage::{Rect, Route, Selection};
@@ -88,6 +89,16 @@ pub(super) fn source(v: &View, client: &Client, tp: &TopicPartition) -> Option<i
     let leads_anything = |id: &i32| knowledge.leaders.iter().any(|(_, leaders)| leaders.contains(id));
     let nearer = partition.replicas.iter().find(|id| !leads_anything(id) && is_asked(id));
     Some(nearer.copied().filter(|_| !is_asked(&leader)).unwrap_or(leader))
+}
+
+/// The partitions that an application's tasks use outside of a group: each with its leader, and whether they write to it.
+fn task_partitions<'a>(v: &'a View, client: &Client) -> impl Iterator<Item = (&'a TopicPartition, i32, bool)> {
+    let mut tasks = client.host.and_then(|host| v.scene.processes.get(&host)).into_iter().flat_map(|it| &it.tasks);
+    let is_working = tasks.any(|task| task.health == TaskHealth::Working);
+    let assigned = v.assigned(client);
+    let used = v.knowledge(client).filter(|_| is_working).into_iter().flat_map(|it| &it.used);
+    used.filter(move |(tp, _)| v.shown(tp).is_some_and(|it| !it.is_internal) && !assigned.contains(&tp))
+        .filter_map(|(tp, writes)| Some((tp, v.scene.partitions.get(tp)?.leader?, *writes)))
 }
 
 /// The geometry of every wire. Points run from the client, follower, or member to the server.
@@ -439,7 +450,7 @@ impl Wires<'_> {
         let written = written.filter_map(|it| Some((it.tp, v.believed_leader(client, it.tp)?, true)));
         let read = ports(v, card).0.into_iter().filter_map(|(tp, _)| Some((tp, source(v, client, tp)?, false)));
         let mut breaks = Vec::new();
-        for (tp, broker, writes) in written.take(64).chain(read.take(64)) {
+        for (tp, broker, writes) in written.take(64).chain(read.take(64)).chain(task_partitions(v, client).take(64)) {
             let (tube, Some(server)) = (self.l.tube(tp, broker), v.broker_host(broker)) else { continue };
             if tube.is_none() {
                 if folded.contains(&broker)

@@ -48,6 +48,12 @@ pub struct ClientKnowledge {
     pub error: Option<String>,
     /// When a send last failed.
     pub failed_at: Option<SimTime>,
+    /// The key of the record that failed then, as a label.
+    pub failed_key: Option<Arc<str>>,
+    /// Whether enough records have been acknowledged since then to fill the outbox.
+    pub is_failure_old: bool,
+    /// The partitions that an application's process has written to (`true`) or read from.
+    pub used: Vec<(TopicPartition, bool)>,
     /// When it last sent a Produce request.
     pub produced_at: Option<SimTime>,
     /// The first broker addresses that were advertised to it.

@@ -50,7 +50,7 @@ impl Term<'_> {
 
 /// Formats a setting's value for reading: `9000` milliseconds becomes `9 s`.
 fn in_words(name: &str, value: &str) -> String {
-    let Ok(number) = value.parse::<f64>() else { return value.to_owned() };
+    let Some(number) = crate::text::decimal(value) else { return value.to_owned() };
     match name.rsplit('.').next() {
         Some("ms") if number >= 120_000.0 => format!("{} minutes", number / 60_000.0),
         Some("ms") if number >= 1_000.0 => format!("{} s", number / 1_000.0),

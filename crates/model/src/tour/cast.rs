@@ -41,6 +41,10 @@ pub struct Cast {
     /// Log segments, and when they expire.
     pub segments: bool,
     pub racks: bool,
+    /// Labels each follower that is in the ISR.
+    pub isr: bool,
+    /// Shows a killed client as a program that exited without closing.
+    pub exits: bool,
     /// The database, with each table's last rows.
     pub database: bool,
     /// The newest record's key, value, timestamp, and headers, if there is only one partition.

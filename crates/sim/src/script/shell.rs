@@ -269,10 +269,10 @@ pub fn is_omitted(line: &super::Line) -> bool {
     line.kind.parts().any(|part| matches!(part, Part::Omitted(_)))
 }
 
-/// Returns whether a statement only prints logs, possibly through filters such as `grep`.
-pub fn only_reads_logs(statement: &Statement) -> bool {
+/// Returns whether a statement only prints logs or files, possibly through filters such as `grep`.
+pub fn only_reads_text(statement: &Statement) -> bool {
     let reads = |pipeline: &Pipeline| match &pipeline.parts[..] {
-        [Part::Logs(_), filters @ ..] if pipeline.output.is_none() && pipeline.errors.is_none() => {
+        [Part::Logs(_) | Part::Small(_), filters @ ..] if pipeline.output.is_none() && pipeline.errors.is_none() => {
             filters.iter().all(|part| matches!(part, Part::Small(_)))
         }
         _ => false,

@@ -13,7 +13,7 @@ use crate::why::{command_words, fault_words};
 use terrarium_model::activity::{Activity, UserAction};
 use terrarium_model::detour::CANCEL_SCRIPT;
 use terrarium_model::timeline::MarkKind;
-use terrarium_sim::script::only_reads_logs;
+use terrarium_sim::script::only_reads_text;
 
 /// How many of the latest commands are reported. Each report parses them again.
 const COMMANDS: usize = 100;
@@ -46,7 +46,7 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
 /// Describes the `nth` typed command, unless it only looked at the cluster.
 fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &Statement) -> Option<UserAction> {
     let name = |node: &LocatedNode| node_name(node, session, nth);
-    let only_looks = only_reads_logs(statement)
+    let only_looks = only_reads_text(statement)
         || typed.line.split_whitespace().any(|word| matches!(word, "--describe" | "--list" | "--help"));
     let words = match statement {
         Statement::Fault(fault) => Some(fault_words(fault, &name)),

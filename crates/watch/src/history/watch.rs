@@ -18,7 +18,7 @@ use terrarium_model::playback::{Frame, Goal, Position, SeekResult, Undoable};
 use terrarium_model::scene::{Delta, Scene};
 use terrarium_model::timeline::{Chapter, Writes};
 use terrarium_model::tour::Tour;
-use terrarium_sim::script::only_reads_logs;
+use terrarium_sim::script::only_reads_text;
 use terrarium_sim::sim::logs;
 
 /// The number of recent events to resend after a seek. It's enough for the lists and for every message that's still in
@@ -321,7 +321,7 @@ impl Watch {
         self.looked.take();
         let mut forgot = None;
         let is_read_only =
-            matches!(parsed.kind, Statement::Show(_) | Statement::Status) || only_reads_logs(&parsed.kind);
+            matches!(parsed.kind, Statement::Show(_) | Statement::Status) || only_reads_text(&parsed.kind);
         match parsed.kind {
             Statement::Run(_) | Statement::RunUntil { .. } => {}
             // A read-only command shouldn't change history, so run it on a clone.

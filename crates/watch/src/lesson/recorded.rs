@@ -9,7 +9,7 @@ use crate::script::{Continuation, Fault, Line, Origin, Statement};
 use crate::session::Session;
 use crate::tools::ToolInput;
 use terrarium_model::lesson::{Draft, Field, Phase};
-use terrarium_sim::script::only_reads_logs;
+use terrarium_sim::script::only_reads_text;
 
 /// Where the lesson's phases start, as indexes into [`Recorded::lines`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -219,7 +219,7 @@ fn deed(kind: &Statement, text: &str, at: SimTime, is_typed: bool, with_checks: 
         {
             return None;
         }
-        _ if !with_checks && only_reads_logs(kind) => return None,
+        _ if !with_checks && only_reads_text(kind) => return None,
         Statement::Run(_) | Statement::RunUntil { .. } => true,
         _ => false,
     };

@@ -4,8 +4,8 @@ use super::Observer;
 use super::fetched::Fetched;
 use super::produced::MOST_KEYS;
 use crate::base::{HostId, OrdMap, SimTime, SortedSet, TopicPartition};
-use crate::client::{CachedLeaders, Consumer, Producer};
-use crate::machine::{Fact, RegistryFact, SharePartitionEvent, ShareRecordEvent, qualified};
+use crate::client::{CachedLeaders, Consumer, Producer, last_failure};
+use crate::machine::{ConnectFact, Fact, RegistryFact, SharePartitionEvent, ShareRecordEvent, qualified};
 use crate::sim::{TraceEvent, TraceKind, World, client_of};
 use crate::wire::{ApiKey, Message, ResponseKind};
 use std::collections::VecDeque;
@@ -36,6 +36,9 @@ struct History {
     fetched: Fetched,
     /// A follower's fetches aren't worth keeping.
     is_consumer: bool,
+    /// An application's clients aren't in the scene, so only its traffic shows which partitions it uses.
+    may_be_application: bool,
+    used: Vec<(TopicPartition, bool)>,
     polled: VecDeque<Handled>,
     processed: VecDeque<Handled>,
     added: Option<(SimTime, Vec<TopicPartition>)>,
@@ -54,6 +57,10 @@ struct History {
 }
 
 impl History {
+    fn is_first_use(&self, partition: &TopicPartition, writes: bool) -> bool {
+        self.may_be_application && !self.used.iter().any(|it| (&it.0, it.1) == (partition, writes))
+    }
+
     fn handled(&self, partition: &TopicPartition, offset: i64, at: SimTime) -> Handled {
         Handled { partition: partition.clone(), offset, at, restarts: self.restarts, group: None }
     }
@@ -73,6 +80,8 @@ impl ClientHistories {
                 let history = self.of(host);
                 (history.restarts, history.error) = (restarts, None);
                 history.is_consumer = matches!(client_of(name), Some(("consumer" | "copier", _)));
+                history.may_be_application = client_of(name).is_none();
+                history.used.clear();
             }
             TraceKind::Exited => {
                 let history = self.of(host);
@@ -112,6 +121,14 @@ impl ClientHistories {
                 self.of(host).unreachable = None;
             }
             TraceKind::Fact(Fact::SendFailed { .. }) => self.of(host).send_failed_at = Some(event.at),
+            TraceKind::Fact(Fact::Acknowledged { partition, .. })
+                if self.0.get(&host).is_some_and(|history| history.is_first_use(partition, true)) =>
+            {
+                self.of(host).used.push((partition.clone(), true));
+            }
+            TraceKind::Fact(Fact::Connect(ConnectFact::Assigned { revoked, .. })) if !revoked.is_empty() => {
+                self.of(host).used.clear();
+            }
             TraceKind::Connecting { to: None, .. } => self.of(host).has_tried = true,
             TraceKind::Fact(Fact::Unreachable { address, .. }) => self.of(host).unreachable = Some(address.clone()),
             TraceKind::Fact(Fact::Polled { partition, first_offset, last_offset, records, .. }) => {
@@ -119,6 +136,9 @@ impl ClientHistories {
                 let last = history.handled(partition, *last_offset, event.at);
                 push_run(&mut history.polled, &history.fetched, *first_offset, *records, last);
                 history.error = None;
+                if history.is_first_use(partition, false) {
+                    history.used.push((partition.clone(), false));
+                }
             }
             TraceKind::Fact(Fact::SharePartition {
                 partition,
@@ -153,6 +173,7 @@ impl ClientHistories {
                 history.revoked.retain(|tp| !partitions.contains(tp));
                 history.revoked.extend_from_slice(partitions);
                 history.revoked_at = event.at;
+                history.used.retain(|(tp, _)| !partitions.contains(tp));
             }
             TraceKind::Fact(Fact::PartitionsAssigned { group, added, .. }) => {
                 self.assigned(host, group, added, event.at, changed);
@@ -296,6 +317,9 @@ impl Observer {
             has_died: history.has_died,
             error: history.error.map(Into::into),
             failed_at: history.send_failed_at,
+            failed_key: producer.and_then(|it| last_failure(it).0).map(|key| key_label(key)),
+            is_failure_old: producer.is_some_and(|it| last_failure(it).1 >= RECENT as u64),
+            used: history.used.clone(),
             produced_at: history.produced_at,
             work: consumer.map(|it| it.config().application.work).unwrap_or_default(),
             transactional_id: producer.and_then(|it| it.config().transactional_id.clone()),

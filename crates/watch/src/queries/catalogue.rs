@@ -9,7 +9,7 @@ use crate::cluster::config_defs::Scope;
 use crate::script::{Line, Statement};
 use crate::sim::{Command, World};
 use terrarium_model::forms::{ConfigCatalog, KnownConfig, Owner, Verdict};
-use terrarium_sim::script::only_reads_logs;
+use terrarium_sim::script::only_reads_text;
 
 fn fixed(scope: Scope, owner: &Owner) -> Option<&'static str> {
     match (scope, owner) {
@@ -78,7 +78,7 @@ pub fn check_value(world: &World, owner: &Owner, name: &str, value: &str) -> Ver
 pub fn check_line(line: &str) -> Verdict {
     let looks = |kind: &Statement| {
         matches!(kind, Statement::Run(_) | Statement::RunUntil { .. } | Statement::Show(_) | Statement::Status)
-            || only_reads_logs(kind)
+            || only_reads_text(kind)
     };
     let (wrong, changes) = match Line::parse(line) {
         Ok(parsed) => (None, !looks(&parsed.kind) && line.trim() != "metrics"),

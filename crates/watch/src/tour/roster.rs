@@ -12,7 +12,7 @@ use terrarium_model::tour::{Actor, Cast};
 /// The most records of a partition that the stage makes room for.
 const MOST_RECORDS: i64 = 14;
 
-const KEYWORDS: [&str; 29] = [
+const KEYWORDS: [&str; 31] = [
     "controller",
     "voters",
     "followers",
@@ -22,6 +22,8 @@ const KEYWORDS: [&str; 29] = [
     "history",
     "segments",
     "racks",
+    "isr",
+    "exits",
     "database",
     "keys",
     "fields",
@@ -165,6 +167,8 @@ impl Roster {
             history: has("history"),
             segments: has("segments"),
             racks: has("racks"),
+            isr: has("isr"),
+            exits: has("exits"),
             database: has("database"),
             keys: has("keys"),
             fields: has("fields"),

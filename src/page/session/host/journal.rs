@@ -30,6 +30,8 @@ pub(super) struct Journal {
     written: StoredJournal,
     /// The session that the worker is saving. `None` until it's known, or if this page doesn't save.
     session: Option<u64>,
+    /// The entries that were made while `session` wasn't known. The first save may not include them.
+    early: Vec<Entry>,
     /// The worker's last known position.
     at: SimTime,
     steps: Option<u64>,
@@ -80,11 +82,13 @@ impl Journal {
             }
             _ => true,
         };
-        let Some(session) = self.session else { return };
         // In the past, the worker rejects a command unless it's meant to start a branch.
-        if anew || !self.in_past {
-            self.written.entries.push(Entry { number, session, act, at: self.at, steps: self.steps });
+        let entry = Entry { number, session: self.session.unwrap_or_default(), act, at: self.at, steps: self.steps };
+        let entry = (anew || !self.in_past).then_some(entry);
+        if self.session.is_none() {
+            return self.early.extend(entry);
         }
+        self.written.entries.extend(entry);
         self.write();
     }
 
@@ -93,6 +97,7 @@ impl Journal {
         match message {
             ToPage::Opened(opened) => {
                 (self.session, self.opening) = (None, false);
+                self.early.clear();
                 self.stands(opened.position, false);
             }
             ToPage::Batch { computed, tip, .. } => self.stands(*computed, tip.is_some()),
@@ -117,6 +122,7 @@ impl Journal {
     fn stored(&mut self, mark: Mark) {
         let is_news = self.session.replace(mark.session) != Some(mark.session);
         self.written.tries = 0;
+        self.written.entries.extend(self.early.drain(..).map(|entry| Entry { session: mark.session, ..entry }));
         let forgot = self.forget(|entry| entry.session != mark.session || entry.number <= mark.up_to);
         if is_news && !forgot {
             self.write();
@@ -132,6 +138,7 @@ impl Journal {
     }
 
     fn forget(&mut self, is_over: impl Fn(&Entry) -> bool) -> bool {
+        self.early.retain(|entry| !is_over(entry));
         let before = self.written.entries.len();
         self.written.entries.retain(|entry| !is_over(entry));
         let forgot = self.written.entries.len() < before;

@@ -36,7 +36,7 @@ pub(crate) fn home(view: &LearnView, ctx: &Context<LearnView>) -> Html {
                     <article>
                         <i>{ icon("broker", 40) }</i>
                         <div>
-                            <h2>{ "Experiment" }</h2><p>{ "Measure what a deploy or an outage costs you, or build a cluster and break it." }</p>
+                            <h2>{ "Experiment" }</h2><p>{ "Measure a deploy or an outage, check a broker restart, or break a cluster." }</p>
                             <button class="link" onclick={ctx.props().shell.go(View::Experiments(String::new()))}>{ "Run an experiment" }</button>
                             <button class="link" onclick={ctx.props().shell.go(View::Sandbox)}>{ "Open the sandbox" }</button>
                             <button class="link" onclick={ctx.props().shell.go(View::Lab(String::new()))}>{ "Run your own code" }</button>

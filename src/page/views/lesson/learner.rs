@@ -390,6 +390,7 @@ impl Learner {
                 self.show_stage(!text.starts_with("kafka-") || text.contains('\n'));
                 self.moves.queue(commands_in(&text));
                 self.moves.latest = text;
+                self.moves.latest_at = Some(crate::base::SimTime(session.playhead() as u64));
                 self.moves.unpause(session);
                 self.moves.advance(&lesson, session);
             }

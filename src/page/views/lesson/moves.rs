@@ -56,6 +56,7 @@ pub(super) struct Moves {
     resumes_playing: bool,
     /// The commands of the learner's latest move.
     pub(super) latest: String,
+    pub(super) latest_at: Option<crate::base::SimTime>,
     /// Whether an assessment's fix has been submitted, and is getting time to work.
     pub(super) is_submitted: bool,
     /// When the current wait starts to rush, by the wall clock.

@@ -212,7 +212,7 @@ impl Form {
     fn at(&self) -> Option<SimTime> {
         // The field is rounded to milliseconds, so use a preset's exact time if one matches.
         let offered = self.choices.moments.iter().map(|(_, at)| *at).find(|at| seconds(*at) == self.seconds);
-        let typed = self.seconds.trim().parse::<f64>().ok().filter(|it| *it >= 0.0);
+        let typed = terrarium_model::text::decimal(self.seconds.trim()).filter(|it| *it >= 0.0);
         offered.or(typed.map(|it| SimTime((it * 1e6) as u64)).filter(|at| *at <= self.choices.end))
     }
 

@@ -58,7 +58,12 @@ fn narration(cluster: &Cluster) -> Narration {
             _ if cluster.lesson.hides_causes => Some(HIDDEN.to_owned()),
             _ if cluster.lesson.step == Step::Run && cluster.session.is_in_tour() => lesson.watch.first().cloned(),
             _ if cluster.lesson.step == Step::Task => {
-                let event = cluster.session.with(|it| latest_event(it.scene(), &cluster.canvas.look.borrow().cast(it)));
+                let event = cluster.session.with(|player| {
+                    // An event from before the latest move would read as that move's result.
+                    let mut cast = cluster.canvas.look.borrow().cast(player);
+                    cast.judged_from = cast.judged_from.max(cluster.lesson.moved_at);
+                    latest_event(player.scene(), &cast)
+                });
                 // A wait explains why nothing is happening, and a loss matters more than anything that is.
                 let is_brokers_news = live.weight > CaptionWeight::Calm && matches!(subject, Subject::Partition(_));
                 let is_live = is_brokers_news || matches!(live.weight, CaptionWeight::Wait | CaptionWeight::Loss);

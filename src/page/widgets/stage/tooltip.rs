@@ -66,7 +66,7 @@ fn shortened(value: &str) -> String {
 /// A timestamp such as `1767225621707 ms` as a date and time.
 fn date(value: &str) -> String {
     // JavaScript throws on a date that's out of range.
-    let ms = value.trim_end_matches(" ms").parse::<f64>().ok().filter(|ms| (0.0..1e14).contains(ms));
+    let ms = terrarium_model::text::decimal(value.trim_end_matches(" ms")).filter(|ms| (0.0..1e14).contains(ms));
     let iso = ms.map(|ms| String::from(js_sys::Date::new(&ms.into()).to_iso_string()));
     iso.map_or_else(|| value.to_owned(), |iso| iso.replace('T', " ").replace('Z', " UTC"))
 }

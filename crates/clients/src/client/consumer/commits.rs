@@ -287,6 +287,10 @@ impl Consumer {
             ctx.fact(Fact::CommitAcknowledged { group, generation, offsets });
         }
         let soon = ctx.now() + self.config.common.retry_backoff;
+        let is_fenced = outcome.as_ref().is_err_and(|it| it.exception.error() == Some(ErrorCode::FENCED_INSTANCE_ID));
+        if is_fenced && why != Commit::Sync && self.member().classic().is_some() {
+            self.throw_fenced(ctx);
+        }
         match (why, outcome) {
             (Commit::Sync, Ok(())) => self.sync_returns(Ok(()), ctx),
             (Commit::Sync, Err(failure)) if failure.may_pass => {
@@ -317,6 +321,17 @@ impl Consumer {
             }
             (_, Ok(())) => {}
         }
+    }
+
+    /// Fails the next poll after an asynchronous commit was fenced (`asyncCommitFenced`).
+    fn throw_fenced(&mut self, ctx: &mut Ctx<'_>) {
+        let member = self.member();
+        let message = format!(
+            "Get fenced exception for group.instance.id {}, current member.id is {}",
+            member.instance.as_deref().unwrap_or("unset_instance_id"),
+            member.generation().member_id
+        );
+        self.throw(Throwable::of(ErrorCode::FENCED_INSTANCE_ID, Some(&message)), ctx);
     }
 
     fn tell_commit_failed(&mut self, why: Commit, failure: &CommitFailure, offsets: &Offsets, ctx: &mut Ctx<'_>) {

@@ -95,11 +95,19 @@ pub struct Producer {
     slowest_ack: SimDuration,
     failed: u64,
     last_error: Option<String>,
+    /// The key of the last record that failed, and the value of `acked` at that time.
+    last_failure: (Option<Bytes>, u64),
     /// The send results, if the application wants them.
     outcomes: Option<Vec<Outcome>>,
     closing: bool,
     /// The process has exited.
     ended: bool,
+}
+
+/// Returns the key of the last record that failed, and how many records have been acknowledged since.
+pub fn last_failure(producer: &Producer) -> (Option<&Bytes>, u64) {
+    let (key, acked) = &producer.last_failure;
+    (key.as_ref(), producer.acked - acked)
 }
 
 /// The result of sending some records.
@@ -176,6 +184,7 @@ impl Producer {
             slowest_ack: SimDuration::ZERO,
             failed: 0,
             last_error: None,
+            last_failure: (None, 0),
             outcomes: None,
             closing: false,
             ended: false,

@@ -372,6 +372,7 @@ impl Producer {
         }
         self.report(|| given_up(batch, error, &message));
         log_failure(&batch.partition.topic, batch.record_count(), &|| exceptions::of_producer(error, &message), ctx);
+        self.last_failure = (batch.records().back().and_then(|record| record.key.clone()), self.acked);
         self.give_up(&batch.partition.topic, batch.record_count(), error, message, ctx);
     }
 

@@ -235,6 +235,7 @@ impl Producer {
             _ => exceptions::of_producer(error, &message),
         };
         log_failure(topic, 1, &exception, ctx);
+        self.last_failure = (record.key.clone(), self.acked);
         self.give_up(&send.topic, 1, error, message, ctx);
     }
 
@@ -243,6 +244,7 @@ impl Producer {
     fn fail_serializing(&mut self, Send { topic, record, since, .. }: Send, reason: String, ctx: &mut Ctx<'_>) {
         ctx.measure(Measurement::Stalled(ctx.now().since(since)));
         let result = Err((ErrorCode::INVALID_RECORD, reason.clone()));
+        self.last_failure = (record.key.clone(), self.acked);
         self.report(|| Outcome { topic: topic.clone(), records: [record].into_iter().collect(), result });
         self.failed += 1;
         self.last_error = Some(reason.clone());

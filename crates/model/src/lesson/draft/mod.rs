@@ -448,8 +448,7 @@ fn label(command: &str) -> String {
         return "Send a record".into();
     }
     let text = command.split(" --").next().unwrap_or_default().replace('"', "");
-    let mut letters = text.chars();
-    letters.next().map_or(String::new(), |first| first.to_uppercase().chain(letters.take(26)).collect())
+    crate::text::capital(&text).chars().take(27).collect()
 }
 
 /// Returns the index of a flag's value.
