@@ -447,7 +447,7 @@ fn serve(parser: &mut Parser) -> Result<Call, String> {
                 let right = "expected a number from 0 (any free port) to 65535";
                 arguments.port = value.parse().map_err(|_| format!("invalid port `{value}`: {right}"))?;
             }
-            other => return Err(format!("{}: `serve` takes --open and --port", wrong(other.unexpected()))),
+            other => return Err(format!("{}: `serve` takes --open, --port, and --lan", wrong(other.unexpected()))),
         }
     }
     Ok(Call::Serve(arguments))

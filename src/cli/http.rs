@@ -1,4 +1,4 @@
-//! A minimal web server for the page. It only handles GET requests, and only listens on loopback.
+//! A minimal web server for the page. It only handles GET requests.
 
 #![expect(clippy::disallowed_methods, clippy::disallowed_types, reason = "the server uses real sockets")]
 
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-/// The timeout for reading a request.
+/// The timeout for each read and write.
 const PATIENCE: Duration = Duration::from_secs(25);
 
 /// The maximum size of the request line and headers.
@@ -39,11 +39,11 @@ impl Reply {
 /// A request handler. It receives the URL's path and query.
 pub(crate) type Answer = dyn Fn(&str) -> Reply + Send + Sync;
 
-/// Returns the file name in a URL, or `index.html` for `/`.
-pub(crate) fn file_name(url: &str) -> Option<&str> {
+/// Returns the file name in a URL, which for a folder is its `index.html`.
+pub(crate) fn file_name(url: &str) -> Option<String> {
     let path = url.split(['?', '#']).next().unwrap_or_default();
     let name = path.strip_prefix('/')?;
-    Some(if name.is_empty() { "index.html" } else { name })
+    Some(format!("{name}{}", if path.ends_with('/') { "index.html" } else { "" }))
 }
 
 /// Returns a file's content type. Browsers only stream-compile WebAssembly that is served as `application/wasm`.
@@ -101,18 +101,26 @@ pub(crate) fn serve_each(listener: TcpListener, serve: impl Fn(TcpStream) -> io:
 }
 
 /// Reads one request, and writes its response.
-pub(crate) fn respond(mut stream: &TcpStream, answer: &Answer) -> io::Result<()> {
+pub(crate) fn respond(stream: &TcpStream, answer: &Answer) -> io::Result<()> {
+    respond_with(stream, &|url, _| answer(url))
+}
+
+/// Like [`respond`], but also tells the handler whether the client accepts gzip.
+pub(crate) fn respond_with(mut stream: &TcpStream, answer: &dyn Fn(&str, bool) -> Reply) -> io::Result<()> {
+    stream.set_write_timeout(Some(PATIENCE))?;
     stream.set_read_timeout(Some(PATIENCE))?;
-    // Read the request line, then skip the headers up to the blank line.
     let mut head = BufReader::new(stream.take(MAX_HEAD));
     let mut request = String::new();
     head.read_line(&mut request)?;
-    let mut line = String::new();
+    let (mut line, mut accepts_gzip) = (String::new(), false);
     while head.read_line(&mut line)? > 2 {
+        line.make_ascii_lowercase();
+        accepts_gzip |=
+            line.strip_prefix("accept-encoding:").is_some_and(|all| all.split(',').any(|it| it.trim() == "gzip"));
         line.clear();
     }
     let Reply { status, headers, body } = match request.split(' ').collect::<Vec<_>>()[..] {
-        ["GET", url, _] => answer(url),
+        ["GET", url, _] => answer(url, accepts_gzip),
         _ => {
             Reply { status: "405 Method Not Allowed", ..Reply::file("error.txt", b"only GET is supported\n".to_vec()) }
         }
@@ -151,9 +159,10 @@ mod tests {
 
     #[test]
     fn maps_a_url_to_a_file_name() {
-        assert_eq!(file_name("/"), Some("index.html"));
-        assert_eq!(file_name("/?lesson=1.1"), Some("index.html"));
-        assert_eq!(file_name("/www/page.css?v=2"), Some("www/page.css"));
+        assert_eq!(file_name("/").as_deref(), Some("index.html"));
+        assert_eq!(file_name("/?lesson=1.1").as_deref(), Some("index.html"));
+        assert_eq!(file_name("/www/page.css?v=2").as_deref(), Some("www/page.css"));
+        assert_eq!(file_name("/manual/").as_deref(), Some("manual/index.html"));
         assert_eq!(file_name("page.css"), None);
     }
 
@@ -169,7 +178,7 @@ mod tests {
     fn serves_files_over_http_without_caching() {
         let listener = listen(0).expect("a free port");
         let port = listener.local_addr().expect("an address").port();
-        let answer = |url: &str| match file_name(url) {
+        let answer = |url: &str| match file_name(url).as_deref() {
             Some("web_bg.wasm") => Reply::file("web_bg.wasm", b"\0asm".to_vec()),
             _ => Reply::not_found(),
         };

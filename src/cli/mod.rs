@@ -15,6 +15,7 @@ mod http;
 mod import;
 mod incident;
 mod keyboard;
+mod lan;
 mod lesson;
 mod lines;
 mod live;
@@ -73,6 +74,8 @@ pub fn main(
         let status = run(lexopt::Parser::from_args(arguments.skip(1)), &mut console);
         return console.end(status);
     }
+    let mut arguments: Vec<_> = arguments.collect();
+    let lan = lan::take_flag(&mut arguments);
     let status = match host_memory::apply().and_then(|()| parse(arguments)) {
         Ok(Call::Print(text)) => {
             console.out(text);
@@ -89,7 +92,7 @@ pub fn main(
         Ok(Call::Sh(arguments)) => sh::sh(&arguments, &mut console),
         Ok(Call::Tool(arguments)) => tool::tool(&arguments, &mut console),
         Ok(Call::Lesson(arguments)) => lesson::run(&arguments, &mut console),
-        Ok(Call::Serve(arguments)) => serve::serve(&arguments, &mut console),
+        Ok(Call::Serve(arguments)) => serve::serve(&arguments, lan.as_deref(), &mut console),
         Err(message) => {
             console.err(&format!("terrarium: {message}\n"));
             Status::Wrong

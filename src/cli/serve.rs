@@ -8,10 +8,17 @@ use std::sync::Arc;
 // Defines `PAGE`: the files that build.rs found, or the reason there are none.
 include!(concat!(env!("OUT_DIR"), "/page.rs"));
 
-pub(super) fn serve(arguments: &ServeArguments, console: &mut Console<'_>) -> Status {
-    match start(arguments) {
-        Ok(address) => {
-            console.out(&format!("Kafka Terrarium is running at {address} (press Ctrl+C to stop)\n"));
+/// `lan` is the value of `--lan`, which can be empty.
+pub(super) fn serve(arguments: &ServeArguments, lan: Option<&str>, console: &mut Console<'_>) -> Status {
+    let started = page().and_then(|page| match lan {
+        Some(lan) => super::lan::start(lan, arguments.port, page),
+        None => {
+            Ok((http::start(http::listen(arguments.port)?, page).map_err(|error| error.to_string())?, String::new()))
+        }
+    });
+    match started {
+        Ok((address, invitation)) => {
+            console.out(&format!("Kafka Terrarium is running at {address} (press Ctrl+C to stop)\n{invitation}"));
             if arguments.open
                 && let Err(message) = http::open(&address)
             {
@@ -26,11 +33,6 @@ pub(super) fn serve(arguments: &ServeArguments, console: &mut Console<'_>) -> St
             Status::Wrong
         }
     }
-}
-
-fn start(arguments: &ServeArguments) -> Result<String, String> {
-    let page = page()?;
-    http::start(http::listen(arguments.port)?, page).map_err(|error| error.to_string())
 }
 
 /// Returns the handler that serves the page's files. A build without a page can use the directory in `TERRARIUM_PAGE`.
@@ -48,7 +50,7 @@ pub(super) fn page() -> Result<Arc<http::Answer>, String> {
         }
     };
     Ok(Arc::new(move |url: &str| {
-        let found = http::file_name(url).and_then(|name| Some(http::Reply::file(name, file(name)?)));
+        let found = http::file_name(url).and_then(|name| Some(http::Reply::file(&name, file(&name)?)));
         found.unwrap_or_else(http::Reply::not_found)
     }))
 }

@@ -18,7 +18,7 @@ Usage:
   terrarium gateway [FILE] [--open] [--listen 127.0.0.1:9092] [--tools DIR] [--seed N] ...
   terrarium export FILE [--as docker|javascript|python|java|go] [--to DIR] [--seed N]
   terrarium tool --control 127.0.0.1:PORT TOOL ...
-  terrarium serve [--open] [--port 8080]
+  terrarium serve [--open] [--port 8080] [--lan [ADDRESS]]
   terrarium lesson list | show FILE|ID | check FILE|ID|--all
   terrarium help [run|check|sh|lesson|experiment|risk|explain|incident|compare|explore|sick|gateway|export|tool|serve]
   terrarium --version
@@ -249,10 +249,12 @@ pub(super) const HELP_SERVE: &str = "\
 Serves the web page on this machine. The page is built into the binary, so it works offline.
 
 Usage:
-  terrarium serve [--open] [--port 8080]
+  terrarium serve [--open] [--port 8080] [--lan [ADDRESS]]
 
   --open             Open the page in your browser
   --port N           Port to listen on, or 0 for any free port (default: 8080)
+  --lan [ADDRESS]    Also serve the page, and nothing else, to the local network, and print its QR code. ADDRESS is
+                     one of this machine's IP addresses (default: the one on its main network)
 ";
 
 pub(super) const HELP_RISK: &str = "\

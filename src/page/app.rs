@@ -194,11 +194,8 @@ impl App {
         if url::link().is_some() {
             route = Route::of_session(&route);
         }
-        match own::follow_link(&mut route) {
-            // A corrected link can replace the lesson that's open.
-            Ok(true) => self.router.restart_view(),
-            Ok(false) => {}
-            Err(message) => self.shell.error(message),
+        if let Err(message) = own::follow_link(&mut route) {
+            self.shell.error(message);
         }
         self.router.visit(route);
     }

@@ -1,5 +1,6 @@
 //! What the page keeps for the user, apart from sessions.
 
+pub(crate) mod classes;
 pub(crate) mod incidents;
 pub(crate) mod own;
 pub(crate) mod playlist;

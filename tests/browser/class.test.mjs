@@ -1,10 +1,12 @@
 // Tests a teacher's path: prepare a class, write a lesson, present it, and collect the results.
 
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { becomes, fullTier, withPage } from "./harness.mjs";
-import { goTo, paste, shown, skipRun, useTool } from "./terrarium.mjs";
+import { INSECURE_HOST, becomes, fullTier, withPage } from "./harness.mjs";
+import { SOLVES_1_1, goTo, makeMoves, paste, shown, skipRun, useTool } from "./terrarium.mjs";
 
 const laptop = { viewport: { width: 1280, height: 720 }, reducedMotion: "reduce", detail: null };
 const phone = { viewport: { width: 390, height: 664 }, reducedMotion: "reduce", hasTouch: true };
@@ -13,11 +15,13 @@ const button = (page, name) => page.getByRole("button", { name, exact: true });
 const heading = (page, name) => page.getByRole("heading", { name }).first().waitFor({ timeout: 60_000 });
 const linkOf = (page) => page.getByLabel("Playlist link").inputValue();
 const titles = (page) => page.locator(".t-item b").allInnerTexts();
+const classNames = (page) => page.getByLabel("Open class").locator("option").allInnerTexts();
+const rowsOf = async (page, name) => (await page.getByRole("group", { name }).locator("tbody tr").allInnerTexts()).map((row) => row.trim().replace(/\s+/g, " "));
 const isTooWide = (page) => page.evaluate(() => document.documentElement.scrollWidth > innerWidth);
 
 /** Clicks a button and returns the file that it downloads. */
 async function downloaded(page, name) {
-  const [download] = await Promise.all([page.waitForEvent("download"), button(page, name).click()]);
+  const [download] = await Promise.all([page.waitForEvent("download"), button(page, name).first().click()]);
   return readFile(await download.path());
 }
 
@@ -33,16 +37,23 @@ async function onPhone(page, link, use) {
   }
 }
 
-/** Takes the open lesson as far as its explanation, and follows the link to what's next. */
-async function take(page, option, confidence) {
+/** A wrong answer to lesson 1.1's Check question, in any variant. */
+const WRONG_CHECK = /When \w+ started/;
+
+/** Takes the open lesson as far as its explanation. */
+async function take(page, option, confidence, check) {
   await button(page, "Make a prediction").click({ timeout: 60_000 });
   await page.getByRole("radio", { name: option }).click();
-  await button(page, confidence).click();
+  if (confidence) await button(page, confidence).click();
   await page.locator(".lesson-foot .primary").click();
   await skipRun(page);
-  await page.getByRole("radio").first().click();
+  await page.getByRole("radio", { name: check }).click();
+  if (page.url().includes("homework=")) {
+    assert.equal(await page.locator(".verdict, .mistaken").count(), 0, "homework has no feedback before it's submitted");
+    await button(page, "Submit answer").click();
+    await page.getByRole("radio").first().click();
+  }
   await button(page, "See why").click();
-  await page.getByRole("link", { name: /^Next: / }).click();
 }
 
 /** Presses a key until something is on screen. */
@@ -61,6 +72,7 @@ async function writeLesson(page) {
   await button(page, "+ Write your own lesson").click();
   await page.getByRole("button", { name: /^A consumer group/ }).click();
   await page.getByLabel("Add an event to the run").selectOption("Keep shipping1 busy for 30 seconds");
+  await page.locator(".done-list input:focus").waitFor();
   await write("Title, as a question", "What if a consumer is <b>busy</b>?");
   await button(page, "Choose the cast yourself").click();
   await button(page, "+ coordinator").click();
@@ -72,19 +84,29 @@ async function writeLesson(page) {
 
   await sheet("Predict");
   await write("Prediction question", "`shipping1` is busy for 30 seconds. What happens to it?");
-  const answers = [["Nothing, it keeps its partition", "It still sends heartbeats."], ["It gets kicked out of the group", "It isn’t polling."]];
+  const answers = [["Nothing, it stays in the group", "It still sends heartbeats."], ["It gets kicked out of the group", "It isn’t polling."]];
   for (const [n, [answer, reason]] of answers.entries()) {
     await write("Answer text", answer, n);
     await write("Why a learner might choose it", reason, n);
   }
   await page.locator("optgroup[label^=True] option", { hasText: "shipping1 left the group" }).first().waitFor({ state: "attached" });
-  await button(page, "Mark as the right answer").nth(1).click();
-  await becomes(() => page.getByLabel("Correct if").nth(1).locator(":checked").innerText(), "shipping1 left the group parcels");
+  const [wrong, right] = [0, 1].map((n) => page.locator("fieldset").nth(n));
+  await button(wrong, "Mark as the right answer").click();
+  assert.equal(await wrong.getByLabel("Correct if").inputValue(), "", "marking an answer chooses no condition");
+  await button(wrong, "shipping1 stayed the whole time in the group parcels").click();
+  await page.getByText("The run contradicts A, which you marked as right.").waitFor();
+  await button(wrong, "Unmark it").click();
+  await button(right, "shipping1 left the group parcels").click();
+  await page.reload();
+  await useTool(page, "Undo");
+  await becomes(() => right.getByLabel("Correct if").inputValue(), "");
+  await useTool(page, "Redo");
+  await right.getByText("True in this run, so this is the right answer").waitFor();
   await write("Feedback for learners who choose it", "Heartbeats aren’t enough. It has to poll, too.");
   await sheet("Run");
   await write("Button label", "Keep `shipping1` busy");
   await write("What to watch", "`shipping1` stops polling");
-  for (const when of ["shipping1 left the group parcels", "shipping2 owns every partition"]) {
+  for (const when of ["shipping1 left the group parcels", "parcels rebalanced"]) {
     await page.getByLabel("Add a step that pauses when").selectOption(when);
   }
   await page.getByLabel("Step title").nth(1).waitFor();
@@ -97,10 +119,12 @@ async function writeLesson(page) {
   await button(page, "Add to playlist").click();
 }
 
-fullTier("a teacher prepares a class with their own lesson, presents it, and collects results from three phones", () =>
+fullTier("a teacher prepares two classes, writes a lesson, presents it, and grades three students' homework", () =>
   withPage(
     async (page) => {
       await button(page, "Prepare a class").click();
+      await button(page, "20-minute demo").click();
+      await button(page, "New class").click();
       await page.getByRole("checkbox", { name: /What if no consumer is running/ }).check();
       await page.getByLabel("Class title").fill("Tuesday <i>class</i>");
       await page.getByLabel("Include each lesson’s challenge").uncheck();
@@ -109,15 +133,17 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       assert.deepEqual(await titles(page), ["What if a consumer is <b>busy</b>?", "What if no consumer is running?"]);
       assert.equal(await page.getByText("hasn’t passed its check").count(), 0);
       await page.getByRole("img", { name: "QR code for the playlist" }).waitFor();
-      await page.getByText("This QR code may be too dense to scan from a projector.").waitFor();
-      await button(page, "Save as a file").waitFor();
       const link = await linkOf(page);
 
       await button(page, "Present").click();
       await heading(page, "Tuesday <i>class</i>");
       await page.getByText("Phones can’t open QR codes from this page").waitFor();
+      const modules = await page.locator(".join .qr").evaluate((svg) => svg.viewBox.baseVal.width);
+      assert.ok(modules <= 57, `the first code has ${modules} modules per side`);
       await page.keyboard.press("PageDown");
-      await heading(page, "What if a consumer is <b>busy</b>?");
+      await page.getByText("Scan the code to add this item").waitFor();
+      await page.keyboard.press("PageDown");
+      await page.locator(".slide.set-up").waitFor();
       await page.keyboard.press("q");
       await page.locator(".code-overlay .qr").waitFor();
       await page.keyboard.press("q");
@@ -125,12 +151,22 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       await shown(page);
       const atQuestion = await page.getByRole("timer").innerText();
       await page.keyboard.press("h");
-      await page.getByLabel("Hands for A").fill("9");
-      await page.getByLabel("Hands for B").fill("3");
-      await page.keyboard.press("Enter");
+      await page.locator(".hands input:focus").waitFor();
+      await page.keyboard.type("9\n3\n");
       await becomes(() => page.locator(".hands div").allInnerTexts(), ["A: 9 (75%)", "B: 3 (25%)"]);
+      await button(page, "Vote again").click();
+      await page.locator(".hands input:focus").waitFor();
+      await page.keyboard.type("6\n6\n");
+      for (const leave of [() => page.keyboard.press("Escape"), () => page.goBack(), () => button(page, "Back to the presentation").click()]) {
+        await button(page, "Try it here").click();
+        await button(page, "Keep as a session").and(page.locator(":enabled")).waitFor();
+        await leave();
+        await page.locator(".slide.bet").waitFor();
+      }
+      await page.reload();
+      await page.getByText("2nd · B: 6 (50%)").waitFor();
       await pressUntil(page, "PageDown", page.locator(".slide.why"));
-      assert.equal(await page.locator(".hands .right").innerText(), "B ✓: 3 (25%)");
+      assert.deepEqual(await page.locator(".hands .right").allInnerTexts(), ["1st · B ✓: 3 (25%)", "2nd · B ✓: 6 (50%)"]);
       assert.notEqual(await page.getByRole("timer").innerText(), atQuestion);
       await pressUntil(page, "PageUp", page.locator(".slide.bet"));
       await becomes(() => page.getByRole("timer").innerText(), atQuestion);
@@ -151,50 +187,173 @@ fullTier("a teacher prepares a class with their own lesson, presents it, and col
       await page.keyboard.press("Escape");
       await goTo(page, "Teach");
 
+      assert.match((await rowsOf(page, "Shows of hands")).join(), /A: Nothing, it stays in the group 9 6,B: .* \(right\) 3 6$/);
+      await page.getByLabel("Include each lesson’s challenge").check();
+      const homework = await page.getByLabel("Homework link").inputValue();
+
       const codes = [];
-      const students = [["Jörg <u>M</u>", /Nothing/, "Certain"], ["=1+1", /Nothing/, "Guessing"], ["", /kicked out/, "Fairly sure"]];
+      let inClass;
+      const students = [["Jörg <u>M</u>", /Nothing/, "Certain"], ["=1+1", /Nothing/], ["Kim", /kicked out/, "Guessing"]];
       for (const [name, option, confidence] of students) {
-        await onPhone(page, link, async (student) => {
+        await onPhone(page, name === "Kim" ? link : homework, async (student) => {
+          if (name === "Kim") {
+            await student.getByRole("link", { name: "Start", exact: true }).click();
+            await onPhone(page, student.url(), (friend) => button(friend, "Make a prediction").waitFor());
+            await take(student, /Nothing/, "Certain", /Nothing/);
+            await student.getByRole("link", { name: /^1 of 2/ }).click();
+            inClass = await student.locator(".hand-in code").innerText();
+            await student.goto(homework);
+          }
           await student.getByRole("link", { name: "Start", exact: true }).click();
-          await take(student, option, confidence);
-          await take(student, /read it late/, "Certain");
-          await heading(student, "Playlist complete");
+          await take(student, option, confidence, /kicked out/);
+          await student.getByRole("link", { name: /^Next: / }).click();
+          await take(student, /read it late/, "Certain", WRONG_CHECK);
+          if (name === "Kim") {
+            await button(student, "Start the challenge").click();
+            await makeMoves(student, ...SOLVES_1_1);
+            await button(student, "Continue").click();
+          }
+          await student.getByRole("link", { name: /^(Next: |Skip)/ }).click();
+          await heading(student, "Ready to hand in");
           await student.getByLabel("Your name").fill(name);
-          await shown(student);
-          assert.equal(await isTooWide(student), false);
           codes.push(await student.locator(".hand-in code").innerText());
+          assert.equal(await isTooWide(student), false);
         });
       }
 
+      await page.getByLabel("Open class").selectOption("Kafka in 20 minutes");
       await page.getByLabel("Paste result codes here").focus();
       await paste(page, `10:01 Jörg: done! ${codes[0]}\n10:02 ${codes[1]}, sorry\n${codes[0]}\n10:04 Kim: ${codes[2].slice(0, -3)}`);
-      await page.getByText("Added 2 results. Skipped 1 duplicate.").waitFor();
+      await page.getByText("Added 2 students to “Tuesday <i>class</i>”. Skipped 1 duplicate.").waitFor();
       await page.getByText(/The code on line 4 .* is incomplete or damaged/).waitFor();
       await page.goto(new URL(`?teach#results=${codes[2]}`, page.url()).href);
-      await page.getByText("Added 1 result.").waitFor();
-      await page.reload();
-      await page.getByText("“What if a consumer is <b>busy</b>?” needs another look: only 1 of 3 predicted it correctly.").waitFor();
-      assert.deepEqual((await page.locator(".t-lessons td").allInnerTexts()).slice(1, 3), ["Nothing, it keeps its partition", "1"]);
-      assert.deepEqual(await page.locator("[data-label='Challenge solved']").allInnerTexts(), ["No challenge", "0 of 3"]);
-      await page.getByText("Each student’s results and confidence").click();
-      assert.match(await page.locator(".t-students tbody tr").first().innerText(), /^Jörg <u>M<\/u>\s+Wrong\s+Certain\s+Right\s+Certain$/);
+      await page.getByText("Added 1 student").waitFor();
+      await Promise.all([page.waitForResponse(/1\.1\.lesson/), page.reload()]);
+      await page.getByText("“What if a consumer is <b>busy</b>?” needs another look: 1 of 3 predicted it correctly.").waitFor();
+      assert.match((await rowsOf(page, "Results by lesson")).join(), /Nothing, it stays in the group \(2\) 1 No challenge,.* 1 of 3$/);
+      assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 5", "2 of 5", "4 of 5"]);
       const csv = await downloaded(page, "Save as CSV");
       assert.deepEqual([...csv.subarray(0, 3)], [0xef, 0xbb, 0xbf], "Excel reads UTF-8");
-      const rows = csv.toString().trim().split("\r\n");
-      assert.equal(rows[2], `"'=1+1","","2","1","0","A","no","no","B","yes","no","Guessing","Certain"`);
-      assert.match(rows[3], /^"Anonymous [0-9A-F]{4}",/);
+      assert.deepEqual(JSON.parse(`[${csv.toString().split("\r\n")[2]}]`), [
+        ["'=1+1", "2", "5", "2", "1", "0"],
+        ["Nothing, it stays in the group", "no", "", "It gets kicked out of the group", "yes", ""],
+        ["billing will read it late", "yes", "Certain", "When billing started", "no", "no"],
+      ].flat());
+      await paste(page, inClass);
+      await button(page, "Each student’s results and confidence").click();
+      assert.match((await rowsOf(page, "Results by student")).join(), /^Anonymous [0-9A-F]{4} ✗ Prediction \(Certain\) Not taken$/);
+
+      const [results, buffer] = [await rowsOf(page, "Points by student"), await downloaded(page, "Export")];
+      await onPhone(page, page.url(), async (colleague) => {
+        await colleague.getByLabel("Import").setInputFiles({ name: "tuesday.json", mimeType: "application/json", buffer });
+        await becomes(() => rowsOf(colleague, "Points by student"), results);
+        assert.equal(await colleague.getByLabel("Homework link").inputValue(), homework);
+        assert.equal(await isTooWide(colleague), false);
+      });
+      await page.getByLabel("Open class").selectOption("Kafka in 20 minutes");
+      assert.deepEqual([(await titles(page)).length, await page.locator(".t-table").count()], [4, 0]);
     },
     { ...laptop, front: true },
   ));
+
+test("the released playlist and results become the first class, which nothing replaces", () =>
+  withPage(
+    async (page) => {
+      const released = JSON.parse(await readFile(new URL("../released/teach-1.json", import.meta.url)));
+      await page.evaluate((storage) => Object.assign(localStorage, storage), released.storage);
+      await page.goto(new URL("?teach", page.url()).href);
+      await heading(page, "In class: 2 students");
+      assert.deepEqual([await titles(page), await linkOf(page)], [released.titles, new URL(released.link, page.url()).href]);
+      assert.equal(await page.getByLabel("QR code for each lesson").isChecked(), false);
+
+      await button(page, "Duplicate").click();
+      assert.deepEqual([await titles(page), await page.locator(".t-table").count()], [released.titles, 0]);
+      await page.evaluate(() => (localStorage["terrarium-lessons /"] = localStorage["terrarium-lessons /"].replace("Why did", "So why did")));
+      await page.reload();
+      await page.getByLabel("Paste result codes here").focus();
+      await paste(page, released.link);
+      await heading(page, "In class: 2 students");
+      assert.equal(await page.locator(".t-entry [value^=my-], .t-entry [value^=own-]").count(), 1, "an old link adds no lesson");
+
+      page.once("dialog", (dialog) => dialog.accept());
+      await button(page, "Delete").click();
+      await becomes(() => classNames(page), ["Failover & more (2)"]);
+      await button(page, "Undo").click();
+      await heading(page, "In class: 2 students");
+    },
+    { ...laptop, front: true },
+  ));
+
+test("a presentation has the teacher's short link, slides, and notes, a scenario's title, and each challenge", () =>
+  withPage(
+    async (page) => {
+      await page.locator("[value='1.1']").check();
+      await button(page, "+ Add a text slide").click();
+      await page.getByLabel("Slide text").fill("Discuss\nWho lost an order last year?");
+      await page.getByLabel("Speaker notes").fill("Two minutes, in pairs");
+      await page.getByLabel("Search lessons").fill("failover");
+      await page.locator("[value='6.1']").waitFor();
+      await page.getByRole("checkbox", { name: "The leader dies", exact: true }).check();
+      await page.getByLabel("Short link").fill("go.example/Kafka");
+      const [notes] = await Promise.all([page.context().waitForEvent("page"), page.getByText("Open speaker notes").click()]);
+      await button(page, "Present").click();
+      assert.equal(await page.locator(".join code").innerText(), "go.example/Kafka");
+      await page.keyboard.press("PageDown");
+      await page.locator(".slide.set-up").waitFor();
+      await pressUntil(page, "PageDown", page.getByRole("heading", { name: /^Your turn: / }));
+      for (const move of SOLVES_1_1) await button(page, move).click();
+      await heading(page, "Solved!");
+      await page.keyboard.press("PageUp");
+      await page.locator(".slide.why .reason").waitFor();
+      await pressUntil(page, "PageDown", page.getByText("Who lost an order last year?"));
+      await notes.getByText("Two minutes, in pairs").waitFor();
+      await page.keyboard.press("PageDown");
+      await page.reload();
+      await heading(page, "The leader dies");
+      assert.equal(await page.locator(".position").innerText(), "3 of 3");
+      await notes.getByText("of 3 minutes").waitFor();
+    },
+    { ...laptop, path: "?teach" },
+  ));
+
+test("without HTTPS, a student takes a lesson from `serve --lan`, sees no answers early, and copies their code", async () => {
+  const env = { ...process.env, TERRARIUM_PAGE: process.env.TERRARIUM_BUILT };
+  const server = spawn(process.env.TERRARIUM_BIN, ["serve", "--lan", "127.0.0.1", "--port", "0"], { env, timeout: 180_000 });
+  try {
+    const [, port] = /open the page at http:..127.0.0.1:(\d+)\/[^]*█▀▀▀▀▀█/.exec(await once(server.stdout, "data"));
+    assert.equal((await fetch(`http://127.0.0.1:${port}/page.js`)).headers.get("content-encoding"), "gzip");
+    assert.equal((await fetch(`http://127.0.0.1:${port}/Cargo.toml`)).status, 404);
+    await withPage(
+      async (page) => {
+        assert.deepEqual(await page.evaluate(() => [isSecureContext, "clipboard" in navigator, "locks" in navigator]), [false, false, false]);
+        await page.getByText("This link is missing a lesson that your teacher wrote.").waitFor();
+        await page.getByRole("link", { name: "Start", exact: true }).click();
+        await button(page, "Make a prediction").waitFor();
+        await page.keyboard.press("f");
+        assert.equal(await button(page, "Present").count(), 0);
+        await take(page, /read it late/, "Certain", WRONG_CHECK);
+        await page.getByRole("link", { name: /^Skip/ }).click();
+        const code = await page.locator(".hand-in code").innerText();
+        await button(page, "Copy code").click();
+        await button(page, "Copied").waitFor();
+        await page.getByLabel("Your name").press("Control+V");
+        assert.equal(await page.getByLabel("Your name").inputValue(), code);
+      },
+      { ...laptop, path: `http://${INSECURE_HOST}:${port}/?playlist=1.1,own-4f9k2a` },
+    );
+  } finally {
+    server.kill();
+  }
+});
 
 test("the ready-made classes have their lengths, and old results files still load", () =>
   withPage(
     async (page) => {
       for (const [name, minutes] of [["20-minute demo", 20], ["Consumer groups, 45 min", 45], ["Replication, 90 min", 90]]) {
         await button(page, name).click();
-        assert.match(await page.locator("#t-total").innerText(), new RegExp(` · ${minutes} min$`));
+        assert.match(await page.locator("#t-order h2 small").innerText(), new RegExp(` · ${minutes} min$`));
       }
-      await button(page, "Undo").click();
+      await button(page, "Go back to it").click();
       assert.equal(await page.getByLabel("Class title").inputValue(), "Consumer groups");
 
       await page.getByLabel("Public address").fill("localhost:8080");
@@ -203,12 +362,14 @@ test("the ready-made classes have their lengths, and old results files still loa
       await page.getByLabel("Public address").fill("kafka.example/course");
       await button(page, "Use it").click();
       assert.equal(await linkOf(page), "https://kafka.example/course/?playlist=8:1.5,3.1,3.2,3.3,3.4,group-cooperative,3.5,3.7&title=Consumer+groups");
-      assert.match(await page.getByLabel("Embed code").innerText(), /src="https:\/\/kafka\.example\/course\/\?embed&amp;playlist=8:1\.5,/);
+      assert.match(await page.getByLabel("Embed code").inputValue(), /src="https:\/\/kafka\.example\/course\/\?embed&amp;playlist=8:1\.5,/);
 
       const link = await linkOf(page);
       await button(page, "Remove all").click();
+      await page.getByLabel("Class title").fill("Emptied");
+      await page.getByLabel("Playlist link").focus();
       await paste(page, link);
-      assert.deepEqual([await linkOf(page), (await titles(page)).length], [link, 8], "a pasted link becomes the playlist");
+      assert.deepEqual([await linkOf(page), (await classNames(page)).length], [link, 4], "a pasted link becomes a class");
 
       await button(page, "Remove all").click();
       const saved = "Kafka Terrarium results 1\nlearner 5f0c2a9be1d3\nname Jörg Müller\nsaved 2026-03-04T10:15:00Z\n" +
@@ -217,7 +378,7 @@ test("the ready-made classes have their lengths, and old results files still loa
       await page.getByLabel("Choose files").setInputFiles(files);
       await page.getByText("“photo.png” isn’t a Kafka Terrarium results file.").waitFor();
       await page.reload();
-      await page.getByText("1 student, saved in this browser").waitFor();
+      await page.getByText("In class: 1 student").waitFor();
       await page.setViewportSize(phone.viewport);
       assert.equal(await isTooWide(page), false);
     },
@@ -270,7 +431,7 @@ async function withLessons(page, texts) {
   await page.evaluate((all) => {
     const names = all.map((_, n) => `my-${n + 1}`);
     localStorage.setItem("terrarium-lessons /", JSON.stringify(all.map((text, n) => [names[n], text])));
-    localStorage.setItem("terrarium-playlist /", JSON.stringify({ title: "Mine", items: names, off: [] }));
+    localStorage.setItem("terrarium-classes /", JSON.stringify([{ title: "Mine", items: names }]));
   }, texts);
   await page.reload();
   await page.locator(".t-item").first().waitFor();
@@ -287,16 +448,20 @@ fullTier("a corrected link replaces the student's copy, and a long playlist is o
       await onPhone(page, await linkOf(page), async (student) => {
         await student.getByRole("link", { name: "Start", exact: true }).click();
         await student.getByText("Ask its author for a corrected link").waitFor();
+        const earlier = student.url();
         await withLessons(page, [text.replace("What if no consumer is running?", "Corrected")]);
         await student.goto(await linkOf(page));
         await student.getByRole("link", { name: "Start", exact: true }).click();
         await button(student, "Make a prediction").waitFor();
+        await student.evaluate(() => history.go(-2));
+        await student.waitForURL(earlier);
+        await heading(student, "Corrected");
         await goTo(student, "Learn");
         assert.deepEqual(await student.locator(".yours li a span").allInnerTexts(), ["Corrected"]);
       });
 
       await withLessons(page, await Promise.all(["1.1", "3.5", "6.1", "7.4"].map(source)));
-      await page.getByText("Your own lessons make this link too long for a QR code.").waitFor();
+      await page.getByText("Chat and email apps will cut off a link this long").first().waitFor();
       const file = (await downloaded(page, "Save as a file")).toString();
       await onPhone(page, "about:blank", async (student) => {
         await student.setContent(file).catch(() => {});
@@ -320,7 +485,9 @@ fullTier("a playlist's handout can leave out the answers, and one question doesn
       const text = await page.locator("main").innerText();
       assert.match(text, /A teammate rearranged the loop[^]*The leader dies/);
       assert.doesNotMatch(text, /duplicate parcel|got two parcels/);
+      await page.locator(".thumbnail svg").waitFor();
       await page.getByLabel("Answer key").check();
+      await page.getByText("The run:").first().waitFor();
       await page.getByText("Carol ordered once and got two parcels.").waitFor();
     },
     { ...laptop, path: "?teach" },

@@ -136,6 +136,7 @@ fullTier("a change to a playlist's scenario is announced, can stop the script, a
     await page.evaluate(() => window.terrarium.openBranch("what if").then(window.terrarium.save));
     await page.goto(new URL("?playlist=leader-crash,1.1&present", page.url()).href);
     await button(page, "Start").click();
+    await button(page, "Next slide").click();
     await page.locator(".next-step").waitFor();
     await becomes(async () => down(await state(page)), []);
     await turnTo(page, 2);

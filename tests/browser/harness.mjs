@@ -35,6 +35,9 @@ const DISABLED_FEATURES = [
   "Translate",
 ];
 
+/** A name for 127.0.0.1 that the browser doesn't treat as secure. */
+export const INSECURE_HOST = "classroom.test";
+
 // Disable the sandbox, which doesn't work for root in a container, and everything that contacts the internet.
 const args = [
   "--no-sandbox",
@@ -44,6 +47,7 @@ const args = [
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
+  `--host-resolver-rules=MAP ${INSECURE_HOST} 127.0.0.1`,
   `--disable-features=${DISABLED_FEATURES}`,
 ];
 

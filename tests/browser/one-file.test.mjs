@@ -81,7 +81,7 @@ fullTier("the file doesn't use its storage while it's loading, and still gets it
 fullTier("the page for teachers works from the file, and says that phones can't open its links", () =>
   fromAStick("?teach", async (page) => {
     await page.getByRole("button", { name: "20-minute demo" }).click();
-    await page.getByText("Phones can’t open this link").waitFor();
+    await page.getByText("Phones can’t open this page").waitFor();
     await page.getByRole("button", { name: "Present", exact: true }).click();
     await page.getByRole("heading", { name: "Kafka in 20 minutes" }).waitFor();
   }));

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { inflateRawSync } from "node:zlib";
 import { runInNewContext } from "node:vm";
 import { fullTier, withPage } from "./harness.mjs";
 import { SOLVES_1_1, makeMoves, toExplanation } from "./terrarium.mjs";
@@ -65,12 +66,12 @@ test("the platform records a completed lesson, and a second visit resumes where 
   }
 });
 
-/** Returns the text of each file in a ZIP archive without compression. */
+/** Returns the text of each file in a ZIP archive. */
 function unzipped(zip) {
   const files = {};
   for (let at = 0; zip.readUInt32LE(at) === 0x04034b50; ) {
     const [start, size] = [at + 30 + zip.readUInt16LE(at + 26), zip.readUInt32LE(at + 18)];
-    files[zip.toString("utf8", at + 30, start)] = zip.toString("utf8", start, start + size);
+    files[zip.toString("utf8", at + 30, start)] = inflateRawSync(zip.subarray(start, start + size)).toString();
     at = start + size;
   }
   return files;
@@ -84,12 +85,13 @@ fullTier("a playlist's package has its items, and reports the teacher's own less
         const own = readFileSync(new URL("../../www/lessons/1.1.lesson", import.meta.url), "utf8");
         await page.evaluate((text) => {
           localStorage.setItem("terrarium-lessons /", JSON.stringify([["my-1", text]]));
-          localStorage.setItem("terrarium-playlist /", JSON.stringify({ title: "A & <B>", items: ["leader-crash", "my-1"], off: ["challenges"] }));
+          localStorage.setItem("terrarium-classes /", JSON.stringify([{ items: ["leader-crash", "my-1"], off: ["challenges"] }]));
         }, own);
         await page.reload();
+        await page.getByRole("button", { name: "Enter a public address first" }).waitFor();
         // A site that offers the single-file page has this link.
         await page.evaluate(() => document.head.insertAdjacentHTML("beforeend", `<link rel="alternate" href="kafka-terrarium.html">`));
-        await page.getByRole("button", { name: "SCORM package" }).click();
+        await page.getByLabel("Class title").fill("A & <B>\u0007");
         const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: "Download the package" }).click()]);
         const files = unzipped(readFileSync(await download.path()));
         assert.deepEqual(Object.keys(files), ["imsmanifest.xml", "lesson.html", "kafka-terrarium.html"]);

@@ -25,7 +25,7 @@ for (const viewport of [{ width: 1280, height: 720 }, { width: 390, height: 664 
         ["Sandbox", ".with-code", () => useTool(page, "Your app", "Code lab")],
         ["Sandbox", ".live-view", () => useTool(page, "Your app", "Live")],
         ["Experiments", ".experiments"],
-        ["Teach", "#t-present"],
+        ["Teach", "#t-share"],
         ["On call", ".on-call"],
         ["On call", ".alert-banner", () => page.getByRole("link", { name: "Start the incident" }).click()],
         ["Learn", ".modules"],

@@ -61,7 +61,7 @@ const MOVES = [
   ["another question", css(".questions [aria-pressed=false]"), { via: "experiments", any: true }],
   ["teach", view("Teach")],
   ["ready-made class", button("20-minute demo"), { via: "teach" }],
-  ["present a playlist", css("#t-present"), { via: "ready-made class" }],
+  ["present a playlist", css("#t-share .primary"), { via: "ready-made class" }],
   ["playlist", css("main.hall:has(.join) [aria-label^=Exit]"), { via: "present a playlist" }],
   ["playlist: scenario", css(".playlist li a", "The leader dies"), { via: "playlist" }],
   ["lesson maker", button("Turn into a lesson"), { via: "sessions", act: makeLesson }],
@@ -251,7 +251,7 @@ const stage = (page) =>
     if (document.querySelector(".live-view")) return { heading: document.querySelector("h1")?.textContent };
     // The form outlives its view, so it can differ from a fresh load.
     if (document.querySelector(".experiments")) return document.querySelector("#results[aria-busy=false]") ? { experiments: true } : null;
-    if (document.querySelector("terrarium-teach:empty, .errors:not(:has(h1))")) return null;
+    if (document.querySelector(".errors:not(:has(h1))")) return null;
     if (document.querySelector(".course, .handout, .join")) return { heading: document.querySelector("h1")?.textContent };
     const canvases = all(".its-cluster canvas").map(fingerprint).filter((it) => it !== "empty");
     return canvases.length === 2 ? { canvases } : null;

@@ -77,3 +77,16 @@ expect failed(p) = 0 and lost() = 0"
     assert!(slow.total(Measure::Retries) > 100, "{:?}", slow.errors);
     assert!(slow.errors.iter().any(|(error, _)| error.ends_with("NOT_LEADER_OR_FOLLOWER")), "{:?}", slow.errors);
 }
+
+#[test]
+fn a_forwarded_request_finds_the_new_controller_while_the_old_one_is_up() {
+    for tool in ["kafka-metadata-quorum.sh describe --status", "kafka-reassign-partitions.sh --list"] {
+        // Each controller is paused once, so one of those pauses moves the leadership.
+        let rounds = [101, 102, 103]
+            .map(|id| format!("pause controller {id}\nrun 6s\nresume controller {id}\nrun 4s\n{tool}\n"));
+        let script = format!("cluster --brokers 1 --controllers 3\n{tool}\n{}expect time() < 45s\n", rounds.concat());
+        let mut session = kafka_terrarium::session::Session::start(&script, 1).unwrap();
+        session.run_lines(u64::MAX);
+        assert!(session.summary().is_good(), "{:#?}", Vec::from_iter(session.outputs().iter()));
+    }
+}

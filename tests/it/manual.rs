@@ -102,9 +102,9 @@ fn every_example_works() {
                         let words = word.captures_iter(line).skip(1);
                         let words = words.take_while(|it| !it[0].starts_with(['#', '|', '>', '<', '&']));
                         let arguments = Vec::from_iter(words.map(|it| it.iter().flatten().last().unwrap().as_str()));
-                        // `parse` returns a released type, without these commands. They check their flags before printing help.
+                        // `parse` returns a released type, without these commands or all their flags. They check those before printing help.
                         let error = match arguments[0] {
-                            "risk" | "explain" | "incident" => {
+                            "risk" | "explain" | "incident" | "serve" => {
                                 Some(terrarium(&[&arguments[..], &["--help"]].concat(), "").err)
                                     .filter(|it| !it.is_empty())
                             }

@@ -431,3 +431,9 @@ fn a_change_before_its_topic_exists_says_so() {
     let what = WhatIf::setting(SimTime(2_000_000), Owner::Topic("orders".into()), "min.insync.replicas", "3");
     assert_eq!(compare(scenario("leader-crash", ""), &what).unwrap_err(), "the topic doesn’t exist at this point");
 }
+
+#[test]
+fn a_dead_leader_is_not_blamed_when_a_new_one_would_be_below_min_isr() {
+    let comparison = run(scenario("rack-loss", ""), "crash broker 6");
+    assert!(comparison.detail.contains("but needed 2"), "{}", comparison.detail);
+}

@@ -72,7 +72,7 @@ impl LiveSite {
             return Reply::file("news.txt", self.news(seen).into_bytes());
         }
         let state = self.state();
-        let Some((name, bytes)) = http::file_name(url).and_then(|name| state.site.get_key_value(name)) else {
+        let Some((name, bytes)) = http::file_name(url).and_then(|name| state.site.get_key_value(&name)) else {
             return Reply::not_found();
         };
         if name != "index.html" || !self.reload {

@@ -15,7 +15,7 @@ console.log(zlib.gzipSync(bytes, { level: 9 }).length, zlib.brotliCompressSync(b
 
 /// The budget for all of a release's files except the code lab, the lessons, the error pages, the incidents, the
 /// stored results, and the manual, as brotli.
-const RELEASE: usize = 4_000_000;
+const RELEASE: usize = 3_900_000;
 
 /// The code lab's budget as brotli, and the file that it excludes because only Avro programs load it.
 const LAB: (usize, &str) = (450_000, "lab/avro.js");

@@ -1,6 +1,9 @@
 //! Combines learners' result codes and files into class results: a tally of predictions per lesson, and a CSV export.
+//!
+//! This is the released library's API. The page uses [`crate::gradebook`].
 
 use crate::code::{LEARNER_MASK, ResultCode, SureResult};
+use crate::csv::{self, as_text};
 use crate::results::{LessonResult, Results, ResultsFileError};
 use crate::{Outline, lesson, retired};
 use terrarium_model::lesson::{Confidence, letter};
@@ -227,12 +230,7 @@ impl Class {
         };
         let mut lines = vec![first.chain(heads).collect::<Vec<_>>()];
         lines.extend(self.reported().into_iter().map(line));
-        let written = |line: Vec<String>| {
-            let fields: Vec<String> = line.iter().map(|field| escaped(field)).collect();
-            fields.join(separator.encode_utf8(&mut [0; 4])) + "\r\n"
-        };
-        // Excel needs the byte order mark to read the file as UTF-8.
-        std::iter::once("\u{feff}".to_owned()).chain(lines.into_iter().map(written)).collect()
+        csv::write(&lines, separator)
     }
 }
 
@@ -257,23 +255,10 @@ fn had<'a>(results: &'a Results, id: &str) -> Option<&'a LessonResult> {
     results.lessons.iter().find(|had| had.id == id)
 }
 
-/// Prefixes a name such as `007` with an apostrophe, so that a spreadsheet doesn't turn it into a number.
-fn as_text(name: &str) -> String {
-    let is_number = name.contains(|c: char| c.is_ascii_digit()) && !name.contains(char::is_alphabetic);
-    if is_number { format!("'{name}") } else { name.to_owned() }
-}
-
-/// Quotes a CSV field, and adds an apostrophe if a spreadsheet would run it as a formula. Every field needs this, including
-/// the header: names, times, and lesson IDs all come from the learners' files.
-fn escaped(text: &str) -> String {
-    let is_formula = text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
-    let guard = if is_formula || text.starts_with(char::is_control) { "'" } else { "" };
-    format!("\"{guard}{}\"", text.replace('"', "\"\""))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::csv::escaped;
     use terrarium_base::Rng;
 
     fn of(learner: u64, name: &str, saved: &str, lessons: &[(&str, usize, bool, bool)]) -> Results {

@@ -12,6 +12,9 @@
 //!
 //! A teacher's own lesson has module 0, and its 30-bit ID in place of the number. A code names its lessons, so it stays
 //! valid when the playlist changes.
+//!
+//! Homework has version 2. It adds the class's 30-bit ID after the student's, and four bits after each lesson: the answer
+//! to the Check question (3), and whether it was right.
 
 use crate::playlist::{own_id, own_number};
 use crate::results::LessonResult;
@@ -44,6 +47,31 @@ pub struct ResultCode {
     pub lessons: Vec<SureResult>,
 }
 
+/// A student's answers in one lesson.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Answer {
+    pub result: LessonResult,
+    pub confidence: Option<Confidence>,
+    /// The answer to the Check question, by its position in the file, and whether it was right. Only homework has it.
+    pub check: Option<(usize, bool)>,
+}
+
+impl From<SureResult> for Answer {
+    fn from((result, confidence): SureResult) -> Self {
+        Self { result, confidence, check: None }
+    }
+}
+
+/// The contents of a code of any version.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Submission {
+    pub learner: u64,
+    pub name: String,
+    /// The ID of the class whose homework this is.
+    pub homework: Option<u32>,
+    pub answers: Vec<Answer>,
+}
+
 /// Why a code can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CodeError {
@@ -63,8 +91,8 @@ fn take(bits: &mut &[u8], count: usize) -> Option<u32> {
     Some(taken.iter().fold(0, |value, bit| value << 1 | u32::from(*bit)))
 }
 
-fn checksum(bits: &[u8]) -> u32 {
-    crc32c::crc32c(bits) & 0xf_ffff
+fn checksum(bits: &[u8], is_homework: bool) -> u32 {
+    (crc32c::crc32c(bits) ^ u32::from(is_homework)) & 0xf_ffff
 }
 
 /// Returns a lesson's module and number, and how many bits the number has.
@@ -77,26 +105,53 @@ fn numbers(id: &str) -> Option<(u32, u32, u32)> {
 impl ResultCode {
     /// Returns the code.
     pub fn write(&self) -> String {
+        let answers = self.lessons.iter().cloned().map(Answer::from).collect();
+        Submission { learner: self.learner, name: self.name.clone(), homework: None, answers }.write()
+    }
+
+    /// Parses a version 1 code.
+    ///
+    /// # Errors
+    /// Fails if the code is damaged or from a newer version.
+    pub fn read(code: &str) -> Result<Self, CodeError> {
+        if code.as_bytes().get(2) == Some(&b'2') {
+            return Err(CodeError::Newer);
+        }
+        let Submission { learner, name, answers, .. } = Submission::read(code)?;
+        Ok(Self { learner, name, lessons: answers.into_iter().map(|it| (it.result, it.confidence)).collect() })
+    }
+}
+
+impl Submission {
+    /// Returns the code.
+    pub fn write(&self) -> String {
         let (mut bits, mut lessons, mut count) = (Vec::new(), Vec::new(), 0);
-        for (result, sure) in self.lessons.iter().take(127) {
+        for Answer { result, confidence, check } in self.answers.iter().take(127) {
             let Some((module, number, width)) = numbers(&result.id) else { continue };
             push(&mut lessons, module, 4);
             push(&mut lessons, number, width);
             push(&mut lessons, result.answer.map_or(NO_ANSWER, |answer| NO_ANSWER.min(answer as u32)), 3);
             push(&mut lessons, result.held.into(), 1);
-            push(&mut lessons, sure.map_or(3, |sure| sure as u32), 2);
+            push(&mut lessons, confidence.map_or(3, |sure| sure as u32), 2);
             push(&mut lessons, result.solved.into(), 1);
+            if self.homework.is_some() {
+                push(&mut lessons, check.map_or(NO_ANSWER, |(answer, _)| (NO_ANSWER - 1).min(answer as u32)), 3);
+                push(&mut lessons, check.is_some_and(|(_, is_right)| is_right).into(), 1);
+            }
             count += 1;
         }
         push(&mut bits, self.learner as u32, 30);
+        if let Some(class) = self.homework {
+            push(&mut bits, class, 30);
+        }
         push(&mut bits, count, 7);
         bits.append(&mut lessons);
         let name: String = self.name.trim().chars().take(LONGEST_NAME).collect();
         name.bytes().for_each(|byte| push(&mut bits, byte.into(), 8));
         bits.resize(bits.len().next_multiple_of(5), 0);
-        let sum = checksum(&bits);
+        let sum = checksum(&bits, self.homework.is_some());
         push(&mut bits, sum, 20);
-        let (mut code, mut rest) = ("KT1".to_owned(), &bits[..]);
+        let (mut code, mut rest) = (if self.homework.is_some() { "KT2" } else { "KT1" }.to_owned(), &bits[..]);
         while let Some(symbol) = take(&mut rest, 5) {
             if code.len() % 5 == 3 {
                 code.push('-');
@@ -112,13 +167,15 @@ impl ResultCode {
     /// Fails if the code is damaged or from a newer version.
     pub fn read(code: &str) -> Result<Self, CodeError> {
         match code.as_bytes() {
-            [_, _, b'1', symbols @ ..] if code.len() <= LONGEST_CODE => Self::of(symbols).ok_or(CodeError::Damaged),
-            [_, _, b'2'..=b'9', ..] => Err(CodeError::Newer),
+            [_, _, version @ (b'1' | b'2'), symbols @ ..] if code.len() <= LONGEST_CODE => {
+                Self::of(symbols, *version == b'2').ok_or(CodeError::Damaged)
+            }
+            [_, _, b'3'..=b'9', ..] => Err(CodeError::Newer),
             _ => Err(CodeError::Damaged),
         }
     }
 
-    fn of(symbols: &[u8]) -> Option<Self> {
+    fn of(symbols: &[u8], is_homework: bool) -> Option<Self> {
         let mut all = Vec::new();
         for symbol in symbols {
             let symbol = match symbol.to_ascii_uppercase() {
@@ -130,11 +187,14 @@ impl ResultCode {
             push(&mut all, ALPHABET.iter().position(|it| *it == symbol)? as u32, 5);
         }
         let (mut bits, mut sum) = all.split_at(all.len().checked_sub(20)?);
-        if take(&mut sum, 20)? != checksum(bits) {
+        if take(&mut sum, 20)? != checksum(bits, is_homework) {
             return None;
         }
         let mut next = |count| take(&mut bits, count);
         let mut code = Self { learner: next(30)?.into(), ..Self::default() };
+        if is_homework {
+            code.homework = Some(next(30)?);
+        }
         for _ in 0..next(7)? {
             let id = match next(4)? {
                 0 => own_id(next(30)?),
@@ -142,7 +202,13 @@ impl ResultCode {
             };
             let answer = Some(next(3)? as usize).filter(|answer| *answer != NO_ANSWER as usize);
             let (held, sure) = (next(1)? == 1, Confidence::ALL.get(next(2)? as usize).map(|(sure, _)| *sure));
-            code.lessons.push((LessonResult { id, answer, held, solved: next(1)? == 1 }, sure));
+            let result = LessonResult { id, answer, held, solved: next(1)? == 1 };
+            let check = if is_homework { Some((next(3)? as usize, next(1)? == 1)) } else { None };
+            code.answers.push(Answer {
+                result,
+                confidence: sure,
+                check: check.filter(|it| it.0 != NO_ANSWER as usize),
+            });
         }
         let name: Vec<u8> = std::iter::from_fn(|| Some(next(8)? as u8)).collect();
         code.name = String::from_utf8_lossy(&name).chars().filter(|c| !c.is_control()).take(LONGEST_NAME).collect();
@@ -225,6 +291,15 @@ mod tests {
             let text = code.write();
             assert_eq!(codes_in(&format!("me: {text}.")), [(1, &*text)]);
             assert_eq!(ResultCode::read(&text).as_ref(), Ok(&code));
+            let mut code = Submission::read(&text).unwrap();
+            if below(2) == 0 {
+                code.homework = Some(below(1 << 30) as u32);
+                for answer in &mut code.answers {
+                    answer.check = Some((below(8), below(2) == 0)).filter(|it| it.0 < 7);
+                }
+            }
+            let text = code.write();
+            assert_eq!(Submission::read(&text).as_ref(), Ok(&code));
             let mut damaged: Vec<char> = text.chars().collect();
             let at = below(damaged.len());
             match below(3) {
@@ -234,7 +309,7 @@ mod tests {
             }
             let damaged: String = damaged.into_iter().collect();
             for found in codes_in(&damaged).into_iter().map(|(_, found)| found).chain([&*damaged]) {
-                assert!(ResultCode::read(found).ok().is_none_or(|read| read == code), "{damaged}");
+                assert!(Submission::read(found).ok().is_none_or(|read| read == code), "{damaged}");
             }
         }
     }

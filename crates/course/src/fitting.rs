@@ -29,18 +29,29 @@ fn stems(text: &str) -> Vec<String> {
     words.filter(|word| !word.is_empty() && !FILLERS.contains(word)).map(stem).collect()
 }
 
-/// Returns up to three facts that fit an answer, best first. They are true if the answer `is_right`, and false
-/// otherwise. Among facts that fit equally well, the earlier one wins.
-pub fn fitting<'a>(answer: &str, is_right: bool, facts: &'a [Fact]) -> Vec<&'a Fact> {
+/// Counts the words that an answer and a fact share. A name alone says nothing about what happened.
+fn score(answer: &str, fact: &Fact) -> usize {
     let wanted = stems(answer);
-    let score = |fact: &Fact| stems(&fact.words).iter().filter(|stem| wanted.contains(stem)).count();
-    let mut left: Vec<(usize, &Fact)> =
-        facts.iter().filter(|fact| fact.holds == is_right).map(|fact| (score(fact), fact)).collect();
+    let shared = |text: &str| stems(text).iter().filter(|stem| wanted.contains(stem)).count();
+    if fact.words.split('`').step_by(2).any(|prose| shared(prose) > 0) { shared(&fact.words) } else { 0 }
+}
+
+/// Returns up to three facts that an answer may mean, best first, whether they're true or not. Among facts that fit
+/// equally well, the earlier one wins.
+pub fn fitting<'a>(answer: &str, facts: &'a [Fact]) -> Vec<&'a Fact> {
+    let mut left: Vec<(usize, &Fact)> = facts.iter().map(|fact| (score(answer, fact), fact)).collect();
     let best = |_| {
-        let most = left.iter().map(|(score, _)| *score).max()?;
+        let most = left.iter().map(|(score, _)| *score).max().filter(|most| *most > 0)?;
         Some(left.remove(left.iter().position(|(score, _)| *score == most)?).1)
     };
     (0..3).filter_map(best).collect()
+}
+
+/// Returns a fact that fits an answer better than its condition does, but would give the opposite verdict.
+pub fn contradicting<'a>(answer: &str, predicate: &str, facts: &'a [Fact]) -> Option<&'a Fact> {
+    let chosen = facts.iter().find(|fact| fact.predicate == predicate)?;
+    let best = *fitting(answer, facts).first()?;
+    (best.holds != chosen.holds && score(answer, best) > score(answer, chosen)).then_some(best)
 }
 
 #[cfg(test)]
@@ -49,7 +60,7 @@ mod tests {
 
     #[test]
     fn an_answer_gets_the_condition_that_says_the_same() {
-        let fact = |(words, holds): (&str, bool)| Fact { words: words.into(), predicate: String::new(), holds };
+        let fact = |(words, holds): (&str, bool)| Fact { words: words.into(), predicate: words.into(), holds };
         let facts = [
             ("`shipping1` received 12 records", true),
             ("`shipping2` owns every partition", true),
@@ -58,10 +69,12 @@ mod tests {
             ("`shipping1` is still in the group `parcels`", false),
         ]
         .map(fact);
-        let best = |answer, is_right| fitting(answer, is_right, &facts)[0].words.as_str();
-        assert_eq!(best("It gets kicked out of the group", true), "`shipping1` left the group `parcels`");
-        assert_eq!(best("shipping2 takes over", true), "`shipping2` owns every partition");
-        assert_eq!(best("Nothing. It stays in the group", false), "`shipping1` is still in the group `parcels`");
-        assert_eq!(fitting("é", false, &facts).len(), 2);
+        let best = |answer| fitting(answer, &facts)[0].words.as_str();
+        assert_eq!(best("It gets kicked out of the group"), "`shipping1` left the group `parcels`");
+        assert_eq!(best("shipping2 takes over"), "`shipping2` owns every partition");
+        assert_eq!(best("Nothing. It stays in the group"), "`shipping1` is still in the group `parcels`");
+        assert!(fitting("é shipping1", &facts).is_empty());
+        assert_eq!(contradicting("shipping1 still does", &facts[2].predicate, &facts), Some(&facts[4]));
+        assert_eq!(contradicting("shipping1 still does", &facts[4].predicate, &facts), None);
     }
 }

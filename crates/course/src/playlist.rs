@@ -9,13 +9,14 @@
 
 use crate::code::ALPHABET;
 use crate::{INCIDENTS, incident_id, lesson};
+use terrarium_base::Rng;
 use terrarium_model::address::encoded;
-use terrarium_model::lesson::{lesson_of_link, link_of_lesson};
+use terrarium_model::lesson::{SEEDS, lesson_of_link, link_of_lesson};
 use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 
 /// The maximum number of items in a playlist.
-const MOST_ITEMS: usize = 100;
+pub const MOST_ITEMS: usize = 100;
 
 /// The maximum displayed length of a title, in characters.
 const LONGEST_TITLE: usize = 80;
@@ -53,8 +54,9 @@ impl Playlist {
     pub fn put_in(&self, route: &Route) -> Route {
         let items: Vec<String> = self.items.iter().map(|item| encoded(item)).collect();
         let mut route = route.clone();
+        let index = route.rest.iter().position(|part| part.starts_with("playlist")).unwrap_or_default();
         route.rest.retain(|part| !part.starts_with("playlist"));
-        route.rest.insert(0, format!("playlist={}:{}", items.len(), items.join(",")));
+        route.rest.insert(index, format!("playlist={}:{}", items.len(), items.join(",")));
         route
     }
 
@@ -93,6 +95,11 @@ fn items(list: &str) -> Result<Vec<String>, String> {
         }
     }
     Ok(items)
+}
+
+/// Returns the seed of a student's variant of a lesson in a class's homework.
+pub fn homework_seed(class: u32, learner: u64, lesson: &str) -> u64 {
+    1 + Rng::stream(learner << 32 | u64::from(class), lesson).below(SEEDS)
 }
 
 /// Returns the lesson ID for the low 30 bits of a number.
@@ -143,13 +150,19 @@ pub fn is_local(url: &str) -> bool {
     is_loopback || host == "localhost" || host.ends_with(".localhost") || host == "0.0.0.0"
 }
 
+/// Returns `true` if an address has an IPv4 address in place of a host name, as `terrarium serve --lan` does.
+pub fn is_numeric(address: &str) -> bool {
+    let host = address.trim_start_matches("http://").split(['/', ':']).next().unwrap_or_default();
+    host.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
+}
+
 /// Turns what a teacher typed into the URL of a hosted page.
 ///
 /// # Errors
 /// Returns a sentence that says what's wrong with it.
 pub fn public_address(typed: &str) -> Result<String, &'static str> {
     let typed = typed.trim().split(['?', '#']).next().unwrap_or_default();
-    let (scheme, rest) = typed.split_once("://").unwrap_or(("https", typed));
+    let (scheme, rest) = typed.split_once("://").unwrap_or((if is_numeric(typed) { "http" } else { "https" }, typed));
     let (scheme, (host, path)) = (scheme.to_ascii_lowercase(), rest.split_once('/').unwrap_or((rest, "")));
     let is_odd = |c: char| c.is_whitespace() || c.is_control() || "<>\"'\\@".contains(c);
     let has_port = host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok() || port.ends_with(']'));
@@ -170,10 +183,16 @@ pub fn public_address(typed: &str) -> Result<String, &'static str> {
     }
 }
 
+/// Turns a teacher's short link into a URL, or returns `None` if it isn't one that phones can open.
+pub fn short_link(typed: &str) -> Option<String> {
+    let typed = typed.trim();
+    public_address(typed).ok().filter(|_| typed.contains(['.', '/']) && typed.len() <= 200)?;
+    Some(if typed.contains("://") { typed.to_owned() } else { format!("https://{typed}") })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use terrarium_base::Rng;
 
     fn read(query: &str) -> Result<Playlist, String> {
         Playlist::of(&Route::parse(query)).expect("it names a playlist")
@@ -249,9 +268,22 @@ mod tests {
     }
 
     #[test]
+    fn a_short_link_keeps_its_exact_path() {
+        assert_eq!(short_link(" go.example/Kafka?a ").as_deref(), Some("https://go.example/Kafka?a"));
+        assert_eq!(["", "kafka", "localhost/k", "javascript:a.b"].map(short_link), [None, None, None, None]);
+    }
+
+    #[test]
+    fn homework_uses_every_seed_that_was_checked_and_no_other() {
+        let seeds = terrarium_base::SortedSet::from_iter((0..300).map(|learner| homework_seed(7, learner, "6.1")));
+        assert!(seeds.iter().copied().eq(1..=SEEDS));
+    }
+
+    #[test]
     fn a_public_address_is_one_that_phones_can_open() {
         assert_eq!(public_address(" example.edu/kafka?teach ").unwrap(), "https://example.edu/kafka/");
         assert_eq!(public_address("http://192.168.1.5:8080").unwrap(), "http://192.168.1.5:8080/");
+        assert_eq!(public_address("192.168.1.5:8080").unwrap(), "http://192.168.1.5:8080/");
         assert_eq!(public_address("a.example/k.html").unwrap(), "https://a.example/k.html");
         for typed in ["", "localhost:8080", "http://127.0.0.1/", "[::1]:80", "file:///a", "javascript:x", "a b", "a\"b"]
         {

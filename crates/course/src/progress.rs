@@ -1,7 +1,7 @@
 //! Tracks which lessons the learner has taken. Each prediction comes up for review the next day, and again a week
 //! later.
 
-use crate::code::SureResult;
+use crate::code::{Answer, SureResult};
 use crate::results::LessonResult;
 use crate::{lesson, retired};
 use serde::{Deserialize, Serialize};
@@ -37,6 +37,9 @@ struct LessonProgress {
     /// How sure the learner was of the first prediction. Progress saved by older versions doesn't have it.
     #[serde(default)]
     sure: Option<Confidence>,
+    /// The first answer to the Check question, by its position in the file. Only homework records it.
+    #[serde(default)]
+    check: Option<RecordedPrediction>,
 }
 
 /// A prediction and its outcome.
@@ -148,6 +151,19 @@ impl Progress {
             pause.is_some_and(|days| today >= done.day + days) && !is_merged
         };
         self.lessons.iter().filter(is_due).map(|done| done.id.as_str()).collect()
+    }
+}
+
+/// Records the answer to a lesson's Check question, unless it already has one.
+pub fn record_check(progress: &mut Progress, id: &str, answer: usize, is_right: bool) {
+    progress.entry(id).check.get_or_insert(RecordedPrediction { answer, held: is_right });
+}
+
+impl Answer {
+    /// Returns the learner's answers in a lesson, if they have made a prediction.
+    pub fn of(progress: &Progress, id: &str) -> Option<Self> {
+        let check = progress.lessons.iter().find(|done| done.id == id)?.check;
+        Some(Self { check: check.map(|it| (it.answer, it.held)), ..progress.result(id)?.into() })
     }
 }
 

@@ -5,6 +5,7 @@ use crate::base::syntax::is_describe_output;
 use crate::base::syntax::source::restored;
 use crate::browser::clipboard;
 use crate::browser::dom;
+use crate::browser::files::transferred;
 use crate::widgets::cluster::{Action, Opening};
 use crate::widgets::dialog::{import, script};
 use crate::widgets::shell::Shell;
@@ -13,7 +14,7 @@ use crate::widgets::terminal::TerminalAction;
 use gloo::events::{EventListener, EventListenerOptions};
 use gloo::utils::document;
 use terrarium_errors::is_log;
-use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen::JsCast;
 use web_sys::{FileList, HtmlInputElement};
 use yew::prelude::*;
 
@@ -24,11 +25,6 @@ pub(crate) fn listeners(shell: &Shell) -> [EventListener; 3] {
         EventListener::new_with_options(&document(), name, options, move |event| handle(event, &shell))
     };
     [listen("dragover", dragged), listen("drop", dropped), listen("paste", pasted)]
-}
-
-fn transferred(event: &Event, name: &str) -> Option<JsValue> {
-    let data = js_sys::Reflect::get(event, &"dataTransfer".into()).ok()?;
-    js_sys::Reflect::get(&data, &name.into()).ok()
 }
 
 fn dragged(event: &Event, _: &Shell) {

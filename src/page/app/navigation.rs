@@ -1,8 +1,11 @@
 //! Keeps the URL and the browser's history in sync with what's open.
 //!
-//! The Back button closes a dialog, a detour, or a presentation, and a reload returns to the same view.
+//! The Back button closes a dialog, a detour, or a presentation, and a reload returns to the same view. The URL
+//! contains the custom lessons that are open, so it also works in other browsers.
 
-use crate::browser::url::current;
+use crate::browser::url;
+use crate::store::own::current_route;
+use crate::store::playlist;
 use gloo::utils::window;
 use terrarium_model::route::{Route, View};
 use wasm_bindgen::JsValue;
@@ -20,7 +23,7 @@ pub(crate) struct Navigation {
 impl Navigation {
     /// Reads the URL that the page was opened with.
     pub(crate) fn start() -> (Self, Route) {
-        let route = current();
+        let route = arrive();
         (Self { written: route.clone(), own: own(), leaving: false }, route)
     }
 
@@ -56,7 +59,7 @@ impl Navigation {
 
     /// Handles a move to another history entry, and returns what should be open now.
     pub(crate) fn moved(&mut self, now: &Route) -> Route {
-        self.written = current();
+        self.written = arrive();
         self.own = own();
         if std::mem::take(&mut self.leaving) {
             return now.clone();
@@ -77,7 +80,9 @@ impl Navigation {
         let Ok(history) = window().history() else { return };
         let location = window().location();
         let (path, hash) = (location.pathname().unwrap_or_default(), location.hash().unwrap_or_default());
-        let (state, url) = (JsValue::from(self.own), format!("{path}{}{hash}", now.query()));
+        let (query, lessons) = playlist::portable(now);
+        let hash = if lessons.is_empty() && !hash.starts_with("#lessons") { hash } else { lessons };
+        let (state, url) = (JsValue::from(self.own), format!("{path}{query}{hash}"));
         // Browsers reject more than 100 updates in 30 seconds. The page still works without them.
         let _ = match push {
             true => history.push_state_with_url(&state, "", Some(&url)),
@@ -89,6 +94,16 @@ impl Navigation {
 /// Returns `true` for a playlist's overview or the student's results, which replace the course's home page.
 fn is_overview(route: &Route) -> bool {
     route.view == View::Course && !route.rest.is_empty()
+}
+
+/// Reads the current history entry's route, and marks the entry as visited.
+fn arrive() -> Route {
+    let route = current_route();
+    if !url::is_revisit() {
+        // This fails only while the page is unloading.
+        let _ = window().history().and_then(|history| history.replace_state(&0.into(), ""));
+    }
+    route
 }
 
 /// Reads the `own` count that the page stores in each history entry.

@@ -2,7 +2,7 @@
 
 use super::navigation::Navigation;
 use super::topbar::Section;
-use crate::store::{incidents, own, playlist};
+use crate::store::{classes, incidents, own, playlist};
 use crate::views::presenter::is_on_cover;
 use crate::widgets::detour::Detour;
 use crate::widgets::links::module_title;
@@ -32,7 +32,7 @@ pub(super) enum Screen {
     Cause,
     Explain,
     Teach,
-    /// A playlist's first or last slide.
+    /// A playlist's slide without a cluster.
     Cover,
 }
 
@@ -79,8 +79,6 @@ pub(super) struct Router {
     live_token: String,
     /// The latest detour. It's open only while the route says so.
     detour: Option<Rc<Detour>>,
-    /// How many times the open view was told to start over.
-    restarts: u32,
     pub(super) is_landing: bool,
 }
 
@@ -100,7 +98,6 @@ impl Router {
             navigation,
             live_token: String::new(),
             detour: Detour::load().map(Rc::new),
-            restarts: 0,
             is_landing: true,
         }
     }
@@ -128,11 +125,10 @@ impl Router {
     pub(super) fn view_key(&self) -> String {
         // Each seed of an incident is a separate attempt.
         let seed = self.route.seed.filter(|_| self.screen() == Screen::Incident);
-        format!("{} {}", Route { seed, ..self.route.view.clone().into() }.query(), self.restarts)
-    }
-
-    pub(super) fn restart_view(&mut self) {
-        self.restarts += 1;
+        // A corrected link can replace the lesson that's open.
+        let version = if let View::Lesson(id) = &self.route.view { own::version(id) } else { None };
+        let rest = version.into_iter().chain(self.route.other("homework")).collect();
+        Route { seed, rest, ..self.route.view.clone().into() }.query()
     }
 
     /// The top bar's entry for the open view.
@@ -224,7 +220,11 @@ impl Router {
             View::Live(token) => self.live_token.clone_from(token),
             _ => {}
         }
-        if matches!(playlist::read(route), Some(Err(_))) {
+        // A teacher's address opens as the student's view in other browsers.
+        let is_foreign = route.other(classes::PARAMETER).is_some() && classes::of(route).is_none();
+        route.present &= playlist::homework(route).is_none() && !is_foreign;
+        let is_missing = matches!(&route.view, View::Lesson(id) if own::heading(id).is_none());
+        if playlist::read(route).is_some_and(|list| list.is_err() || is_missing) {
             // The overview says what's wrong.
             route.view = View::Course;
             route.present = false;

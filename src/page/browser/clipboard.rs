@@ -6,14 +6,14 @@ use wasm_bindgen_futures::JsFuture;
 
 /// Copies `text` to the clipboard, and returns whether that worked.
 ///
-/// Browsers block the Clipboard API if the user has denied it or the page isn't served over HTTPS. The fallback copies
-/// the current selection, like Ctrl+C.
+/// Browsers block the Clipboard API if the user has denied it or the page isn't served over HTTPS. The fallback uses
+/// the browser's Copy command.
 pub(crate) async fn copy(text: &str) -> bool {
     let is_written = match written(text) {
         Some(promise) => JsFuture::from(promise).await.is_ok(),
         None => false,
     };
-    is_written || copy_selected().unwrap_or(false)
+    is_written || copy_with_command(text).unwrap_or(false)
 }
 
 fn get(of: &JsValue, name: &str) -> Option<JsValue> {
@@ -26,10 +26,25 @@ fn written(text: &str) -> Option<Promise> {
     write.call1(&clipboard, &text.into()).ok()?.dyn_into().ok()
 }
 
-fn copy_selected() -> Option<bool> {
+fn copy_with_command(text: &str) -> Option<bool> {
     let document = gloo::utils::document();
-    let act: Function = get(&document, "execCommand")?.dyn_into().ok()?;
-    act.call1(&document, &"copy".into()).ok()?.as_bool()
+    let command: Function = get(&document, "execCommand")?.dyn_into().ok()?;
+    let focused = super::dom::find(":focus");
+    let field: web_sys::HtmlTextAreaElement = document.create_element("textarea").ok()?.unchecked_into();
+    field.set_attribute("style", "position: fixed; top: 0; opacity: 0").ok()?;
+    field.set_read_only(true);
+    field.set_value(text);
+    gloo::utils::body().append_child(&field).ok()?;
+    field.select();
+    // Safari on iOS ignores `select` in a read-only field.
+    let is_copied =
+        field.set_selection_range(0, text.len() as u32).and_then(|()| command.call1(&document, &"copy".into()));
+    field.remove();
+    if let Some(focused) = focused {
+        // A removed element doesn't need focus.
+        let _ = focused.focus();
+    }
+    is_copied.ok()?.as_bool()
 }
 
 /// Returns the text of a paste event.

@@ -40,8 +40,11 @@ fn download(path: String, then: Box<dyn FnOnce(Result<String, String>)>) {
 
 /// Downloads a file from `www`.
 pub(crate) async fn static_text(path: &str) -> Option<String> {
-    let url = format!("www/{path}{}", version());
-    let response: Response = JsFuture::from(fetch(&url)).await.ok()?.unchecked_into();
+    text_at(&format!("www/{path}{}", version())).await
+}
+
+pub(crate) async fn text_at(url: &str) -> Option<String> {
+    let response: Response = JsFuture::from(fetch(url)).await.ok()?.unchecked_into();
     if response.status() != 200 {
         return None;
     }
@@ -61,4 +64,10 @@ pub(crate) fn chosen(event: &Event) -> Option<File> {
     let file = input.files()?.get(0);
     input.set_value("");
     file
+}
+
+/// Returns a property of a drag event's data, such as `files`.
+pub(crate) fn transferred(event: &Event, name: &str) -> Option<JsValue> {
+    let data = js_sys::Reflect::get(event, &"dataTransfer".into()).ok()?;
+    js_sys::Reflect::get(&data, &name.into()).ok()
 }

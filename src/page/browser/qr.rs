@@ -6,7 +6,7 @@ use std::fmt::Write;
 use yew::prelude::*;
 
 /// The width of the quiet zone that scanners need, in modules.
-const QUIET: i32 = 2;
+const QUIET: i32 = 4;
 
 /// The longest text, in bytes. It needs 137 modules per side, or four pixels per module on a 720p projector.
 const LONGEST: usize = 1_700;
@@ -40,7 +40,7 @@ fn encode(text: &str) -> Option<(i32, String)> {
 }
 
 /// Returns the markup of a QR code, or `None` if `text` is too long. `label` is the accessible name.
-pub(crate) fn svg(text: &str, label: &str) -> Option<String> {
+fn svg(text: &str, label: &str) -> Option<String> {
     LAST.with_borrow_mut(|last| {
         if last.0 != text {
             let (size, path) = fits(text).then(|| encode(text))??;

@@ -96,8 +96,13 @@ pub(crate) fn leave_link() {
     let _ = history.replace_state_with_url(&history.state().unwrap_or_default(), "", Some(&url));
 }
 
+/// Returns `true` if the page has been at the current history entry before.
+pub(crate) fn is_revisit() -> bool {
+    window().history().and_then(|history| history.state()).is_ok_and(|state| !state.is_null())
+}
+
 /// Returns the page's URL without its query and fragment.
-fn page() -> String {
+pub(crate) fn page() -> String {
     let href = window().location().href().unwrap_or_default();
     href.split(['?', '#']).next().unwrap_or_default().to_owned()
 }
@@ -110,4 +115,9 @@ pub(crate) fn current() -> Route {
 /// Returns the URL of the manual, if this build has one.
 pub(crate) fn manual() -> Option<String> {
     gloo::utils::document().query_selector("link[rel=help]").ok()??.get_attribute("href")
+}
+
+/// Returns the URL of the single-file page, if this build has one.
+pub(crate) fn single_file() -> Option<String> {
+    super::dom::find("link[rel=alternate]")?.get_attribute("href")
 }

@@ -3,13 +3,13 @@
 //! A lesson from a link is stored under its identity, so a corrected link replaces it. Editing one makes a copy, so a
 //! link never replaces the user's work.
 
-use super::incidents;
+use super::{incidents, playlist};
 use crate::base::TraceHasher;
 use crate::browser::keep;
 use crate::browser::url;
 use std::cell::RefCell;
 use terrarium_course::{
-    LOCAL_PREFIX, OWN_PREFIX, Playlist, identity, incident_heading, incident_id, lesson, lessons_of_link, own_id,
+    LOCAL_PREFIX, OWN_PREFIX, identity, incident_heading, incident_id, lesson, lessons_of_link, own_id,
 };
 use terrarium_model::lesson::case_seed;
 use terrarium_model::lesson::{Draft, Field};
@@ -20,6 +20,9 @@ const NAME: &str = "terrarium-lessons";
 
 /// The storage key for the checksums of the lessons that have passed their check.
 const PASSED: &str = "terrarium-passed";
+
+/// The storage key for the number in the newest lesson's name. A class may still list a removed lesson, so no name is reused.
+const LAST_NUMBER: &str = "terrarium-last-lesson";
 
 thread_local! {
     /// A cache of each lesson's name and source, because the page reads them on every frame.
@@ -50,9 +53,16 @@ pub(crate) fn text(name: &str) -> Option<String> {
     ALL.with_borrow(|all| all.iter().find(|(own, _)| own == name).map(|(_, text)| text.clone()))
 }
 
+/// Picks up what other windows have stored.
+pub(crate) fn reload() {
+    if let Some(all) = keep::get(NAME) {
+        ALL.set(all);
+    }
+}
+
 /// Returns `true` if a lesson exists, even if another window has only just stored it.
 pub(crate) fn reload_has(name: &str) -> bool {
-    ALL.set(stored());
+    reload();
     text(name).is_some()
 }
 
@@ -64,7 +74,9 @@ pub(crate) fn add(text: &str) -> String {
             return name.clone_from(own);
         }
         let number = |name: &String| name.strip_prefix(LOCAL_PREFIX).and_then(|number| number.parse::<u32>().ok());
-        let last = all.iter().filter_map(|(own, _)| number(own)).max().unwrap_or_default();
+        let last =
+            all.iter().filter_map(|(own, _)| number(own)).chain(keep::get(LAST_NUMBER)).max().unwrap_or_default();
+        keep::set(LAST_NUMBER, last + 1);
         name = format!("{LOCAL_PREFIX}{}", last + 1);
         all.push((name.clone(), text.to_owned()));
     });
@@ -93,7 +105,9 @@ pub(crate) fn receive(new: &str) -> String {
     let options = |text: &str| text.lines().filter(|line| line.starts_with("option ")).collect::<String>();
     // A prediction means nothing once the answers have changed.
     if text(&name).is_some_and(|old| options(&old) != options(new)) {
-        super::progress::update(|progress| progress.forget(&name));
+        for homework in [None, playlist::homework(&url::current())] {
+            super::progress::update(homework, &|progress| progress.forget(&name));
+        }
     }
     put(&name, new);
     name
@@ -142,7 +156,7 @@ pub(crate) fn heading(name: &str) -> Option<(String, u32)> {
         return Some((incidents::title(id)?, incidents::MINUTES));
     }
     let case = || case_seed(name).map(|seed| (format!("Incident {seed}"), 5));
-    let scenario = || Scenario::named(name).map(|it| (it.title().to_owned(), super::playlist::SCENARIO_MINUTES));
+    let scenario = || Scenario::named(name).map(|it| (it.title().to_owned(), playlist::SCENARIO_MINUTES));
     text(name).map(|text| title(&text)).or_else(case).or_else(scenario)
 }
 
@@ -153,41 +167,80 @@ pub(crate) fn title(text: &str) -> (String, u32) {
     (title.unwrap_or_else(|| "Untitled lesson".into()), draft.get(Field::Minutes).parse().unwrap_or(5))
 }
 
-/// Stores the lessons in the page's URL, if it has any, and points `route` at them. Returns whether it had any.
-pub(crate) fn follow_link(route: &mut Route) -> Result<bool, String> {
+/// Stores the lessons in the page's URL, if it has any, and points `route` at them.
+pub(crate) fn follow_link(route: &mut Route) -> Result<(), String> {
     let texts = match (url::lessons_link(), url::lesson_link()) {
         (Some(link), _) => lessons_of_link(&link),
         (_, Some(link)) => lessons_of_link(&link).inspect(|texts| {
             *route = Route { view: View::Lesson(identity(&texts[0])), embed: route.embed, ..Route::default() }
         }),
-        _ => return Ok(false),
+        _ => return Ok(()),
     };
     let kind = if incidents::id(&route.view).is_some() { "incident" } else { "lesson" };
-    // The link is no longer needed: the lessons are either stored now or invalid.
-    url::leave_link();
+    // Otherwise, this history entry would keep showing the error, or keep leading to the lesson.
+    if texts.is_err() || url::lessons_link().is_none() {
+        url::leave_link();
+    }
     let texts = texts.map_err(|reason| {
         route.view = View::Course;
         format!("Cannot open the {kind}: {reason}.")
     })?;
-    receive_all(texts, route);
-    Ok(true)
+    playlist::rename(route, &receive_all(texts, Origin::of_page()));
+    Ok(())
 }
 
-/// Stores the lessons from a link, and makes `route` use the names that they have in this browser.
-pub(crate) fn receive_all(texts: Vec<String>, route: &mut Route) {
+/// Returns the route in the page's URL, with the names that its lessons have in this browser.
+pub(crate) fn current_route() -> Route {
+    let mut route = url::current();
+    let texts = url::lessons_link().and_then(|link| lessons_of_link(&link).ok());
+    playlist::rename(&mut route, &receive_all(texts.unwrap_or_default(), Origin::of_page()));
+    route
+}
+
+/// Where lessons come from, which decides what happens if this browser has another version of one.
+#[derive(Clone, Copy)]
+pub(crate) enum Origin {
+    /// The Back button or a reload. The stored version may be newer, so it stays.
+    History,
+    /// A link replaces an earlier link's version, but opens the author's own latest one.
+    Link,
+    /// An imported class always gets the version in its file.
+    File,
+}
+
+impl Origin {
+    fn of_page() -> Self {
+        if url::lessons_link().is_some() && url::is_revisit() { Self::History } else { Self::Link }
+    }
+}
+
+/// Stores the lessons from a link or a class file. Returns a function that gives an item's name in this browser.
+pub(crate) fn receive_all(texts: Vec<String>, origin: Origin) -> impl Fn(&str) -> String {
+    let mut names = Vec::new();
     for text in texts {
         if incident_heading(&text).is_some() {
             incidents::receive(&text);
             continue;
         }
-        // The author already has the lesson under another name.
-        let (id, name) = (identity(&text), receive(&text));
-        if route.view == View::Lesson(id.clone()) {
-            route.view = View::Lesson(name.clone());
-        }
-        if let Some(Ok(mut list)) = Playlist::of(route) {
-            list.items.iter_mut().filter(|item| **item == id).for_each(|item| item.clone_from(&name));
-            *route = list.put_in(route);
-        }
+        let id = identity(&text);
+        let name = match (origin, authored(&id)) {
+            _ if all().iter().any(|(_, own)| *own == text) => receive(&text),
+            (Origin::History | Origin::Link, Some(name)) => name,
+            (Origin::History, None) if reload_has(&id) => id.clone(),
+            _ => receive(&text),
+        };
+        names.push((id, name));
     }
+    move |item| match names.iter().find(|(id, _)| id == item) {
+        Some((_, name)) => name.clone(),
+        None => authored(item).unwrap_or_else(|| item.to_owned()),
+    }
+}
+
+/// Returns the name of the lesson with this identity, if it was written in this browser.
+fn authored(id: &str) -> Option<String> {
+    if !is_received(id) || text(id).is_some() {
+        return None;
+    }
+    all().into_iter().find(|(_, own)| identity(own) == id).map(|(name, _)| name)
 }

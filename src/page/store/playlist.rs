@@ -2,9 +2,9 @@
 //!
 //! A scenario or an incident in a playlist has the view [`View::Lesson`], with its name.
 
-use super::{incidents, own};
-use crate::browser::url;
-use terrarium_course::{Playlist, identity, incident_id, link_of_lessons};
+use super::{classes, incidents, own};
+use crate::browser::{tab_storage, url};
+use terrarium_course::{Playlist, identity, incident_id, link_of_lessons, short_link};
 use terrarium_model::route::{Route, View};
 use terrarium_model::scenarios::Scenario;
 use terrarium_model::text;
@@ -15,12 +15,38 @@ pub(crate) const ADD: &str = "add";
 /// The time to plan for a scenario.
 pub(crate) const SCENARIO_MINUTES: u32 = 3;
 
-/// Reads the playlist in a route. It's an error if this browser doesn't have one of its lessons.
+/// The parameter that names a presentation's text slide, or the item whose title slide is on screen.
+pub(crate) const SLIDE: &str = "slide";
+
+/// Set in a browser tab that has presented a playlist.
+pub(crate) const HAS_PRESENTED: &str = "terrarium-has-presented";
+
+pub(crate) const MISSING: &str = "This link is missing a lesson that your teacher wrote. Scan that lesson’s QR code when \
+    it comes up in class, or ask for the full link.";
+
+/// Reads the playlist in a route, without the items that this browser doesn't have.
 pub(crate) fn read(route: &Route) -> Option<Result<Playlist, String>> {
-    Some(Playlist::of(route)?.and_then(|list| match list.items.iter().all(|item| own::heading(item).is_some()) {
-        true => Ok(list),
-        false => Err("This link is missing a lesson that your teacher wrote. Make sure you copied all of it.".into()),
+    Some(Playlist::of(route)?.and_then(|mut list| {
+        list.items.retain(|item| own::heading(item).is_some());
+        if list.items.is_empty() { Err(MISSING.into()) } else { Ok(list) }
     }))
+}
+
+/// Returns the ID of the class whose homework a route belongs to.
+pub(crate) fn homework(route: &Route) -> Option<u32> {
+    route.other("homework")?.parse().ok().filter(|id| *id < 1 << 30)
+}
+
+/// Returns `false` for a student in a playlist, because the slides and the speaker notes have the answers.
+pub(crate) fn can_present(route: &Route) -> bool {
+    let is_teacher = || classes::of(route).is_some() || tab_storage::get(HAS_PRESENTED) == Some(true);
+    homework(route).is_none() && (route.other("playlist").is_none() || is_teacher())
+}
+
+/// Removes parameters from a route.
+pub(crate) fn without(mut route: Route, names: &[&str]) -> Route {
+    route.rest.retain(|part| !names.contains(&part.split('=').next().unwrap_or_default()));
+    route
 }
 
 /// Returns the playlist that the route follows.
@@ -41,30 +67,66 @@ pub(crate) fn scenario(view: &View) -> Option<&'static Scenario> {
 /// Returns the route of an item, or of the overview, in the same playlist and mode.
 pub(crate) fn route_of(from: &Route, item: Option<&String>) -> Route {
     let view = item.map_or(View::Course, |item| View::Lesson(item.clone()));
-    let mut rest = from.rest.clone();
-    rest.retain(|part| part != "end");
-    Route { view, rest, present: from.present, embed: from.embed, ..Route::default() }
+    let route = Route { view, rest: from.rest.clone(), present: from.present, embed: from.embed, ..Route::default() };
+    without(route, &["end", SLIDE])
 }
 
-/// Returns the link that opens a route on another device. It contains the user's own lessons that the route names.
-pub(crate) fn shared_link(route: &Route) -> String {
-    let (mut route, mut texts) = (route.clone(), Vec::new());
-    let mut share = |item: &mut String| {
-        texts.extend(incident_id(item).and_then(incidents::custom_file).filter(|text| !texts.contains(text)));
-        if let Some(text) = own::text(item) {
-            *item = identity(&text);
-            texts.extend((!texts.contains(&text)).then_some(text));
-        }
-    };
-    if let Some(mut list) = of(&route) {
-        list.items.iter_mut().for_each(&mut share);
-        route = list.put_in(&route);
+/// Returns an item's name in other browsers.
+pub(crate) fn shared_name(item: &str) -> String {
+    own::text(item).map_or_else(|| item.to_owned(), |text| identity(&text))
+}
+
+/// Returns the text of the custom lessons and incidents among `items`.
+pub(crate) fn custom_texts(items: &[String]) -> Vec<String> {
+    let mut texts = Vec::new();
+    for item in items {
+        let text = own::text(item).or_else(|| incidents::custom_file(incident_id(item)?));
+        texts.extend(text.filter(|text| !texts.contains(text)));
+    }
+    texts
+}
+
+/// Returns the URL fragment that carries the custom lessons and incidents among `items`.
+pub(crate) fn fragment(items: &[String]) -> String {
+    let texts = custom_texts(items);
+    if texts.is_empty() { String::new() } else { format!("#lessons={}", link_of_lessons(&texts)) }
+}
+
+/// Changes the name of each item in a route, and returns the names that they had.
+pub(crate) fn rename(route: &mut Route, rename: &dyn Fn(&str) -> String) -> Vec<String> {
+    let mut items = Playlist::of(route).and_then(Result::ok).unwrap_or_default().items;
+    let renamed = Playlist { title: String::new(), items: items.iter().map(|item| rename(item)).collect() };
+    if renamed.items != items {
+        *route = renamed.put_in(route);
     }
     if let View::Lesson(id) = &mut route.view {
-        share(id);
+        items.push(std::mem::replace(id, rename(id)));
     }
-    let lessons = if texts.is_empty() { String::new() } else { format!("#lessons={}", link_of_lessons(&texts)) };
-    format!("{}{}{lessons}", url::public_page(), route.query().replacen("?course&", "?", 1))
+    items
+}
+
+/// Returns the query and the fragment that open a route in any browser.
+pub(crate) fn portable(route: &Route) -> (String, String) {
+    let mut route = route.clone();
+    let items = rename(&mut route, &shared_name);
+    (route.query(), fragment(&items))
+}
+
+/// Returns the link that opens a route on another device.
+pub(crate) fn shared_link(route: &Route) -> String {
+    let (query, fragment) = portable(&without(route.clone(), &[classes::PARAMETER]));
+    format!("{}{}{fragment}", url::public_page(), query.replacen("?course&", "?", 1))
+}
+
+/// Returns the link that a room scans or types: the class's short link, or else one without the text of custom lessons.
+pub(crate) fn join_link(route: &Route) -> String {
+    classes::of(route).and_then(|class| short_link(&class.short_link)).unwrap_or_else(|| {
+        let link = shared_link(&Route { present: false, embed: false, ..route_of(route, None) });
+        // Students need at least one item that they can open.
+        let items = of(route).unwrap_or_default().items;
+        let needed = usize::from(!items.is_empty() && custom_texts(&items).len() == items.len());
+        link.split('#').next().unwrap_or_default().to_owned() + &fragment(&items[..needed])
+    })
 }
 
 /// Describes a playlist's size, such as "5 lessons and 1 scenario".

@@ -8,11 +8,12 @@ use terrarium_model::route::{Route, View};
 
 const PROGRESS: &str = "terrarium-course";
 const EXAMS: &str = "terrarium-exams";
+const STUDENT: &str = "terrarium-learner";
 const DAY_MS: f64 = 86_400_000.0;
 
 thread_local! {
     // What the browser wouldn't store lasts until the page closes.
-    static UNSTORED_PROGRESS: RefCell<Option<Progress>> = const { RefCell::new(None) };
+    static UNSTORED_PROGRESS: RefCell<Vec<(Option<u32>, Progress)>> = const { RefCell::new(Vec::new()) };
     static UNSTORED_EXAMS: RefCell<Option<Vec<Exam>>> = const { RefCell::new(None) };
     static SALT: u64 = load_salt().into();
 }
@@ -28,15 +29,35 @@ fn load_salt() -> u32 {
     })
 }
 
-pub(crate) fn load() -> Progress {
-    UNSTORED_PROGRESS.with_borrow(Clone::clone).or_else(|| keep::get(PROGRESS)).unwrap_or_default()
+/// Returns the ID and the name in the student's result codes. The ID is random, because two students can have the same name.
+pub(crate) fn student() -> (u64, String) {
+    keep::get(STUDENT).unwrap_or_else(|| (SALT.with(|salt| salt >> 2), String::new()))
+}
+
+pub(crate) fn set_student_name(name: &str) {
+    keep::set(STUDENT, (student().0, name));
+}
+
+/// Returns a storage key for the course, or for one class's homework, which starts fresh.
+pub(crate) fn key_in(homework: Option<u32>, key: &str) -> String {
+    homework.map_or_else(|| key.to_owned(), |class| format!("{key}-homework-{class}"))
+}
+
+pub(crate) fn load(homework: Option<u32>) -> Progress {
+    let unstored = UNSTORED_PROGRESS.with_borrow(|all| Some(all.iter().find(|it| it.0 == homework)?.1.clone()));
+    unstored.or_else(|| keep::get(&key_in(homework, PROGRESS))).unwrap_or_default()
 }
 
 /// Changes a fresh read of the progress, because another tab may have added to it. Returns the result.
-pub(crate) fn update(change: impl FnOnce(&mut Progress)) -> Progress {
-    let mut progress = load();
+pub(crate) fn update(homework: Option<u32>, change: &dyn Fn(&mut Progress)) -> Progress {
+    let mut progress = load(homework);
     change(&mut progress);
-    UNSTORED_PROGRESS.set((!keep::set(PROGRESS, &progress)).then(|| progress.clone()));
+    UNSTORED_PROGRESS.with_borrow_mut(|all| {
+        all.retain(|it| it.0 != homework);
+        if !keep::set(&key_in(homework, PROGRESS), &progress) {
+            all.push((homework, progress.clone()));
+        }
+    });
     progress
 }
 

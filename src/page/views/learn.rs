@@ -38,8 +38,9 @@ impl Component for LearnView {
     type Message = Msg;
     type Properties = ViewProps;
 
-    fn create(_: &Context<Self>) -> Self {
-        Self { progress: progress::load(), exams: Exams::load(), student: Student::load() }
+    fn create(ctx: &Context<Self>) -> Self {
+        let homework = crate::store::playlist::homework(&ctx.props().route);
+        Self { progress: progress::load(homework), exams: Exams::load(), student: Student::load() }
     }
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {

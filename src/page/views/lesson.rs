@@ -3,6 +3,7 @@
 mod assessment;
 mod challenge;
 mod explain;
+mod hands;
 mod learner;
 mod moves;
 mod panel;
@@ -13,7 +14,7 @@ mod watch;
 
 use crate::session::actions::PlaybackAction;
 use crate::session::{Phase, Session};
-use crate::store::own;
+use crate::store::{own, playlist};
 use crate::widgets::cluster::parts::Part;
 use crate::widgets::cluster::{Action, Cluster, LessonKey, LessonStatus};
 use crate::widgets::links::WATCH;
@@ -88,6 +89,11 @@ impl Component for LessonView {
             Msg::Cluster(Action::Time(PlaybackAction::Slide(next))) if let Some(route) = self.neighbor(next) => {
                 self.cluster.shell.visit(route);
             }
+            Msg::Cluster(Action::Time(PlaybackAction::Slide(false)))
+                if self.cluster.route.present && self.learner.step == Step::Task =>
+            {
+                self.learn(LearnerAction::Turn(false));
+            }
             Msg::Cluster(Action::Do(line)) if let Some(commands) = self.stage_move(&line) => {
                 self.cluster.choice.leave();
                 self.cluster.route.dialog = None;
@@ -120,14 +126,9 @@ impl Component for LessonView {
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let cluster = &self.cluster;
-        cluster.view(|| match self.learner.step {
-            Step::Task if cluster.route.present => {
-                presentation::slide(cluster, || presentation::headline(cluster), || slides::buttons(self, ctx))
-            }
-            _ if cluster.route.present => {
-                presentation::slide(cluster, || slides::slide(self, ctx), || slides::buttons(self, ctx))
-            }
-            _ => html! {
+        cluster.view(|| match cluster.route.present {
+            true => presentation::slide(cluster, || slides::slide(self, ctx), || slides::buttons(self, ctx)),
+            false => html! {
                 <>
                     { panel::lesson(self, ctx, &self.id) }
                     if !cluster.route.embed { { cluster.part(Part::Rail, || self.rail()) } }
@@ -152,7 +153,7 @@ impl LessonView {
             LessonKey::Space => LearnerAction::Space(Box::new(LearnerAction::Next)),
             LessonKey::Turn(next) => LearnerAction::Turn(next),
             LessonKey::Replay => LearnerAction::Again,
-            LessonKey::Hands => LearnerAction::Hands,
+            LessonKey::Hands => LearnerAction::Hands(self.learner.hands.latest_vote()),
             LessonKey::Answer(n) if is_presented => LearnerAction::Call(n),
             LessonKey::Answer(n) => LearnerAction::Choose(n),
         }
@@ -193,9 +194,7 @@ impl LessonView {
         let (session, (slide, _)) = (&self.cluster.session, self.learner.slide());
         let is_at_edge = match session.lesson() {
             _ if matches!(session.phase(), Phase::Failed(_)) => true,
-            Some(lesson) if next => {
-                slide.step == Step::Task || slide.step == Step::Why && slide.reasons == lesson.reasons().count()
-            }
+            Some(lesson) if next => self.learner.is_on_last_slide(&lesson),
             Some(_) => slide.step == Step::SetUp && self.learner.paragraph == 0 && !self.learner.is_resuming(),
             None => false,
         };
@@ -242,12 +241,13 @@ impl LessonView {
     fn rail(&self) -> Html {
         let Cluster { shell, sender, preferences, .. } = &self.cluster;
         let mut tools = Vec::from_iter(self.cluster.detour_tool());
-        if own::text(&self.id).is_some() {
+        // The lesson maker shows the answers too.
+        if own::text(&self.id).is_some() && playlist::can_present(&self.cluster.route) {
             tools.push(Tool::new("gear", "Edit", "Edit this lesson", shell.go(View::Make(self.id.clone()))));
         }
         let share = sender.callback(|()| Action::Open(Dialog::Share));
         let mut footer = vec![Tool::share("Share a link to this step", share)];
-        if ItemKind::of(&self.id).is_none() {
+        if ItemKind::of(&self.id).is_none() && playlist::can_present(&self.cluster.route) {
             footer.push(Tool::present(sender.callback(|()| Action::Present)));
         }
         html! { <Rail shell={shell.clone()} detail={preferences.detail} {tools} {footer} /> }

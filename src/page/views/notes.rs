@@ -12,7 +12,7 @@ use crate::session::actions::PlaybackAction;
 use crate::session::{Phase, Session, SessionOptions};
 use crate::store::own;
 use crate::store::preferences::{Preference, Preferences};
-use crate::widgets::presentation::channel::{NotesChannel, NotesMessage, PresentedContent};
+use crate::widgets::presentation::channel::{ItemNotes, NotesChannel, NotesMessage, PresentedContent};
 use crate::widgets::stage::caption::sentence;
 use crate::widgets::stage::speech::Speech;
 use gloo::events::{EventListener, EventListenerOptions};
@@ -58,6 +58,7 @@ pub(crate) struct Notes {
     slide: Slide,
     called: Option<usize>,
     cues: Option<Cues>,
+    item: ItemNotes,
     speech: Speech,
     /// Whether the notes are following an open presentation.
     follows: bool,
@@ -90,6 +91,7 @@ impl Component for Notes {
             slide: Slide { step: step.map_or(Step::SetUp, |(step, _)| *step), reasons: 0 },
             called: None,
             cues: None,
+            item: ItemNotes::default(),
             speech: Speech::default(),
             follows: false,
             since: (now, now),
@@ -141,7 +143,7 @@ impl Component for Notes {
                     { match (&self.view, &lesson, &self.cues) {
                         (View::Lesson(_), Some(lesson), _) => lesson::notes(self, ctx, lesson),
                         (View::Lesson(_), None, _) => html! { <p class="waits" role="status">{ self.news() }</p> },
-                        (_, _, Some(cues)) => story(cues),
+                        (_, _, Some(cues)) => story(cues, self.own_notes()),
                         _ => nothing(),
                     } }
                 </main>
@@ -198,7 +200,8 @@ impl Notes {
 
     fn hear(&mut self, ctx: &Context<Self>, said: NotesMessage) -> bool {
         match said {
-            NotesMessage::Shown(shown, since) => {
+            NotesMessage::Shown(shown, since, item) => {
+                self.item = item;
                 self.answer = None;
                 if !std::mem::replace(&mut self.follows, true) {
                     self.say(&NotesMessage::Open);
@@ -239,6 +242,10 @@ impl Notes {
         }
     }
 
+    fn own_notes(&self) -> Html {
+        html! { if !self.item.text.trim().is_empty() { <p class="own-notes"><b>{ "Your notes: " }</b>{ &self.item.text }</p> } }
+    }
+
     fn news(&self) -> String {
         match self.session.phase() {
             Phase::Failed(message) => message,
@@ -271,7 +278,8 @@ impl Notes {
     fn foot(&self, ctx: &Context<Self>, lesson: Option<&ResolvedLesson>) -> Html {
         let press = |key: &'static str| ctx.link().callback(move |_| Msg::Press(key.to_owned()));
         let restart = ctx.link().callback(|_| Msg::Restart);
-        let minutes = lesson.and_then(|lesson| own::heading(&lesson.id)).map(|(_, minutes)| minutes);
+        let minutes =
+            lesson.and_then(|lesson| own::heading(&lesson.id)).map(|(_, minutes)| minutes).or(self.item.minutes);
         let seconds = ((Date::now() - self.since.0) / 1e3).max(0.0) as u32;
         let is_late = minutes.is_some_and(|minutes| seconds > minutes * 60);
         html! {
@@ -288,7 +296,7 @@ impl Notes {
 }
 
 /// Renders a scenario's notes: the current caption, and what comes next.
-fn story(cues: &Cues) -> Html {
+fn story(cues: &Cues, own_notes: Html) -> Html {
     let about = Scenario::titled(&cues.title).map(Scenario::text);
     let seconds = |at: SimTime| at.0 as f64 / 1e6;
     let next = |(at, text): &(SimTime, String)| {
@@ -301,7 +309,8 @@ fn story(cues: &Cues) -> Html {
                 <h2>{ "On screen" }if cues.now > SimTime::ZERO { <span class="mono">{ format!("{:.1} s", seconds(cues.now)) }</span> }</h2>
                 <h1>{ sentence(&cues.said.0) }</h1>
                 <p>{ sentence(&cues.said.1) }</p>
-                if let Some(about) = about { <h2>{ "This scenario" }</h2><p>{ about }</p> }
+                { own_notes }
+                if let Some(about) = about.filter(|about| *about != cues.said.1) { <h2>{ "This scenario" }</h2><p>{ about }</p> }
             </section>
             <section class="next">
                 <h2>{ "Up next" }</h2>

@@ -7,15 +7,21 @@ mod speaker;
 use crate::browser::dom::{self, KeyOrder};
 use crate::browser::icons::icon;
 use crate::browser::{tab_storage, url};
+use crate::store::playlist;
 use crate::widgets::cluster::Action;
 use crate::widgets::presentation::channel::{NotesMessage, PresentedContent};
-use crate::widgets::presentation::{Controls, Presented, SLIDES, keep_focus, neighbor};
+use crate::widgets::presentation::{Controls, Presented, SLIDES, agenda, current_item, keep_focus, neighbor};
 use crate::widgets::shell::{ShellAction, ViewProps};
 pub(crate) use cover::is_on_cover;
 use gloo::events::EventListener;
 use speaker::Speaker;
 use terrarium_model::route::Route;
 use yew::prelude::*;
+
+/// How much larger the text above the stage can be.
+const TEXT_SIZES: [&str; 3] = ["1", "1.12", "1.25"];
+
+const TEXT_SIZE_KEY: &str = "terrarium-text-size";
 
 #[derive(PartialEq, Properties)]
 pub(crate) struct Props {
@@ -30,7 +36,8 @@ pub(crate) enum Msg {
     OpenNotes,
     ToggleBlank,
     ToggleCode,
-    /// Leave the first or last slide of a playlist, forward (`true`) or back.
+    NextTextSize,
+    /// Leave a slide without a cluster, forward (`true`) or back.
     Turn(bool),
     Exit,
     /// The page's public address has changed.
@@ -42,6 +49,8 @@ pub(crate) struct Presenter {
     presented: Option<Presented>,
     is_blank: bool,
     shows_code: bool,
+    /// An index into [`TEXT_SIZES`].
+    text_size: usize,
     keys: Option<EventListener>,
 }
 
@@ -52,7 +61,9 @@ impl Component for Presenter {
     fn create(ctx: &Context<Self>) -> Self {
         ctx.props().page.shell.to.presenter.connect(ctx.link().callback(Msg::Shown));
         let speaker = Speaker::new(ctx.link().callback(Msg::Notes));
-        let mut presenter = Self { speaker, presented: None, is_blank: false, shows_code: false, keys: None };
+        let text_size = tab_storage::get(TEXT_SIZE_KEY).unwrap_or(0) % TEXT_SIZES.len();
+        let mut presenter =
+            Self { speaker, presented: None, is_blank: false, shows_code: false, text_size, keys: None };
         Component::changed(&mut presenter, ctx, ctx.props());
         presenter
     }
@@ -65,6 +76,9 @@ impl Component for Presenter {
         } else {
             root.remove_attribute("data-mode")
         };
+        if route.present && playlist::of(route).is_some() {
+            tab_storage::set(playlist::HAS_PRESENTED, true);
+        }
         self.is_blank &= route.present;
         if !route.present || route.view != old.page.route.view {
             self.shows_code = false;
@@ -94,14 +108,18 @@ impl Component for Presenter {
                 speaker::open(&url::address_of_notes(&route.view, self.seed()));
             }
             Msg::ToggleBlank => self.is_blank = !self.is_blank,
+            Msg::NextTextSize => {
+                self.text_size = (self.text_size + 1) % TEXT_SIZES.len();
+                tab_storage::set(TEXT_SIZE_KEY, self.text_size);
+            }
             Msg::ToggleCode if is_on_cover(route) => {}
             Msg::ToggleCode => {
                 self.shows_code = !self.shows_code;
                 shell.to.cluster.send(Action::Play(false));
             }
             Msg::Turn(next) => {
-                // A new class doesn't start with the previous one's hand counts.
-                if next && route.other("end").is_none() {
+                // A new presentation doesn't continue the previous one.
+                if next && route.other("end").is_none() && current_item(route).is_none() {
                     tab_storage::remove(SLIDES);
                 }
                 shell.visit(neighbor(route, next).unwrap_or_else(|| route.clone()));
@@ -126,6 +144,8 @@ impl Component for Presenter {
 
     fn rendered(&mut self, ctx: &Context<Self>, _: bool) {
         let (route, link) = (&ctx.props().page.route, ctx.link().clone());
+        // This fails only for a read-only style.
+        let _ = gloo::utils::body().style().set_property("--text-size", TEXT_SIZES[self.text_size]);
         let (is_cover, shows_code) = (is_on_cover(route), self.shows_code);
         let handle = move |event: &KeyboardEvent| {
             let is_taken = |key: &String| dom::is_in(event, if key == " " { "a, button" } else { ".menu, .typed" });
@@ -149,19 +169,25 @@ impl Presenter {
     fn update_notes(&mut self, route: &Route) {
         match &self.presented {
             _ if !route.present => self.speaker.end(),
-            Some(presented) => self.speaker.show(&route.view, &presented.content),
+            Some(presented) => self.speaker.show(route, &presented.content),
             None => {}
         }
     }
 
     fn controls(&self, ctx: &Context<Self>) -> Controls {
         let route = &ctx.props().page.route;
+        let position = agenda(route).zip(current_item(route)).and_then(|(items, item)| {
+            Some(format!("{} of {}", items.iter().position(|own| *own == item)? + 1, items.len()))
+        });
         let buttons = html! {
             if !route.detour {
+                if let Some(position) = position { <span class="position" title="Position in the playlist">{ position }</span> }
                 if !is_on_cover(route) {
                     <button class="to-notes" onclick={ctx.link().callback(|_| Msg::ToggleCode)} onmousedown={keep_focus()}
                         title="Show the QR code (Q)">{ "QR" }</button>
                 }
+                <button class="to-notes" onclick={ctx.link().callback(|_| Msg::NextTextSize)} onmousedown={keep_focus()}
+                    aria-label="Change the text size" title="Change the text size">{ "Aa" }</button>
                 { self.speaker.button(url::address_of_notes(&route.view, self.seed())) }
                 <button class="tbtn" onclick={ctx.link().callback(|_| Msg::Exit)} aria-label="Exit presenter mode"
                     title="Exit presenter mode (Esc)">{ icon("x", 18) }</button>

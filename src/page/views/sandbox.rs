@@ -356,7 +356,10 @@ impl SandboxView {
         }
         let mut footer = vec![Tool::share("Share a link to this moment (U)", open(Dialog::Share))];
         if !cluster.route.detour {
-            footer.push(Tool::present(sender.callback(|()| Action::Present)));
+            footer.extend(
+                crate::store::playlist::can_present(&cluster.route)
+                    .then(|| Tool::present(sender.callback(|()| Action::Present))),
+            );
         }
         let heading = layout::session_name(cluster);
         html! { <Rail shell={cluster.shell.clone()} detail={cluster.preferences.detail} {heading} {tools} {footer} /> }

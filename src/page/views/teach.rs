@@ -1,236 +1,270 @@
-//! The page for teachers.
-//!
-//! Its markup and its form are the custom element `<terrarium-teach>` in `www/teach`, which loads the first time this
-//! view is shown, so that students don't download it. The element calls the functions below for everything that the
-//! rest of the page must agree with: the lessons, the links, and the result codes. `Page` in `www/teach/teach.js` is
-//! the other side of that interface.
+//! The page for teachers: their classes, each with its playlist, its links, and its results.
 
-use crate::browser::url;
-use crate::browser::{files, keep, qr};
-use crate::store::{incidents, own, playlist};
+mod catalog;
+mod collecting;
+mod controls;
+mod exporting;
+mod guide;
+mod managing;
+mod order;
+mod results;
+mod sharing;
+
+use crate::browser::{clipboard, dom, files, url};
+use crate::store::{classes, own, playlist};
 use crate::widgets::cluster::Action;
 use crate::widgets::shell::{Shell, ViewProps};
-use gloo::utils::{document, head, window};
-use js_sys::{Array, Object, Reflect};
-use std::cell::{Cell, RefCell};
-use terrarium_course::{
-    Class, CodeError, INCIDENTS, Outline, Path, ResultCode, Results, codes_in, identity, lessons_of_link, modules,
-};
+use gloo::events::EventListener;
+use managing::ClassAction;
+use std::rc::Rc;
+use terrarium_course::gradebook::Gradebook;
+use terrarium_course::{ClassPlan, MOST_ITEMS};
 use terrarium_model::link::ToWorker;
-use terrarium_model::route::{INCIDENT_PREFIX, Route, View};
-use terrarium_model::scenarios::SCENARIOS;
-use wasm_bindgen::prelude::*;
+use terrarium_model::route::View;
 use yew::prelude::*;
 
-/// The storage key for the results that the teacher has collected.
-const RESULTS: &str = "terrarium-class-results";
-
-thread_local! {
-    static IS_LOADED: Cell<bool> = const { Cell::new(false) };
-    /// Each results file's name and text. A code has no name. This works even if the browser blocks storage.
-    static COLLECTED: RefCell<Vec<(String, String)>> = const { RefCell::new(Vec::new()) };
-    /// The lesson that joins the playlist when this page opens.
-    static JOINING: Cell<Option<String>> = const { Cell::new(None) };
+/// A text field.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Field {
+    Search,
+    Title,
+    ShortLink,
+    Address,
+    Codes,
+    /// A text slide's text.
+    Slide(String),
+    /// The speaker notes for an item.
+    Notes(String),
 }
 
-#[function_component(Teach)]
-pub(crate) fn teach(ViewProps { route, shell, .. }: &ViewProps) -> Html {
-    // The element asks for the lesson as soon as it's rendered.
-    use_memo((), |()| {
+#[derive(Clone)]
+pub(crate) enum Msg {
+    Class(ClassAction),
+    Type(Field, String),
+    /// Add an item, or remove it.
+    Pick(String),
+    /// Move an item to a position.
+    Move(String, usize),
+    /// Start or stop dragging an item.
+    Drag(Option<String>),
+    AddSlide,
+    /// Turn one of the class's options on or off.
+    Option(&'static str),
+    /// Open or close a part of the page. See [`Teach::expanded`].
+    Expand(String),
+    Focus(&'static str),
+    UseAddress,
+    Copy(String),
+    Copied(String),
+    /// Open the lesson maker with this template. Without one, it records the sandbox.
+    Write(Option<&'static str>),
+    /// Open the lesson maker with this source.
+    Draft(String),
+    /// Open one of the class's lessons in the lesson maker.
+    Edit(String),
+    /// A lesson's ID and its downloaded file.
+    Source(String, String),
+    /// Each file's name and text. Pasted text has no name, and a file that can't be read has no text.
+    Receive(Vec<(String, Option<String>)>),
+    Download(exporting::File),
+}
+
+pub(crate) struct Teach {
+    shell: Shell,
+    send: Callback<Msg>,
+    /// The open class, without the items that this browser no longer has.
+    class: ClassPlan,
+    gradebook: Gradebook,
+    search: String,
+    address: String,
+    address_error: &'static str,
+    codes: String,
+    /// What happened to the results that were added last: a summary, and then each problem.
+    remarks: Vec<String>,
+    /// The names of the open catalog sections, item editors, and other parts that start closed.
+    expanded: Vec<String>,
+    dragged: Option<String>,
+    copied: String,
+    /// The files of the built-in lessons, by ID. A file is empty while it's downloading.
+    sources: Vec<(String, Rc<str>)>,
+    /// The selector of the element to focus after rendering.
+    focus: Option<String>,
+    _listeners: [EventListener; 4],
+}
+
+impl Component for Teach {
+    type Message = Msg;
+    type Properties = ViewProps;
+
+    fn create(ctx: &Context<Self>) -> Self {
+        let (ViewProps { route, shell, .. }, send) = (ctx.props(), ctx.link().callback(|msg: Msg| msg));
+        let mut view = Self {
+            shell: shell.clone(),
+            _listeners: collecting::listeners(&send),
+            send,
+            class: ClassPlan::default(),
+            gradebook: Gradebook::default(),
+            search: String::new(),
+            address: if url::is_local() { String::new() } else { url::public_page() },
+            address_error: "",
+            codes: String::new(),
+            remarks: Vec::new(),
+            expanded: Vec::new(),
+            dragged: None,
+            copied: String::new(),
+            sources: Vec::new(),
+            focus: None,
+        };
+        own::reload();
+        view.open(None);
         if let Some(name) = route.other(playlist::ADD) {
-            JOINING.set(Some(name));
+            view.pick(&name);
             shell.visit(View::Teach);
         }
-        if !IS_LOADED.replace(true) {
-            load(shell);
-        }
-    });
-    html! { <div class="course teach"><terrarium-teach /></div> }
-}
-
-/// A function that the element calls with two strings.
-type Call = fn(&Shell, &str, &str) -> JsValue;
-
-const CALLS: [(&str, Call); 14] = [
-    ("version", |_, _, _| files::version().into()),
-    ("catalog", |_, _, _| catalog().into()),
-    ("takeJoining", |_, _, _| JOINING.take().into()),
-    ("link", |_, query, _| playlist::shared_link(&Route::parse(query)).into()),
-    ("adopt", |_, query, lessons| adopt(query, lessons)),
-    ("qr", |_, link, label| qr::svg(link, label).into()),
-    ("isLocal", |_, _, _| url::is_local().into()),
-    ("setAddress", |_, typed, _| url::set_public_page(typed).err().into()),
-    ("visit", |shell, query, _| {
-        shell.visit(Route::parse(query));
-        JsValue::UNDEFINED
-    }),
-    ("write", |shell, text, _| {
-        match text {
-            "" => shell.to.sandbox.send(Action::Saves(ToWorker::Record)),
-            _ => shell.visit(View::Make(own::add_draft(text))),
-        }
-        JsValue::UNDEFINED
-    }),
-    ("collect", |_, text, file| collect(text, file)),
-    ("clear", |_, _, _| store(Vec::new()).into()),
-    ("results", |_, ids, _| results(&class(ids))),
-    ("csv", |_, ids, separator| class(ids).csv(if separator == ";" { ';' } else { ',' }).into()),
-];
-
-fn load(shell: &Shell) {
-    let page = Object::new();
-    for (name, call) in CALLS {
-        let shell = shell.clone();
-        let call = move |a: JsValue, b: JsValue| {
-            call(&shell, &a.as_string().unwrap_or_default(), &b.as_string().unwrap_or_default())
-        };
-        // This fails only for frozen objects.
-        let _ = Reflect::set(
-            &page,
-            &name.into(),
-            &Closure::<dyn Fn(JsValue, JsValue) -> JsValue>::new(call).into_js_value(),
-        );
+        collecting::follow_link(&view.send);
+        view
     }
-    let _ = Reflect::set(&window(), &"terrarium-teach".into(), &page);
-    let shell = shell.clone();
-    // The single-file page can't load a script by its URL.
-    files::static_file("teach/teach.js", move |text| match text {
-        Ok(text) => {
-            let script = document().create_element("script").expect("the tag name is valid");
-            script.set_attribute("type", "module").expect("the attribute name is valid");
-            script.set_text_content(Some(&text));
-            head().append_child(&script).expect("the head accepts scripts");
+
+    fn update(&mut self, _: &Context<Self>, msg: Msg) -> bool {
+        match msg {
+            Msg::Class(action) => self.manage(action),
+            Msg::Type(field, text) => self.set(field, text),
+            Msg::Pick(item) if self.class.items.contains(&item) => self.remove(&item),
+            Msg::Pick(_) | Msg::AddSlide if self.class.items.len() >= MOST_ITEMS => {
+                self.shell.error(format!("A playlist can have at most {MOST_ITEMS} items."));
+            }
+            Msg::Pick(item) => self.pick(&item),
+            Msg::Move(item, to) => self.move_item(&item, to),
+            Msg::Drag(item) => self.dragged = item,
+            Msg::AddSlide => {
+                let mut name = String::new();
+                self.edit(&mut |class| name = class.add_slide());
+                self.expanded.push(name);
+                self.focus = Some(".t-item:last-child textarea".into());
+            }
+            Msg::Option(option) => self.edit(&mut |class| class.toggle(option)),
+            Msg::Expand(part) if self.is_expanded(&part) => self.expanded.retain(|other| *other != part),
+            Msg::Expand(part) => {
+                self.focus = (part == guide::STARTERS).then(|| ".dialog button".into());
+                self.expanded.push(part);
+            }
+            Msg::Focus(selector) => self.focus = Some(selector.into()),
+            Msg::UseAddress => self.address_error = url::set_public_page(&self.address).err().unwrap_or_default(),
+            Msg::Copy(text) => self.copy(text),
+            Msg::Copied(text) => self.copied = text,
+            Msg::Write(None) => self.shell.to.sandbox.send(Action::Saves(ToWorker::Record)),
+            Msg::Write(Some(template)) => {
+                let (send, shell) = (self.send.clone(), self.shell.clone());
+                files::static_file(&format!("teach/{template}.lesson"), move |text| match text {
+                    Ok(text) => send.emit(Msg::Draft(text)),
+                    Err(message) => shell.error(message),
+                });
+            }
+            Msg::Draft(text) => self.open_maker(own::add_draft(&text)),
+            // Editing a lesson from a link or a file makes a copy, which takes its place.
+            Msg::Edit(item) if own::is_received(&item) => {
+                self.open_maker(own::add(&own::text(&item).unwrap_or_default()))
+            }
+            Msg::Edit(item) => self.open_maker(item),
+            Msg::Source(id, text) => self.sources.insert(0, (id, text.into())),
+            Msg::Receive(sources) => self.receive(sources),
+            Msg::Download(file) => self.download(file),
         }
-        Err(message) => shell.error(message),
-    });
-}
+        true
+    }
 
-fn list(values: &[JsValue]) -> JsValue {
-    values.iter().collect::<Array>().into()
-}
-
-/// Lists everything that a playlist can contain, as `Entry` in `teach.js`.
-fn catalog() -> Array {
-    let all = Array::new();
-    let add = |kind: &str, section: &str, id: &str, title: &str, minutes: u32, detail: &str, flag: bool| {
-        let has_challenge = own::text(id).map_or(kind == "lesson", |text| text.contains("\ntask ")).into();
-        let [kind, section, id, title, detail] = [kind, section, id, title, detail].map(JsValue::from_str);
-        all.push(&list(&[kind, section, id, title, minutes.into(), detail, flag.into(), has_challenge]));
-    };
-    let core = Path::Core.lessons();
-    for module in modules() {
-        let section = format!("{}. {}", module.number, module.title);
-        for it in module.lessons {
-            add("lesson", &section, &it.id, &it.title, it.minutes, &it.terms.join(", "), core.contains(&it));
+    fn view(&self, _: &Context<Self>) -> Html {
+        let parts = [
+            self.class_bar(),
+            self.catalog(),
+            self.order(),
+            self.share(),
+            self.homework(),
+            self.handout(),
+            self.embed(),
+            self.results(),
+            self.guide(),
+        ];
+        html! {
+            <div class="course teach">
+                <main>
+                    <h1>{ "Teach with Kafka Terrarium" }</h1>
+                    <p class="t-lead">{ "Pick lessons and share one link. Students don’t need an account." }</p>
+                    { for parts }
+                </main>
+                { self.starters() }
+            </div>
         }
     }
-    for it in &SCENARIOS {
-        if let Some(group) = it.group {
-            add("scenario", "Scenarios", it.name, it.title(), playlist::SCENARIO_MINUTES, group, false);
-        }
-    }
-    let custom = incidents::custom_ids();
-    for (id, kind) in INCIDENTS.iter().map(|it| (it.0, it.1)).chain(custom.iter().map(|id| (&**id, "your own"))) {
-        let (name, title) = (format!("{INCIDENT_PREFIX}{id}"), incidents::title(id).unwrap_or_default());
-        add("incident", &format!("Incidents: {kind}"), &name, &title, incidents::MINUTES, "on call incident", false);
-    }
-    for (name, text) in own::all() {
-        let (title, minutes) = own::title(&text);
-        add("own", "Your lessons", &name, &title, minutes, &identity(&text), own::has_passed(&text));
-    }
-    all
-}
 
-/// Stores the lessons in a playlist's link. Returns the playlist's items, or a message if the link is damaged.
-fn adopt(query: &str, lessons: &str) -> JsValue {
-    let mut route = Route::parse(query);
-    own::receive_all(
-        if lessons.is_empty() { Vec::new() } else { lessons_of_link(lessons).unwrap_or_default() },
-        &mut route,
-    );
-    match playlist::read(&route) {
-        Some(Ok(list)) => list.items.iter().map(JsValue::from).collect::<Array>().into(),
-        other => other.and_then(Result::err).into(),
+    fn rendered(&mut self, _: &Context<Self>, _: bool) {
+        self.download_sources();
+        if let Some(selector) = self.focus.take() {
+            dom::focus(&selector);
+        }
     }
 }
 
-/// Returns what has been collected. Another tab may have added to it.
-fn collected() -> Vec<(String, String)> {
-    let (stored, known): (Option<Vec<(String, String)>>, _) = (keep::get(RESULTS), COLLECTED.with_borrow(Vec::clone));
-    stored.filter(|_| known.is_empty()).unwrap_or(known)
-}
+impl Teach {
+    /// Shows a class, or the one that was open last.
+    fn open(&mut self, id: Option<u32>) {
+        self.show(&classes::open(id));
+    }
 
-/// Stores the results, or keeps them in memory and returns `false`.
-fn store(all: Vec<(String, String)>) -> bool {
-    let is_stored = keep::set(RESULTS, &all);
-    COLLECTED.set(if is_stored { Vec::new() } else { all });
-    is_stored
-}
+    fn show(&mut self, class: &ClassPlan) {
+        let old = std::mem::replace(&mut self.class, class.clone());
+        self.class.items.retain(|item| class.slide(item).is_some() || own::heading(item).is_some());
+        if class.results != old.results {
+            self.gradebook = Gradebook::of(&class.results);
+        }
+        if class.id != old.id {
+            self.remarks.clear();
+            self.expanded = self.used_sections();
+        }
+    }
 
-/// Returns the class, limited to the lessons in `ids` unless it's empty.
-fn class(ids: &str) -> Class {
-    let mut class = Class::default();
-    for (file, text) in collected() {
-        match ResultCode::read(&text) {
-            Ok(code) => drop(class.take_code(code)),
-            Err(_) => class.take(&file, text.as_bytes()),
-        }
+    fn edit(&mut self, edit: &mut dyn FnMut(&mut ClassPlan)) {
+        classes::update(self.class.id, edit);
+        self.open(Some(self.class.id));
     }
-    class.remarks.clear();
-    let outline = |(_, text): &(String, String)| Some(Outline { id: identity(text), ..Outline::read(text)? });
-    let mut own: Vec<Outline> = Vec::new();
-    // The teacher's own version takes priority over a copy that they got from a link.
-    for is_received in [false, true] {
-        own.extend(own::all().iter().filter(|(name, _)| own::is_received(name) == is_received).filter_map(outline));
-    }
-    class.report_on(own, ids.split_terminator(',').map(str::to_owned).collect());
-    class
-}
 
-/// Adds the codes in a text, or a results file. Only the codes are stored, not the chat around them. Returns
-/// `Collected` in `results.js`.
-fn collect(text: &str, file: &str) -> JsValue {
-    let (mut class, mut all, codes) = (class(""), collected(), codes_in(text));
-    let (before, mut repeated, damaged, newer) = (all.len(), 0, Array::new(), Array::new());
-    if codes.is_empty() && !file.is_empty() {
-        class.take(file, text.as_bytes());
-        if Results::read(text.as_bytes()).is_ok() && all.iter().all(|(_, other)| other != text) {
-            all.push((file.to_owned(), text.to_owned()));
-        }
+    /// Adds an item. It replaces any other version of the same lesson, because students can have only one.
+    fn pick(&mut self, item: &str) {
+        let id = playlist::shared_name(item);
+        self.edit(&mut |class| {
+            class.rename_items(&|other| if playlist::shared_name(other) == id { item } else { other }.to_owned());
+            class.add(item);
+        });
     }
-    for (line, code) in codes {
-        match ResultCode::read(code).map(|code| class.take_code(code)) {
-            Ok(true) => all.push((String::new(), code.to_owned())),
-            Ok(false) => repeated += 1,
-            Err(error) => drop(if error == CodeError::Newer { &newer } else { &damaged }.push(&(line as u32).into())),
-        }
-    }
-    let (added, remark) = ((all.len() - before) as u32, class.remarks.pop());
-    list(&[added.into(), repeated.into(), damaged.into(), newer.into(), remark.into(), store(all).into()])
-}
 
-/// Returns `Results` in `results.js`.
-fn results(class: &Class) -> JsValue {
-    let (lessons, learners) = (Array::new(), Array::new());
-    for tally in class.bars() {
-        let answers = Array::new();
-        for (letter, text, count, is_right) in tally.answers {
-            answers.push(&list(&[
-                (letter as u32 - 'A' as u32).into(),
-                text.into(),
-                (count as u32).into(),
-                is_right.into(),
-            ]));
-        }
-        lessons.push(&list(&[tally.id.into(), tally.title.into(), answers.into()]));
+    fn open_maker(&mut self, name: String) {
+        self.pick(&name);
+        self.shell.visit(View::Make(name));
     }
-    for (name, results) in class.learners() {
-        let all = Array::new();
-        for (it, sure) in results {
-            let (answer, sure) = (it.answer.map(|answer| answer as u32), sure.map(|sure| sure as u32));
-            all.push(&list(&[it.id.into(), answer.into(), it.held.into(), it.solved.into(), sure.into()]));
+
+    fn set(&mut self, field: Field, text: String) {
+        match field {
+            Field::Search => self.search = text,
+            Field::Address => self.address = text,
+            Field::Codes => self.codes = text,
+            Field::Title => self.edit(&mut |class| class.title.clone_from(&text)),
+            Field::ShortLink => self.edit(&mut |class| class.short_link.clone_from(&text)),
+            Field::Slide(item) => self.edit(&mut |class| class.set_slide(&item, &text)),
+            Field::Notes(item) => self.edit(&mut |class| class.set_note(&item, &text)),
         }
-        learners.push(&list(&[name.into(), all.into()]));
     }
-    list(&[lessons.into(), learners.into()])
+
+    fn is_expanded(&self, part: &str) -> bool {
+        self.expanded.iter().any(|own| own == part)
+    }
+
+    fn copy(&self, text: String) {
+        let (send, shell) = (self.send.clone(), self.shell.clone());
+        wasm_bindgen_futures::spawn_local(async move {
+            match clipboard::copy(&text).await {
+                true => send.emit(Msg::Copied(text)),
+                false => shell.error("This browser blocked copying. Select the text and copy it yourself.".into()),
+            }
+        });
+    }
 }

@@ -13,8 +13,9 @@ use super::{notices, terminal};
 use crate::browser::icons::icon;
 use crate::browser::url;
 use crate::session::Phase;
-use crate::store::playlist;
+use crate::store::{classes, playlist};
 use channel::PresentedContent;
+use terrarium_course::{SLIDE_PREFIX, short_link};
 use terrarium_model::lesson::Step;
 use terrarium_model::route::{Route, Tab, View};
 use terrarium_model::scenarios::Scenario;
@@ -113,35 +114,64 @@ pub(crate) fn keep_focus() -> Callback<MouseEvent> {
     Callback::from(|event: MouseEvent| event.prevent_default())
 }
 
-/// Returns the next or previous item of the playlist that's being presented, or its first or last slide.
+/// Returns the items of the playlist that's being presented, and its class's text slides.
+pub(crate) fn agenda(route: &Route) -> Option<Vec<String>> {
+    let mut items = playlist::of(route)?.items;
+    // The class may have changed since the route was made, so each slide follows the last item that both have.
+    let (class, mut at) = (classes::of(route).unwrap_or_default(), 0);
+    for item in &class.items {
+        if class.slide(item).is_some() {
+            items.insert(at, item.clone());
+        }
+        at = items.iter().position(|own| own == item).map_or(at, |own| own + 1);
+    }
+    Some(items)
+}
+
+/// Returns the agenda's item that's on screen.
+pub(crate) fn current_item(route: &Route) -> Option<String> {
+    if let View::Lesson(item) = &route.view { Some(item.clone()) } else { route.other(playlist::SLIDE) }
+}
+
+/// Returns the next or previous part of the playlist that's being presented.
 pub(crate) fn neighbor(route: &Route, next: bool) -> Option<Route> {
-    let list = playlist::of(route).filter(|_| route.present && !route.detour)?;
-    let at = match list.position(&route.view) {
-        Some(at) => at + 1,
-        None if route.view == View::Course => route.other("end").map_or(0, |_| list.items.len() + 1),
-        None => return None,
+    let has_short_link = classes::of(route).is_some_and(|class| short_link(&class.short_link).is_some());
+    let slide = |parameter: String| {
+        let mut slide = playlist::route_of(route, None);
+        slide.rest.push(parameter);
+        slide
     };
-    let to = if next { at + 1 } else { at.saturating_sub(1) };
-    let item = list.items.get(to.wrapping_sub(1));
-    let mut route = playlist::route_of(route, item);
-    // Going forward opens an item at its start, and going back opens it at its end.
-    route.step = match item
-        .filter(|item| terrarium_course::incident_id(item).is_none())
-        .map(|item| Scenario::named(item).is_some())
-    {
-        Some(true) if next => Some(Step::SetUp.word().to_owned()),
-        Some(false) if !next => Some(Step::Why.word().to_owned()),
-        _ => None,
-    };
-    route.rest.extend((to > list.items.len()).then(|| "end".to_owned()));
-    Some(route)
+    let mut parts = vec![playlist::route_of(route, None)];
+    for item in agenda(route).filter(|_| route.present && !route.detour)? {
+        let (is_text, is_scenario) = (item.starts_with(SLIDE_PREFIX), Scenario::named(&item).is_some());
+        // The first slide's QR code doesn't contain a custom item, so it needs its own.
+        let is_custom = !playlist::custom_texts(std::slice::from_ref(&item)).is_empty();
+        if is_text || is_scenario || is_custom && !has_short_link {
+            parts.push(slide(format!("{}={item}", playlist::SLIDE)));
+        }
+        // Going forward opens an item at its start, and going back opens it at its end.
+        let step = match next {
+            true => is_scenario.then_some(Step::SetUp),
+            false => playlist::is_lesson(&item).then_some(Step::Why),
+        };
+        if !is_text {
+            parts.push(Route { step: step.map(|step| step.word().into()), ..playlist::route_of(route, Some(&item)) });
+        }
+    }
+    parts.push(slide("end".into()));
+    let place = |route: &Route| (route.view.clone(), route.other(playlist::SLIDE), route.other("end"));
+    let at = parts.iter().position(|part| place(part) == place(route)).or((route.view == View::Course).then_some(0))?;
+    Some(parts.swap_remove(if next { (at + 1).min(parts.len() - 1) } else { at.saturating_sub(1) }))
 }
 
 /// Says that phones can't open this page's QR codes, and asks for an address that they can. Calls `changed` after that.
 pub(crate) fn local_warning(changed: Callback<()>) -> Html {
     let onclick = move |event: MouseEvent| {
         event.stop_propagation();
-        let typed = gloo::dialogs::prompt("Enter the address of a hosted copy of Kafka Terrarium", None);
+        let typed = gloo::dialogs::prompt(
+            "Enter the address of a hosted copy, or the one that “terrarium serve --lan” prints",
+            None,
+        );
         match typed.map(|typed| url::set_public_page(&typed)) {
             Some(Err(message)) => gloo::dialogs::alert(message),
             _ => changed.emit(()),

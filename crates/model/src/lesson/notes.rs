@@ -29,12 +29,10 @@ impl Slide {
 }
 
 impl ResolvedLesson {
-    /// Returns the reasons that are revealed one by one after the outcome: the causes, and then the explanation.
+    /// Returns the reasons that are revealed one by one after the outcome: the explanation, and then the causes.
     pub fn reasons(&self) -> impl Iterator<Item = &str> {
-        self.presented_causes()
-            .iter()
-            .map(|cause| cause.text.as_str())
-            .chain(self.explanation.iter().map(String::as_str))
+        let causes = self.presented_causes().iter().map(|cause| cause.text.as_str());
+        self.explanation.iter().map(String::as_str).chain(causes)
     }
 
     /// Returns the causes that a presentation goes through. In format 2, the audience has just seen them as steps.
@@ -69,7 +67,8 @@ impl ResolvedLesson {
             Step::SetUp => self.marks.iter().map(|(term, text)| format!("{term}: {text}")).collect(),
             Step::Run => self.watch.iter().skip(1).cloned().collect(),
             Step::Why => {
-                let cause = slide.reasons.checked_sub(1).and_then(|n| self.presented_causes().get(n));
+                let cause =
+                    slide.reasons.checked_sub(1 + self.explanation.len()).and_then(|n| self.presented_causes().get(n));
                 let setting = cause.and_then(|cause| cause.setting.as_ref());
                 setting.map(|setting| format!("The deciding setting: `{setting}`")).into_iter().collect()
             }

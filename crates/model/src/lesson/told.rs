@@ -152,6 +152,10 @@ impl ResolvedLesson {
         };
         match self.format {
             1 => (0..count).collect(),
+            // A custom lesson has different names in the teacher's browser and the students', but needs the same letters.
+            _ if self.id.starts_with("my-") || self.id.starts_with("own-") => {
+                shuffled(&format!("{} {}", self.title, step.word()), self.seed, count)
+            }
             _ => shuffled(&format!("{} {}", self.id, step.word()), self.seed, count),
         }
     }

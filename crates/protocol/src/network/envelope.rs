@@ -93,11 +93,21 @@ pub(super) fn wrap(envelope: Enveloped, response: Response) -> Response {
     let failed = |error: ErrorCode| EnvelopeResponse::default().with_response_data(None).with_error_code(error.0);
     let body = match error_of(&response.body) {
         ErrorCode::NOT_CONTROLLER => failed(ErrorCode::NOT_CONTROLLER),
+        _ if is_from_quorum_follower(&response.body) => failed(ErrorCode::NOT_CONTROLLER),
         _ if !response.body.fits(response.version) => failed(ErrorCode::UNKNOWN_SERVER_ERROR),
         _ => EnvelopeResponse::default().with_response_data(Some(response.frame().slice(4..))),
     };
     let (version, correlation_id) = (envelope.version, envelope.correlation_id);
     Response { api: ApiKey::Envelope, version, correlation_id, body: ResponseKind::Envelope(body) }
+}
+
+/// DescribeQuorum comes from Raft, which has its own error for a node that isn't the leader.
+fn is_from_quorum_follower(body: &ResponseKind) -> bool {
+    let ResponseKind::DescribeQuorum(body) = body else { return false };
+    body.topics
+        .iter()
+        .flat_map(|topic| &topic.partitions)
+        .any(|it| it.error_code == ErrorCode::NOT_LEADER_OR_FOLLOWER.0)
 }
 
 /// Extracts the inner response from an Envelope response.
@@ -130,6 +140,8 @@ pub fn error_of(body: &ResponseKind) -> ErrorCode {
         ResponseKind::UnregisterBroker(body) => body.error_code,
         ResponseKind::UpdateFeatures(body) => body.error_code,
         ResponseKind::ElectLeaders(body) => body.error_code,
+        ResponseKind::AlterPartitionReassignments(body) => body.error_code,
+        ResponseKind::ListPartitionReassignments(body) => body.error_code,
         ResponseKind::CreateAcls(body) => body.results.first().map_or(0, |result| result.error_code),
         ResponseKind::DeleteAcls(body) => body.filter_results.first().map_or(0, |result| result.error_code),
         ResponseKind::AlterClientQuotas(body) => body.entries.first().map_or(0, |entry| entry.error_code),

@@ -20,7 +20,9 @@ pub(super) fn of_blocked_write(scene: &Scene, producer: &ProducerView) -> Option
         (cached >= 0 && Some(cached) != scene.partitions.get(tp)?.leader)
             .then(|| format!("`{name}` was still sending to broker {cached}, which was no longer the leader"))
     };
-    of_missing_leader(scene, tp)
+    of_too_few_survivors(scene, tp)
+        .filter(|_| producer.acks == -1)
+        .or_else(|| of_missing_leader(scene, tp))
         .or_else(|| of_bad_link(scene, producer.host, tp))
         .or_else(|| of_blocked_replication(scene, tp).filter(|_| producer.acks == -1))
         .or_else(stale_leader)
@@ -79,6 +81,18 @@ pub(super) fn of_missing_leader(scene: &Scene, tp: &TopicPartition) -> Option<St
         false => "the controller hadn’t replaced it yet",
     };
     Some(format!("the leader of `{tp}` {state}, and {wait}"))
+}
+
+/// Explains why replacing a dead leader won't be enough for `acks=all` writes.
+pub(super) fn of_too_few_survivors(scene: &Scene, tp: &TopicPartition) -> Option<String> {
+    let partition = scene.partitions.get(tp)?;
+    let is_up = |id: i32| scene.broker_process(id).is_up();
+    let survivors = partition.replicas.iter().filter(|id| is_up(**id)).count() as i64;
+    let needed = i64::from(scene.min_isr(tp));
+    (!is_up(partition.leader?) && (1..needed).contains(&survivors)).then(|| {
+        let replicas = count(survivors, "running replica");
+        format!("`{}` had {replicas} but needed {needed} in sync, which blocks `acks=all` writes", tp.topic)
+    })
 }
 
 /// Explains why a partition's high watermark isn't advancing, although it has a leader.

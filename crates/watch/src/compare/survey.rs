@@ -151,7 +151,8 @@ impl Survey {
         for tp in partitions(scene) {
             let needs_replicas = scene.producers.values().any(|it| it.acks == -1 && it.topic == tp.topic);
             let replication = || causes::of_blocked_replication(scene, tp).filter(|_| needs_replicas);
-            if let Some(cause) = causes::of_missing_leader(scene, tp).or_else(replication) {
+            let survivors = causes::of_too_few_survivors(scene, tp).filter(|_| needs_replicas);
+            if let Some(cause) = survivors.or_else(|| causes::of_missing_leader(scene, tp)).or_else(replication) {
                 self.outages.entry(tp.clone()).or_default().extend(previous, now, || Some(cause));
             }
         }

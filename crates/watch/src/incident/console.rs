@@ -118,7 +118,7 @@ impl OnCall {
         let entry = self.terminal.len();
         self.terminal.push((text.into(), String::new()));
         self.has_new_output = true;
-        if let Some(output) = tools::output(self.run.world(), text).or_else(|| self.execute(text, entry).err()) {
+        if let Some(output) = tools::output(&self.run, text).or_else(|| self.execute(text, entry).err()) {
             self.print(entry, &output);
         }
     }

@@ -3,7 +3,7 @@
 use super::file::{Incident, Remedy, START, error_at};
 use super::metric::Metric;
 use super::orchestrator;
-use crate::base::SimTime;
+use crate::base::{HostId, SimTime};
 use crate::script::{Access, CommandResult, Error, Line, Origin, Reply, Statement, access};
 use crate::session::{Session, limits};
 use crate::sim::World;
@@ -157,6 +157,13 @@ impl Run {
         // A roll starts its brokers some time after the command.
         commands.extend(self.revived(world).map(|(node, _)| format!("power-loss {node}")));
         commands
+    }
+
+    /// Returns whether a host's machine responds, whether or not its process is running.
+    pub(super) fn has_machine(&self, host: HostId) -> bool {
+        let world = self.world();
+        let is_destroyed = self.incident.destroyed.iter().any(|(node, _)| world.host_named(node) == Some(host));
+        !is_destroyed && world.host_state(host) != "dark"
     }
 
     /// Returns a destroyed node that is running, with the reason that it can't be.

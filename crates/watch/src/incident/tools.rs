@@ -1,5 +1,6 @@
 //! The commands that simulate an operator's other tools, such as `kubectl` and `iostat`.
 
+use super::run::Run;
 use crate::base::reports::Unit;
 use crate::base::{HostId, SimDuration};
 use crate::queries::{settings, vocabulary};
@@ -37,7 +38,8 @@ A consumer that exits is restarted after 10 seconds. A client gets 30 seconds to
 ";
 
 /// Returns the output of one of these commands, or `None` if the line is something else.
-pub(super) fn output(world: &World, line: &str) -> Option<String> {
+pub(super) fn output(run: &Run, line: &str) -> Option<String> {
+    let world = run.world();
     Some(match line.split_whitespace().collect::<Vec<_>>()[..] {
         ["help" | "--help"] | ["help", "commands" | "functions" | "ps" | "config" | "disks" | "ping"] => HELP.into(),
         ["ps" | "disks" | "ping" | "config", ..] if line.contains(['|', ';', '&', '>']) => {
@@ -55,8 +57,8 @@ pub(super) fn output(world: &World, line: &str) -> Option<String> {
         }
         ["config"] => configs(world, None),
         ["config", .., name] => configs(world, Some(name)),
-        ["disks" | "df" | "iostat", ..] => disks(world),
-        ["ping", ..] => ping(world),
+        ["disks" | "df" | "iostat", ..] => disks(run),
+        ["ping", ..] => ping(run),
         _ => return vocabulary().help_for(line),
     })
 }
@@ -128,20 +130,17 @@ pub(super) fn config_changes(before: &World, after: &World) -> String {
     changes
 }
 
-fn has_power(world: &World, host: HostId) -> bool {
-    world.host_state(host) != "dark"
-}
-
-fn disks(world: &World) -> String {
+fn disks(run: &Run) -> String {
+    let world = run.world();
     let mut rows = vec!["HOST\tVOLUME\tSTATE\tLATENCY".to_owned()];
     for (host, _) in world.brokers() {
         for dir in world.log_dirs(host) {
             let state = match dir.trouble() {
-                _ if !has_power(world, host) => "no response",
+                _ if !run.has_machine(host) => "no response",
                 Some("filling") => "almost full",
                 other => other.unwrap_or("ok"),
             };
-            let latency = (has_power(world, host) && !dir.failed)
+            let latency = (run.has_machine(host) && !dir.failed)
                 .then(|| Unit::Time.format(monitoring::disk_latency(world, host).0));
             rows.push(format!("{}\t{}\t{state}\t{}", world.host_name(host), dir.path, latency.unwrap_or_default()));
         }
@@ -149,10 +148,11 @@ fn disks(world: &World) -> String {
     table(&rows)
 }
 
-fn ping(world: &World) -> String {
+fn ping(run: &Run) -> String {
+    let world = run.world();
     let one_way = |from: HostId, to: HostId| -> Option<SimDuration> {
         let link = world.unusual_links().find(|link| (link.from, link.to) == (from, to));
-        let is_up = has_power(world, from) && !link.is_some_and(|link| link.cut);
+        let is_up = run.has_machine(from) && !link.is_some_and(|link| link.cut);
         is_up.then(|| link.and_then(|link| link.latency).unwrap_or(world.spec().network.typical_hop()))
     };
     let row = |first: &str, cell: &dyn Fn(HostId) -> String| {

@@ -169,10 +169,9 @@ impl Lesson {
         out
     }
 
-    /// Returns the problems that can be found from this run alone.
+    /// Returns the problems that can be found from this run alone, apart from which options are true.
     pub(super) fn look_over(&self, run: &Rehearsal) -> Vec<Error> {
         let mut out = self.words();
-        out.extend(self.one_holds(&run.session));
         out.extend(self.tasks.iter().flat_map(|task| task.check_start(&run.session)));
         out
     }

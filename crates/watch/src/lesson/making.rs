@@ -5,7 +5,7 @@ use super::parts::Lesson;
 use super::rehearse::Rehearsal;
 use crate::base::Sort;
 use crate::history::{HistoryCollector, Watch};
-use terrarium_model::lesson::{Draft, DraftProblem, DraftReport, Field, ResolvedLesson};
+use terrarium_model::lesson::{Draft, DraftProblem, DraftReport, Field, ResolvedLesson, letter};
 use terrarium_model::timeline::Chapter;
 
 /// How many seeds a draft runs on, to find out which outcomes don't depend on the seed.
@@ -71,6 +71,7 @@ impl DraftRuns {
         let holds = lesson.choices.iter().map(|choice| choice.holds.holds(run.session.world()));
         made.holds = holds.enumerate().map(|(n, holds)| (draft.get(Field::Holds(n)), holds)).collect();
         made.wrong.extend(draft.unanswered(&made.holds));
+        made.wrong.extend(verdict_problem(&made.holds));
         // Don't report a missing field as invalid too.
         let found = lesson.look_over(run).into_iter().map(|error| filled.wrong(error, None));
         let known: Vec<Option<Field>> = made.wrong.iter().map(|wrong| wrong.field).collect();
@@ -84,6 +85,26 @@ impl DraftRuns {
             }
         }
     }
+}
+
+/// Says what to do unless exactly one option is true.
+fn verdict_problem(options: &[(String, bool)]) -> Option<DraftProblem> {
+    let mut right = options.iter().enumerate().filter(|(_, (_, is_true))| *is_true).map(|(n, _)| n);
+    let unset = options.iter().position(|(predicate, _)| predicate.is_empty());
+    let (option, message) = match (right.next(), right.next(), unset) {
+        (Some(_), None, _) => return None,
+        (Some(first), Some(second), _) => (
+            second,
+            format!(
+                "Both {} and {} are true in this run, but only one can be right. Change one of their conditions.",
+                letter(first),
+                letter(second)
+            ),
+        ),
+        (None, _, Some(unset)) => (unset, "Mark the right answer, and choose its condition.".into()),
+        (None, ..) => (0, "No answer is true in this run. Change an answer, or what happens in the run.".into()),
+    };
+    Some(DraftProblem { field: Some(Field::Holds(option)), message, seed: None })
 }
 
 /// Returns a lesson's commands without their line numbers.
@@ -199,6 +220,25 @@ mod tests {
         draft.remove_step(0);
         draft.set(Field::Cast, "");
         assert_eq!(draft.text(), before);
+    }
+
+    #[test]
+    fn a_consumer_that_left_and_came_back_never_counts_as_having_stayed() {
+        let text = include_str!("../../../../www/teach/group.lesson").replace("run 20s", "busy shipping1 30s\nrun 40s");
+        let (making, (watch, _)) = DraftRuns::run(&text).expect("it runs");
+        let (report, _) = making.look(&text);
+        let true_facts = Vec::from_iter(report.offers.facts.iter().filter(|it| it.holds).map(|it| &*it.words));
+        assert!(true_facts.contains(&"`shipping1` left the group `parcels`"), "{true_facts:?}");
+        for words in ["`shipping1` stayed", "`shipping1` is still", "still owns", "skipped"] {
+            assert!(true_facts.iter().all(|fact| !fact.contains(words)), "{true_facts:?}");
+        }
+        assert!(
+            report.wrong.iter().any(|it| it.message == "Mark the right answer, and choose its condition."),
+            "{:?}",
+            report.wrong
+        );
+        let first = &watch.tour().expect("a tour").steps[0];
+        assert!(first.caption.contains("busy for 30") && first.detail.contains("heartbeats"), "{first:?}");
     }
 
     #[test]

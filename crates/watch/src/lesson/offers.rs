@@ -6,6 +6,7 @@ use crate::script::Position;
 use crate::sim::World;
 use crate::why::{About, Causes};
 use terrarium_model::lesson::{DraftSuggestions, Fact};
+use terrarium_sim::check::skipped_at_start;
 
 /// The maximum number of partitions that the menus cover.
 const PARTITIONS: usize = 6;
@@ -33,7 +34,7 @@ pub(super) fn offers(causes: &Causes, before: &World, worlds: &[&World]) -> Draf
     of_clients(&mut out, world);
     partitions.iter().for_each(|tp| of_partition(&mut out, world, tp));
     of_losses(&mut out, world, &partitions);
-    of_groups(&mut out, world);
+    of_groups(&mut out, before, world);
     let start = Position { line: 1, column: 1 };
     out.facts.retain_mut(|fact| {
         let Ok(predicate) = predicate_at(&fact.predicate, start) else { return false };
@@ -132,18 +133,35 @@ fn of_members(out: &mut DraftSuggestions, before: &World, world: &World, partiti
                 };
                 (0..1 << all.len()).filter(|mask| mask >> n & 1 == has_it).map(subset).collect::<Vec<_>>().join(" or ")
             };
-            let words = if then.contains(name) { ["left", "is still in"] } else { ["isn't in", "joined"] };
-            for (has_it, words) in words.into_iter().enumerate() {
-                add_fact(out, format!("`{name}` {words} the group `{id}`"), any_set(has_it));
+            let mut add =
+                |words: &str, predicate| add_fact(out, format!("`{name}` {words} the group `{id}`"), predicate);
+            match requests_since(before, "LeaveGroup", name) {
+                _ if !then.contains(name) => {
+                    add("isn't in", any_set(0));
+                    add("joined", any_set(1));
+                }
+                _ if !has_rejoined(before, world, id, name) => {
+                    add("left", any_set(0));
+                    add("is still in", any_set(1));
+                }
+                // The final members don't show that it was ever gone.
+                Some(left) if is_true(&left, world) => {
+                    add("left", left.clone());
+                    add("stayed the whole time in", format!("not ({left})"));
+                    add("ended up back in", any_set(1));
+                }
+                _ => add("ended up back in", any_set(1)),
             }
         }
+        let has_returns = then.iter().any(|name| has_rejoined(before, world, id, name));
+        let when = if has_returns { " at the end" } else { "" };
         if let Some(generation) = before.group(id).map(|group| group.generation) {
             add_fact(out, format!("`{id}` rebalanced"), format!("generation({id}) > {generation}"));
             add_fact(out, format!("`{id}` did not rebalance"), format!("generation({id}) = {generation}"));
         }
         if all.len() > 1 {
             add_fact(out, format!("`{id}` has no members"), format!("members({id}) = {{}}"));
-            add_fact(out, format!("`{id}` has the same members"), format!("members({id}) = {}", set(&then)));
+            add_fact(out, format!("`{id}` has the same members{when}"), format!("members({id}) = {}", set(&then)));
         }
         for name in &all {
             let had = before.consumer(name).map(|it| it.assigned()).filter(|had| !had.is_empty());
@@ -151,7 +169,7 @@ fn of_members(out: &mut DraftSuggestions, before: &World, world: &World, partiti
             let mut owns = |words: &str, all: &[TopicPartition]| {
                 let predicate = format!("assigned({name}) = {}", names(all));
                 if out.facts.iter().all(|fact| fact.predicate != predicate) {
-                    add_fact(out, format!("`{name}` {words}"), predicate);
+                    add_fact(out, format!("`{name}` {words}{when}"), predicate);
                 }
             };
             // A consumer that has dropped out doesn't learn that it lost its partitions until it polls again.
@@ -160,10 +178,12 @@ fn of_members(out: &mut DraftSuggestions, before: &World, world: &World, partiti
                 let topic = has.iter().chain(had.iter().flatten()).next().map(|tp| &tp.topic);
                 let whole: Vec<_> = partitions.iter().filter(|tp| Some(&tp.topic) == topic).cloned().collect();
                 owns("owns every partition", &whole);
-                had.iter().for_each(|had| owns("still owns the same partitions", had));
+                if let Some(had) = had.as_ref().filter(|_| !has_returns) {
+                    owns("still owns the same partitions", had);
+                }
                 owns(&format!("owns {}", names(&has).trim_matches(['{', '}']).replace(',', ", ")), &has);
             }
-            if let Some(predicate) = requests_since(before, "LeaveGroup", name) {
+            if let Some(predicate) = requests_since(before, "LeaveGroup", name).filter(|_| !has_returns) {
                 add_fact(out, format!("`{name}` sent a request to leave its group"), predicate);
             }
         }
@@ -173,15 +193,29 @@ fn of_members(out: &mut DraftSuggestions, before: &World, world: &World, partiti
 /// Returns the predicate that a client has sent a request, unless it had already sent one in `before`.
 fn requests_since(before: &World, api: &str, client: &str) -> Option<String> {
     let predicate = format!("requests({api}, {client}) > 0");
-    (!predicate_at(&predicate, Position { line: 1, column: 1 }).ok()?.holds(before)).then_some(predicate)
+    (!is_true(&predicate, before)).then_some(predicate)
 }
 
-fn of_groups(out: &mut DraftSuggestions, world: &World) {
+fn is_true(predicate: &str, world: &World) -> bool {
+    predicate_at(predicate, Position { line: 1, column: 1 }).is_ok_and(|it| it.holds(world))
+}
+
+/// Returns whether a client is a member of a group in both worlds, but with a new member ID.
+fn has_rejoined(before: &World, world: &World, group: &str, client: &str) -> bool {
+    let [old, new] = [before, world]
+        .map(|world| Some(world.group(group)?.members.iter().find(|member| *member.client == *client)?.id.clone()));
+    old.is_some() && new.is_some() && old != new
+}
+
+/// Adds statements about what groups did wrong. The learner doesn't see what happened before the prediction.
+fn of_groups(out: &mut DraftSuggestions, before: &World, world: &World) {
     for group in world.groups() {
         let id = &group.id;
-        add_fact(out, format!("`{id}` processed a record twice"), format!("duplicates({id}) > 0"));
-        add_fact(out, format!("`{id}` processed no record twice"), format!("duplicates({id}) = 0"));
-        add_fact(out, format!("`{id}` skipped a record"), format!("unprocessed({id}) > 0"));
+        let (duplicates, skipped) =
+            (before.duplicates(id), before.unprocessed(id).max(skipped_at_start(world.law_state(), id)));
+        add_fact(out, format!("`{id}` processed a record twice"), format!("duplicates({id}) > {duplicates}"));
+        add_fact(out, format!("`{id}` processed no record twice"), format!("duplicates({id}) = {duplicates}"));
+        add_fact(out, format!("`{id}` skipped a record"), format!("unprocessed({id}) > {skipped}"));
     }
 }
 

@@ -158,6 +158,12 @@ fn of_change(command: &Command) -> Option<Highlight> {
             };
             by(consumer, "A seek", &format!("*seeks to {to}* of `{partition}`")).about(partition)
         }
+        Command::Call { consumer, call: Call::Busy(span) } => {
+            let busy = by(consumer, "A busy consumer", &format!("is *busy for {}*", long(*span)));
+            Highlight { kind: Kind::Fault, ..busy }
+                .detail("It stops polling, but a group member’s background thread keeps sending heartbeats.")
+                .tone(Tone::Warn)
+        }
         Command::Broker(broker) => plain("A new broker", format!("Broker {} *joins the cluster*.", broker.id)),
         Command::Clusters(ClusterCommand::Nodes(cluster, NodesFault::Start)) => {
             plain("A cluster returns", format!("Cluster {cluster} *starts* again."))

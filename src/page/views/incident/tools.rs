@@ -37,8 +37,8 @@ pub(super) fn rail(view: &IncidentView, ctx: &Ctx) -> Html {
         tools.push(Tool::new("flag", "Give up", "Go to the postmortem", send(ctx, Msg::GiveUp)));
     }
     let share = send(ctx, Msg::Dialog(Some(Dialog::Share)));
-    let footer =
-        vec![Tool::share("Share a link to this incident", share), Tool::present(send(ctx, Msg::Present(true)))];
+    let mut footer = vec![Tool::share("Share a link to this incident", share)];
+    footer.extend(playlist::can_present(&page.route).then(|| Tool::present(send(ctx, Msg::Present(true)))));
     let detail = (view.progress.step == REPLAY).then_some(page.preferences.detail);
     html! { if !page.route.present && !page.route.embed && incidents::title(super::id(ctx)).is_some() { <Rail shell={page.shell.clone()} {detail} {tools} {footer} /> } }
 }

@@ -8,6 +8,7 @@ use crate::browser::qr;
 use crate::browser::url;
 use crate::session::{Event, Phase, Session};
 use crate::store::{own, playlist};
+use crate::widgets::dialog::scenarios::thumbnail;
 use crate::widgets::presentation::local_warning;
 use crate::widgets::stage::screen::{Casting, Look};
 use crate::widgets::text::plain_prose;
@@ -37,7 +38,8 @@ struct PrintedLesson {
     lesson: Rc<ResolvedLesson>,
     before: Html,
     after: Html,
-    deeds: Vec<String>,
+    /// The captions of the run's steps.
+    run: String,
 }
 
 #[derive(Properties, PartialEq)]
@@ -109,8 +111,9 @@ impl Component for Handout {
                     && let Some(after) = self.session.with(end).flatten()
                     && let Some(before) = self.before.take()
                 {
-                    let deeds = self.session.lesson_details().commands;
-                    self.ready.push(Some(PrintedLesson { lesson, before, after, deeds }));
+                    let steps = self.session.tour().map(|tour| tour.steps.clone()).unwrap_or_default();
+                    let run = steps.iter().map(|step| step.caption.replace('*', "") + " ").collect();
+                    self.ready.push(Some(PrintedLesson { lesson, before, after, run }));
                     self.begin();
                 }
             }
@@ -150,7 +153,7 @@ impl Component for Handout {
                     if has_codes && url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Changed)) } }
                     <section class="side" aria-label="Front">
                         { self.head(if all == 0 { "There’s no such module or playlist." } else { says }, code) }
-                        { for self.list.items.iter().zip(&self.ready).map(|(id, it)| self.front(id, it.as_ref())) }
+                        { for self.list.items.iter().zip(&self.ready).map(|(id, it)| self.front(ctx, id, it.as_ref())) }
                     </section>
                     if has_answers {
                         <section class="side" aria-label="Back">
@@ -186,7 +189,7 @@ impl Handout {
     }
 
     /// Renders a lesson's question, with space for the learner's reasoning.
-    fn front(&self, id: &str, it: Option<&PrintedLesson>) -> Html {
+    fn front(&self, ctx: &Context<Self>, id: &str, it: Option<&PrintedLesson>) -> Html {
         let route = Route { view: View::Lesson(id.to_owned()), seed: it.map(|_| SEED), ..Route::default() };
         let link = Some(playlist::shared_link(&route)).filter(|link| self.has[1] && link.len() <= LONGEST_LINK);
         let code = link.map(|link| qr::code(&link, &with_titles(&format!("QR code for lesson {id}"))));
@@ -197,7 +200,12 @@ impl Handout {
                 None if !playlist::is_lesson(id) => "Play this incident. What caused it, and what fixed it?",
                 None => "This lesson can’t run, so it has no question here.",
             };
-            return html! { <article class="brief">{ heading(&self.list, id, &title) }<div>{ code }<p class="guess">{ says }</p></div></article> };
+            let picture = Scenario::named(id).map(|_| thumbnail(id, ctx.link().callback(|()| Msg::Changed)));
+            return html! {
+                <article class={picture.is_none().then_some("brief")}>
+                    { heading(&self.list, id, &title) }{ picture }<div>{ code }<p>{ says }</p></div><p class="guess"></p>
+                </article>
+            };
         };
         let fair = |text: &str| plain_prose(&without_spoilers(id, text, &self.list.items));
         html! {
@@ -209,8 +217,8 @@ impl Handout {
                     <p>{ fair(&lesson.text.join(" ")) }</p>
                     <p><b>{ fair(&lesson.question) }</b></p>
                     <ol>{ for lesson.shown_choices().map(option) }</ol>
-                    <p class="guess">{ "My reasoning:" }</p>
                 </div>
+                <p class="guess">{ "My reasoning:" }</p>
             </article>
         }
     }
@@ -245,8 +253,8 @@ fn back(list: &Playlist, it: &PrintedLesson) -> Html {
             { it.after.clone() }
             <div>
                 <ol>{ held.map(option) }</ol>
+                <p class="run"><b>{ "The run: " }</b>{ plain_prose(&it.run) }</p>
                 { for lesson.explanation.iter().map(|text| html! { <p>{ plain_prose(&with_titles(text)) }</p> }) }
-                <pre translate="no">{ it.deeds.join("\n") }</pre>
             </div>
         </article>
     }

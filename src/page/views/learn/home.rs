@@ -10,7 +10,6 @@ use crate::widgets::cluster::{Action, Opening};
 use crate::widgets::links::WATCH;
 use crate::widgets::terms::figure::shape;
 use crate::widgets::text::plain_prose;
-use gloo::utils::document;
 use terrarium_course::{CORE_PARTS, ExamKind, Module, Outline, Path, lesson, lessons, modules};
 use terrarium_model::link::ToWorker;
 use terrarium_model::route::{Route, View};
@@ -165,10 +164,8 @@ fn track(view: &LearnView, ctx: &Context<LearnView>, path: Path, symbol: &'stati
 
 /// A link to the single-file version of the page, if this build has one.
 fn download() -> Html {
-    let file =
-        document().query_selector("link[rel=alternate]").ok().flatten().and_then(|link| link.get_attribute("href"));
     let link = |href| html! { <a class="link" {href} download="">{ "Download for offline use" }</a> };
-    file.map(link).unwrap_or_default()
+    crate::browser::url::single_file().map(link).unwrap_or_default()
 }
 
 /// The user's own lessons.

@@ -1,22 +1,23 @@
 //! A playlist's overview, and the result code at its end.
 
 use super::{LearnView, Msg};
+use crate::browser::clipboard;
 use crate::browser::icons::icon;
 use crate::browser::url;
-use crate::browser::{clipboard, keep};
-use crate::store::playlist::{count, is_lesson, read, route_of, skips};
-use crate::store::{incidents, own};
+use crate::store::playlist::{MISSING, count, homework, is_lesson, read, route_of, shared_name, skips};
+use crate::store::{classes, incidents, own, progress};
 use crate::widgets::text::plain_prose;
-use terrarium_course::{Playlist, ResultCode, identity, incident_id, lesson};
+use terrarium_course::gradebook::LessonKey;
+use terrarium_course::{Answer, Playlist, Submission, incident_id};
 use terrarium_model::route::Route;
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
-/// The storage key for the student's ID and name.
-const LEARNER: &str = "terrarium-learner";
-
 /// The parameter that asks for a code with all of the student's results.
 const HAND_IN: &str = "hand-in";
+
+const RULES: &str = "You get a point for each right prediction and Check answer, and only your first try counts. \
+    You can retry a challenge until you earn its point. Your work is saved in this browser.";
 
 /// An action on the result code.
 pub(crate) enum CodeAction {
@@ -28,7 +29,6 @@ pub(crate) enum CodeAction {
 
 /// The student who hands in results.
 pub(crate) struct Student {
-    /// A random number, because two students can have the same name.
     id: u64,
     name: String,
     /// The outcome of the last attempt to copy.
@@ -36,16 +36,17 @@ pub(crate) struct Student {
 }
 
 impl Student {
-    #[expect(clippy::disallowed_methods, reason = "the ID must differ between browsers")]
     pub(crate) fn load() -> Self {
-        let (id, name) =
-            keep::get(LEARNER).unwrap_or_else(|| (getrandom::u64().unwrap_or_default() >> 34, String::new()));
+        let (id, name) = progress::student();
         Self { id, name, copied: None }
     }
 
     pub(crate) fn update(&mut self, ctx: &Context<LearnView>, action: CodeAction) {
         match action {
-            CodeAction::Name(name) => self.name = name,
+            CodeAction::Name(name) => {
+                progress::set_student_name(&name);
+                self.name = name;
+            }
             CodeAction::Copied(text) => self.copied = Some(text),
             CodeAction::Copy(text) => {
                 let link = ctx.link().clone();
@@ -82,59 +83,77 @@ pub(crate) fn overview(view: &LearnView, ctx: &Context<LearnView>) -> Option<Htm
 }
 
 fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
-    let progress = &view.progress;
-    let is_left = |item: &String| !progress.has_had(item) && is_lesson(item);
-    let (mut rows, mut lessons, mut minutes) = (Vec::new(), Vec::new(), 0);
+    let (route, shell) = (&ctx.props().route, &ctx.props().shell);
+    let homework = homework(route);
+    let is_done =
+        |item: &String| Answer::of(&view.progress, item).is_some_and(|it| homework.is_none() || it.check.is_some());
+    let is_left = |item: &String| !is_done(item) && is_lesson(item);
+    let (mut rows, mut answers, mut minutes) = (Vec::new(), Vec::new(), 0);
     for item in &list.items {
-        if let Some((mut result, sure)) = progress.result(item) {
-            own::text(item).iter().for_each(|text| result.id = identity(text));
-            lessons.push((result, sure));
+        let (answer, mut target) = (Answer::of(&view.progress, item), route_of(route, Some(item)));
+        let mut key = LessonKey::new(item, own::text(item).as_deref());
+        key.has_challenge &= !skips(route, "challenges");
+        let (points, most) = key.points(answer.as_ref());
+        let points = homework.map(|_| match &answer {
+            _ if !is_lesson(item) => "Not graded".to_owned(),
+            Some(answer) if is_done(item) && key.has_challenge && !answer.result.solved => {
+                target.step = Some("task".into());
+                format!("{points} of {most} points, challenge unsolved")
+            }
+            _ if is_done(item) => format!("{points} of {most} points"),
+            _ => format!("{most} points"),
+        });
+        if let Some(mut answer) = answer {
+            answer.result.id = shared_name(item);
+            answers.push(answer);
         }
         let Some((title, length)) = own::heading(item) else { continue };
         minutes += length;
         let (class, mark) = match () {
-            () if progress.has_had(item) || incident_id(item).and_then(incidents::best).is_some() => {
+            () if is_done(item) || homework.is_none() && incident_id(item).and_then(incidents::best).is_some() => {
                 ("done", html! { <>{ icon("check", 14) }<span class="vh">{ "Done: " }</span></> })
             }
             () if is_left(item) => ("", Html::default()),
             () => ("", icon("play", 11)),
         };
-        let number = lesson(item).map(|_| item.clone());
-        let content = html! { <><i>{ mark }</i><b>{ number }</b><span>{ plain_prose(&title) }</span></> };
-        rows.push(
-            html! { <li>{ ctx.props().shell.link(route_of(&ctx.props().route, Some(item)), class, content) }</li> },
-        );
+        let content = html! { <><i>{ mark }</i><span>{ plain_prose(&title) }</span><b>{ points }</b></> };
+        rows.push(html! { <li>{ shell.link(target, class, content) }</li> });
     }
     // A scenario leaves no trace, so continue right after the last completed lesson.
-    let next = list.items.iter().position(is_left).or(lessons.is_empty().then_some(0));
-    let next =
-        next.map(|at| list.items[..at].iter().rposition(|item| progress.has_had(item)).map_or(0, |done| done + 1));
-    let is_complete = next.is_none() && ctx.props().route.other(HAND_IN).is_none();
-    let (class, heading, detail) = match is_complete {
-        true => ("complete", "Playlist complete", list.title.clone()),
-        false => ("", &*list.title, format!("{} · {minutes} min · No account needed", count(list))),
+    let next = list.items.iter().position(is_left).or(answers.is_empty().then_some(0));
+    let next = next.map(|at| list.items[..at].iter().rposition(is_done).map_or(0, |done| done + 1));
+    let is_whole = Playlist::of(route).is_none_or(|linked| linked.as_ref() == Ok(list));
+    let is_complete = next.is_none() && is_whole && route.other(HAND_IN).is_none();
+    let (heading, detail) = match (is_complete, homework) {
+        (true, None) => ("Playlist complete", list.title.clone()),
+        (true, Some(_)) => ("Ready to hand in", list.title.clone()),
+        (false, None) => (&*list.title, format!("{} · {minutes} min · No account needed", count(list))),
+        (false, Some(_)) => (&*list.title, format!("Homework · {} · {minutes} min. {RULES}", count(list))),
     };
-    let start = next.and_then(|at| list.items.get(at)).map(|item| {
-        let label = if lessons.is_empty() { "Start" } else { "Continue" };
-        ctx.props().shell.link(route_of(&ctx.props().route, Some(item)), "btn big primary", label.into())
-    });
-    let has_code = !lessons.is_empty() && !skips(&ctx.props().route, "codes");
-    let code = ResultCode { learner: view.student.id, name: view.student.name.clone(), lessons };
+    let start = match classes::of(route) {
+        Some(_) => Some((Route { present: true, ..route.clone() }, "Resume presenting")),
+        None => next
+            .filter(|at| *at < list.items.len())
+            .map(|at| (route_of(route, list.items.get(at)), if answers.is_empty() { "Start" } else { "Continue" })),
+    };
+    let has_code = !answers.is_empty() && !skips(route, "codes");
+    let code = Submission { learner: view.student.id, name: view.student.name.clone(), homework, answers };
     html! {
         <>
-            <header {class}>if is_complete { { icon("check", 22) } }<h1>{ heading }</h1><p>{ detail }</p></header>
+            <header class={is_complete.then_some("complete")}>if is_complete { { icon("check", 22) } }<h1>{ heading }</h1><p>{ detail }</p></header>
+            if !is_whole { <p class="local-warning" role="alert">{ MISSING }</p> }
             <ol>{ for rows }</ol>
-            { start }
-            if has_code { { hand_in(view, ctx, &code.write(), next.is_none()) } }
+            { start.map(|(route, label)| shell.link(route, "btn big primary", label.into())) }
+            if has_code { { hand_in(view, ctx, &code, next.is_none()) } }
         </>
     }
 }
 
 /// The result code, with the student's name and the buttons that copy it.
-fn hand_in(view: &LearnView, ctx: &Context<LearnView>, code: &str, is_main: bool) -> Html {
-    let Student { id, name, copied } = &view.student;
-    // From now on, the teacher may have a code with this ID.
-    keep::set(LEARNER, (*id, name));
+fn hand_in(view: &LearnView, ctx: &Context<LearnView>, work: &Submission, is_main: bool) -> Html {
+    let Student { name, copied, .. } = &view.student;
+    let (code, is_homework) = (&work.write(), work.homework.is_some());
+    let needs_name = is_homework && name.trim().is_empty();
     let oninput = ctx.link().callback(|event: InputEvent| {
         Msg::Code(CodeAction::Name(event.target_unchecked_into::<HtmlInputElement>().value()))
     });
@@ -145,6 +164,8 @@ fn hand_in(view: &LearnView, ctx: &Context<LearnView>, code: &str, is_main: bool
     };
     let about = match () {
         () if *copied == Some(None) => "This browser blocked copying. Select the code and copy it yourself.",
+        () if needs_name => "Enter your name to get your code.",
+        () if is_homework => "It contains your name and your answers. If you do more later, send the new code too.",
         () if name.trim().is_empty() => {
             "It contains your predictions, how sure you were, and the challenges you solved. It doesn’t include your name."
         }
@@ -153,10 +174,12 @@ fn hand_in(view: &LearnView, ctx: &Context<LearnView>, code: &str, is_main: bool
     html! {
         <section class="hand-in">
             <h2>{ "Send this code to your teacher" }</h2>
-            <label>{ "Your name (optional)" }<input maxlength="40" autocomplete="name" value={name.clone()} {oninput} /></label>
-            <code translate="no">{ code }</code>
-            { copy(code.to_owned(), if is_main { "btn big primary" } else { "btn big line" }, "Copy code") }
-            { copy(format!("{}?teach#results={code}", url::public_page()), "btn big line", "Copy as a link") }
+            <label>{ if is_homework { "Your name" } else { "Your name (optional)" } }<input maxlength="40" autocomplete="name" value={name.clone()} {oninput} /></label>
+            if !needs_name {
+                <code translate="no">{ code }</code>
+                { copy(code.to_owned(), if is_main { "btn big primary" } else { "btn big line" }, "Copy code") }
+                { copy(format!("{}?teach#results={code}", url::public_page()), "btn big line", "Copy as a link") }
+            }
             <p role="status">{ about }</p>
         </section>
     }

@@ -79,7 +79,7 @@ pub(super) fn challenge(
             if !attempt.solved && learner.exam.is_none() {
                 <div class="helps">
                     if learner.hints < if is_over { task.hints.len() } else { hints } { <button class="btn line" onclick={act(ctx, LearnerAction::Hint)}>{ "Show a hint" }</button> }
-                    else { <button class="btn line" onclick={act(ctx, LearnerAction::Show)}>{ "Show solution" }</button> }
+                    else if learner.homework.is_none() { <button class="btn line" onclick={act(ctx, LearnerAction::Show)}>{ "Show solution" }</button> }
                     if !is_over { { wait("Wait 10 s", "run 10s") }{ wait("Wait a minute", "run 1m") } }
                 </div>
             }
@@ -109,7 +109,7 @@ fn directions(view: &LessonView, ctx: &Context<LessonView>) -> Html {
 }
 
 /// A goal's CSS class, and its state in words for screen readers.
-fn state(attempt: &Attempt, n: usize, goal: &Goal) -> (&'static str, &'static str) {
+pub(super) fn state(attempt: &Attempt, n: usize, goal: &Goal) -> (&'static str, &'static str) {
     match goal.lasts {
         _ if attempt.broken == Some(n) => ("missed", "Failed"),
         _ if attempt.solved || attempt.done.iter().any(|(done, _)| *done == n) => ("done", "Done"),

@@ -2,20 +2,20 @@
 //!
 //! The lesson's run determines what the cluster does. This module only chooses which moment of it to show.
 
+use super::hands::Hands;
 use super::moves::Moves;
 use super::place::{self, Place};
 use super::preview::{self, Preview};
-use super::slides;
 use crate::base::SimTime;
 use crate::browser::dom;
 use crate::session::Session;
 use crate::session::actions::PlaybackAction;
-use crate::store::own;
 use crate::store::progress::{self, Exams, today};
+use crate::store::{own, playlist};
 use crate::widgets::links::WATCH;
 use gloo::utils::window;
 use std::rc::Rc;
-use terrarium_course::{Answered, ExamKind, ItemKind, Progress};
+use terrarium_course::{Answer, Answered, ExamKind, ItemKind, Progress, homework_seed, record_check};
 use terrarium_model::lesson::{Confidence, Reading, ResolvedLesson, SEEDS, Slide, Step, case_seed, commands_in};
 use terrarium_model::route::Route;
 
@@ -38,8 +38,8 @@ pub(crate) enum LearnerAction {
     Replay(usize),
     /// Mark or unmark an option for a show of hands.
     Call(usize),
-    /// Start entering a show of hands, or reveal it.
-    Hands,
+    /// Start entering the first (0) or the second show of hands, or reveal it.
+    Hands(usize),
     /// Set the number of hands for an option, by its position on screen.
     Count(usize, u32),
     /// Go to the next (`true`) or previous slide.
@@ -68,7 +68,7 @@ pub(crate) struct Learner {
     pub(crate) reached: Step,
     /// The prediction, by its position in the file.
     pub(crate) bet: Option<usize>,
-    pub(crate) sure: Confidence,
+    pub(crate) sure: Option<Confidence>,
     /// The prediction that was decided during this visit, and whether it was right.
     pub(crate) decided: Option<(usize, bool)>,
     /// The answer to the check question, by its position in the file.
@@ -86,10 +86,11 @@ pub(crate) struct Learner {
     pub(super) moves: Moves,
     /// The slide that the audience is reading.
     pub(crate) reading: Reading,
-    /// The number of hands for each option, by its position on screen.
-    pub(super) hands: [u32; 4],
-    /// Whether the presenter is entering those numbers. Afterward, they're shown as bars.
-    pub(super) is_counting: bool,
+    pub(super) hands: Hands,
+    /// The ID of the class whose homework this is.
+    pub(super) homework: Option<u32>,
+    /// Whether the playlist leaves out the challenge.
+    skips_challenge: bool,
     /// Whether the slide with the question after the run shows its answer.
     pub(super) shows_answer: bool,
     /// The paragraph of the setup that's on the slide.
@@ -115,9 +116,8 @@ pub(crate) struct Learner {
 }
 
 impl Learner {
-    /// Loads the learner's progress.
     pub(crate) fn new(still: bool, is_landing: bool) -> Self {
-        Self { progress: progress::load(), exams: Exams::load(), still, is_landing, ..Self::default() }
+        Self { exams: Exams::load(), still, is_landing, ..Self::default() }
     }
 
     /// Starts a lesson, or resumes it where the learner left it.
@@ -126,12 +126,18 @@ impl Learner {
         let (asked, seed) = (route.step.as_ref().and_then(named), route.seed.filter(|seed| (1..=SEEDS).contains(seed)));
         // A whole class sees the same names, and the same letter for each answer.
         let seed = seed.or(route.other("playlist").map(|_| 1));
+        self.homework = playlist::homework(route);
+        self.skips_challenge = playlist::skips(route, "challenges");
+        self.progress = progress::load(self.homework);
+        let seed = self.homework.map(|class| homework_seed(class, progress::student().0, id)).or(seed);
         let seed = if ItemKind::of(id).is_some() {
             self.begin_question(id, ExamKind::of(route.path.as_deref().unwrap_or_default()), asked)
-        } else if route.other(WATCH).is_some() {
+        } else if route.other(WATCH).is_some() && self.homework.is_none() {
             (self.wanted, self.reached) = (Some(Step::Run), Step::Run);
             1
-        } else if let Some(place) = Place::load(id, seed, route.present).filter(|it| self.resumes(it, asked)) {
+        } else if let Some(place) =
+            Place::load(id, seed, route.present, self.homework).filter(|it| self.resumes(it, asked))
+        {
             Place {
                 reached: self.reached,
                 bet: self.bet,
@@ -149,20 +155,20 @@ impl Learner {
         } else if route.present && asked == Some(Step::Why) && route.other("playlist").is_some() {
             // The presenter went back from the playlist's next item, to the last slide.
             self.wanted = asked;
-            self.resumed =
-                Some(Place { slide: Some(Slide { step: Step::Why, reasons: usize::MAX }), ..Place::default() });
+            self.resumed = Some(Place::last_reason());
             seed.unwrap_or(1)
         } else {
             // Everything between the prediction and the challenge depends on a prediction.
-            self.wanted = asked.map(|step| if step == Step::Task { step } else { step.min(Step::Bet) });
+            let can_skip = self.homework.is_none() || self.can_visit(Step::Task, id);
+            self.wanted = asked.map(|step| if step == Step::Task && can_skip { step } else { step.min(Step::Bet) });
             seed.unwrap_or_else(|| self.progress.seed(id, today()))
         };
         let is_before_run = self.reached <= Step::Bet && self.wanted <= Some(Step::Bet);
         self.has_preview = is_before_run && seed == preview::SEED && preview::exists(id);
         self.bet = preview::take_early_prediction(id).filter(|_| is_before_run).or(self.bet);
         self.place.version = own::version(id);
-        self.hands = Place::load(id, Some(seed), true).unwrap_or_default().hands;
-        self.progress = progress::update(|progress| progress.open = Some(id.to_owned()));
+        self.hands = Hands::load(route, id, Place::load(id, Some(seed), true, None).unwrap_or_default().votes);
+        self.progress = progress::update(self.homework, &|progress| progress.open = Some(id.to_owned()));
         session.teach(id, seed, self.still || self.wanted > Some(Step::SetUp));
         if !self.picks.is_empty() {
             session.teach_with(&self.picks);
@@ -221,7 +227,7 @@ impl Learner {
 
     /// Stores the learner's place if it has changed, and returns the step for the page's URL.
     pub(crate) fn keep_place(&mut self, session: &Session, is_presented: bool) -> Option<String> {
-        let Self { step, reached, bet, seen, sure, furthest, hints, shows_answer, hands, .. } = *self;
+        let Self { step, reached, bet, seen, sure, furthest, hints, shows_answer, .. } = *self;
         if let Some(lesson) = session.lesson().filter(|_| self.wanted.is_none()) {
             self.moves.record(session);
             let is_running = step == Step::Task && session.playing() && !self.moves.is_busy();
@@ -243,10 +249,10 @@ impl Learner {
                 slide: is_presented.then(|| self.slide().0),
                 shows_answer,
                 paragraph: self.paragraph,
-                hands,
+                votes: self.hands.votes,
             };
             if place != self.place {
-                place.store();
+                place.store(self.homework);
                 self.place = place;
             }
         }
@@ -324,7 +330,7 @@ impl Learner {
     pub(crate) fn update(&mut self, action: LearnerAction, session: &Rc<Session>) {
         let Some(lesson) = session.lesson().filter(|_| session.is_lesson_open()) else { return };
         use LearnerAction::{Call, Count, Hands, Space, Turn};
-        if !matches!(action, Turn(_) | Call(_) | Space(_) | Hands | Count(..)) {
+        if !matches!(action, Turn(_) | Call(_) | Space(_) | Hands(_) | Count(..)) {
             self.reading = Reading::default();
         }
         match action {
@@ -334,14 +340,11 @@ impl Learner {
             }
             LearnerAction::Space(otherwise) => self.update(*otherwise, session),
             LearnerAction::Flip => self.show_stage(!self.shows_stage()),
-            LearnerAction::Hands if self.reading.text(self.step) == Step::Bet => {
-                self.is_counting = !self.is_counting;
-                slides::focus_hands();
-            }
-            LearnerAction::Hands => {}
-            LearnerAction::Count(n, hands) => self.hands.iter_mut().skip(n).take(1).for_each(|count| *count = hands),
+            LearnerAction::Hands(vote) if self.reading.text(self.step) == Step::Bet => self.hands.toggle(vote),
+            LearnerAction::Hands(_) => {}
+            LearnerAction::Count(n, hands) => self.hands.count(n, hands, &lesson),
             // The bars come before the run.
-            LearnerAction::Turn(true) if self.is_counting => self.is_counting = false,
+            LearnerAction::Turn(true) if self.hands.counting.is_some() => self.hands.counting = None,
             LearnerAction::Turn(next) => self.turn(next, &lesson, session),
             LearnerAction::Call(n) => self.call(n, &lesson),
             LearnerAction::Choose(n) => match (self.step, lesson.order(self.step).get(n).copied()) {
@@ -368,7 +371,7 @@ impl Learner {
                     (from, key) => session.play_steps(from, key),
                 }
             }
-            LearnerAction::Sure(sure) => self.sure = sure,
+            LearnerAction::Sure(sure) => self.sure = Some(sure),
             // There's nothing to replay.
             LearnerAction::Again
                 if self.step < Step::Look || self.step > Step::Look && case_seed(&lesson.id).is_some() => {}
@@ -401,7 +404,8 @@ impl Learner {
 
     /// Whether the learner can go straight to a step. Anyone who has taken the lesson can go to its challenge.
     pub(super) fn can_visit(&self, step: Step, id: &str) -> bool {
-        self.exam.is_none() && (step <= self.reached || step == Step::Task && self.progress.has_had(id))
+        let has_taken = self.progress.has_had(id) && !self.has_ungraded_check(id);
+        self.exam.is_none() && (step <= self.reached || step == Step::Task && has_taken)
     }
 
     /// Goes straight to a step, and shows the moment that belongs to it.
@@ -451,19 +455,47 @@ impl Learner {
             Step::Run => self.flipped = None,
             Step::Bet if self.bet.is_none() && self.reached == Step::Bet => return,
             Step::Look if self.seen.is_none() => return,
-            step if step == Step::Look || step == Step::Bet && case_seed(&lesson.id).is_some() => {
-                let bet = self.bet.and_then(|bet| Some((bet, lesson.choices.get(bet)?)));
-                if let Some((bet, choice)) = bet.filter(|_| self.reached < Step::Why) {
-                    self.decided = Some((bet, choice.holds));
-                    self.progress = progress::update(|progress| {
-                        progress.set_confidence(&lesson.id, self.sure);
-                        progress.bet(&lesson.id, today(), choice.id, choice.holds);
-                    });
-                }
+            Step::Look if let Some(answer) = self.seen.filter(|_| self.has_ungraded_check(&lesson.id)) => {
+                let is_right = lesson.check.answers[answer].1;
+                self.progress = progress::update(self.homework, &|it| record_check(it, &lesson.id, answer, is_right));
+                return;
             }
+            // Homework counts the prediction before the run reveals the answer.
+            Step::Bet if self.homework.is_some() || case_seed(&lesson.id).is_some() => self.record_prediction(lesson),
+            Step::Look => self.record_prediction(lesson),
             _ => {}
         }
         self.go_on(lesson, session);
+    }
+
+    fn record_prediction(&mut self, lesson: &ResolvedLesson) {
+        let bet = self.bet.and_then(|bet| Some((bet, lesson.choices.get(bet)?)));
+        let Some((bet, choice)) = bet.filter(|_| self.reached < Step::Why) else { return };
+        self.decided = Some((bet, choice.holds));
+        self.progress = progress::update(self.homework, &|progress| {
+            if let Some(confidence) = self.sure {
+                progress.set_confidence(&lesson.id, confidence);
+            }
+            progress.bet(&lesson.id, today(), choice.id, choice.holds);
+        });
+    }
+
+    /// Whether this is homework whose Check question hasn't been submitted, and so gets no feedback yet.
+    pub(super) fn has_ungraded_check(&self, id: &str) -> bool {
+        self.homework.is_some() && Answer::of(&self.progress, id).is_some_and(|answer| answer.check.is_none())
+    }
+
+    /// Whether a lesson has a challenge. A design's task only lists its requirements.
+    pub(super) fn has_challenge(&self, lesson: &ResolvedLesson) -> bool {
+        !self.skips_challenge && !lesson.tasks.is_empty() && ItemKind::of(&lesson.id) != Some(ItemKind::Design)
+    }
+
+    fn is_on_last_reason(&self, lesson: &ResolvedLesson) -> bool {
+        self.slide().0 == Slide { step: Step::Why, reasons: lesson.reasons().count() }
+    }
+
+    pub(super) fn is_on_last_slide(&self, lesson: &ResolvedLesson) -> bool {
+        self.step == Step::Task || self.is_on_last_reason(lesson) && !self.has_challenge(lesson)
     }
 
     /// Marks an option for a show of hands, by its position on screen.
@@ -483,6 +515,17 @@ impl Learner {
         if !next && self.reading.text(self.step) == Step::Run && session.previous_step() {
             return;
         }
+        if next && self.is_on_last_reason(lesson) && self.has_challenge(lesson) {
+            self.reading = Reading::default();
+            return self.visit(Step::Task, lesson, session);
+        }
+        if self.step == Step::Task {
+            if !next {
+                self.visit(Step::Why, lesson, session);
+                self.resumed = Some(Place::last_reason());
+            }
+            return;
+        }
         let paragraph = self.paragraph.checked_add_signed(if next { 1 } else { -1 }).filter(|n| *n < lesson.text.len());
         if let Some(paragraph) = paragraph.filter(|_| self.reading.text(self.step) == Step::SetUp) {
             self.paragraph = paragraph;
@@ -493,7 +536,7 @@ impl Learner {
             self.shows_answer = next;
             return;
         }
-        self.is_counting = false;
+        self.hands.counting = None;
         let before = self.reading.reason();
         if !self.reading.turn(next, self.step, lesson.reasons().count()) {
             self.go_on(lesson, session);
@@ -509,7 +552,8 @@ impl Learner {
 
     /// Shows the moment of the cause that's on the slide.
     fn rest_at_reason(&self, lesson: &ResolvedLesson, session: &Session) {
-        let cause = self.reading.reason().and_then(|n| lesson.presented_causes().get(n));
+        let cause =
+            self.reading.reason().and_then(|n| lesson.presented_causes().get(n.checked_sub(lesson.explanation.len())?));
         session.rest_at(cause.map_or(lesson.moments.end, |cause| cause.at));
     }
 
@@ -583,7 +627,7 @@ impl Learner {
                 let is_solved = self.moves.is_solved() && self.exam.is_none();
                 self.solved |= is_solved;
                 if is_solved && !self.progress.has_solved(&lesson.id) {
-                    self.progress = progress::update(|progress| progress.solve(&lesson.id));
+                    self.progress = progress::update(self.homework, &|progress| progress.solve(&lesson.id));
                 }
             }
             _ => {}

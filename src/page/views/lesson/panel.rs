@@ -7,7 +7,6 @@ use super::{LessonView, Msg};
 use crate::browser::icons::icon;
 use crate::session::Phase;
 use crate::store::own;
-use crate::store::playlist;
 use crate::store::progress::{exam_route, lesson_route};
 use crate::widgets::cluster::Cluster;
 use crate::widgets::cluster::parts::Part;
@@ -165,7 +164,7 @@ fn steps(view: &LessonView, ctx: &Context<LessonView>, lesson: Option<&ResolvedL
         (Step::Run | Step::Look, _) if case_seed(&view.id).is_some() => *step == learner.step,
         (Step::Look, Some(lesson)) => ItemKind::of(&lesson.id).is_none(),
         (Step::Run | Step::Why, _) => learner.exam.is_none(),
-        (Step::Task, Some(lesson)) => has_challenge(view, lesson),
+        (Step::Task, Some(lesson)) => learner.has_challenge(lesson),
         _ => true,
     };
     let one = |step: Step| {
@@ -179,13 +178,6 @@ fn steps(view: &LessonView, ctx: &Context<LessonView>, lesson: Option<&ResolvedL
         }
     };
     html! { <ol class="steps" aria-label="Steps of the lesson">{ for place::STEPS.into_iter().filter(is_there).map(one) }</ol> }
-}
-
-/// Whether a lesson has a challenge. A design's task only lists its requirements.
-fn has_challenge(view: &LessonView, lesson: &ResolvedLesson) -> bool {
-    !playlist::skips(&view.cluster.route, "challenges")
-        && !lesson.tasks.is_empty()
-        && ItemKind::of(&lesson.id) != Some(ItemKind::Design)
 }
 
 fn has_other_names(lesson: &ResolvedLesson) -> bool {
@@ -256,8 +248,9 @@ fn choices(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
         choice(ctx, shown, answer, reason.map(String::as_str), is_chosen, is_locked)
     };
     let options = lesson.order(learner.step).into_iter().enumerate().map(one);
-    let is_wrong =
-        is_check && learner.seen.and_then(|n| lesson.check.answers.get(n)).is_some_and(|(_, is_right)| !is_right);
+    let is_wrong = is_check
+        && !learner.has_ungraded_check(&lesson.id)
+        && learner.seen.and_then(|n| lesson.check.answers.get(n)).is_some_and(|(_, is_right)| !is_right);
     html! { <div class={classes!("choices", is_wrong.then_some("mistaken"))} role="radiogroup" aria-label="Answers" onkeydown={arrows()}>{ for options }</div> }
 }
 
@@ -285,7 +278,7 @@ fn checked(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner
         Some(step) => (LearnerAction::Replay(step), format!("Replay step {}", step + 1)),
         None => (LearnerAction::Again, "Replay the run".to_owned()),
     };
-    match learner.seen.and_then(|n| lesson.check.answers.get(n)) {
+    match learner.seen.and_then(|n| lesson.check.answers.get(n)).filter(|_| !learner.has_ungraded_check(&lesson.id)) {
         None => Html::default(),
         Some((_, true)) => verdict(true, "That’s right", Html::default()),
         Some((_, false)) => verdict(
@@ -321,9 +314,9 @@ pub(super) fn arrows() -> Callback<KeyboardEvent> {
     })
 }
 
-fn sure(ctx: &Context<LessonView>, chosen: Confidence) -> Html {
+fn sure(ctx: &Context<LessonView>, chosen: Option<Confidence>) -> Html {
     let one = |(sure, name): &(Confidence, &'static str)| {
-        html! { <button onclick={act(ctx, LearnerAction::Sure(*sure))} aria-pressed={(*sure == chosen).to_string()}>{ *name }</button> }
+        html! { <button onclick={act(ctx, LearnerAction::Sure(*sure))} aria-pressed={(Some(*sure) == chosen).to_string()}>{ *name }</button> }
     };
     html! { <div class="sure"><span>{ "How sure are you?" }</span><div class="seg" role="group" aria-label="How sure are you?">{ for Confidence::ALL.iter().map(one) }</div></div> }
 }
@@ -387,12 +380,12 @@ fn foot(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -
         Step::Run => next(html! { <>{ "Next step" }<kbd translate="no" aria-hidden="true">{ "→" }</kbd></> }, false),
         Step::Look => html! {
             <>
-                { next(onward("See why"), learner.seen.is_none()) }
+                { next(onward(if learner.has_ungraded_check(&lesson.id) { "Submit answer" } else { "See why" }), learner.seen.is_none()) }
                 <button class="btn big line" onclick={act(ctx, LearnerAction::Again)}>{ icon("restart", 16) }{ "Replay" }</button>
             </>
         },
         Step::Task if kind.is_some() => next(onward("Submit my fix"), learner.moves.is_busy()),
-        Step::Why if has_challenge(view, lesson) && ItemKind::of(&lesson.id).is_none() => {
+        Step::Why if learner.has_challenge(lesson) && ItemKind::of(&lesson.id).is_none() => {
             html! { <>{ button(LearnerAction::Try, onward("Start the challenge"), false) }{ following(view, ctx, &lesson.id, false) }</> }
         }
         Step::Why => following(view, ctx, &lesson.id, true),

@@ -6,7 +6,7 @@ use super::moves::LogEntry;
 use crate::base::SimTime;
 use crate::browser::{keep, tab_storage};
 use crate::store::own;
-use crate::store::progress::PLACES;
+use crate::store::progress::{PLACES, key_in};
 use crate::widgets::presentation::SLIDES;
 use serde::{Deserialize, Serialize};
 use terrarium_model::lesson::{Confidence, Slide, Step};
@@ -29,7 +29,7 @@ pub(super) struct Place {
     pub(super) reached: Step,
     pub(super) bet: Option<usize>,
     pub(super) seen: Option<usize>,
-    pub(super) sure: Confidence,
+    pub(super) sure: Option<Confidence>,
     pub(super) furthest: Option<usize>,
     pub(super) hints: usize,
     /// The challenge so far.
@@ -44,30 +44,35 @@ pub(super) struct Place {
     pub(super) slide: Option<Slide>,
     pub(super) shows_answer: bool,
     pub(super) paragraph: usize,
-    pub(super) hands: [u32; 4],
+    pub(super) votes: [[u32; 4]; 2],
 }
 
-fn all(is_presented: bool) -> Vec<Place> {
-    if is_presented { tab_storage::get(SLIDES) } else { keep::get(PLACES) }.unwrap_or_default()
+fn all(is_presented: bool, homework: Option<u32>) -> Vec<Place> {
+    if is_presented { tab_storage::get(SLIDES) } else { keep::get(&key_in(homework, PLACES)) }.unwrap_or_default()
 }
 
 impl Place {
+    /// The last slide of the explanation.
+    pub(super) fn last_reason() -> Self {
+        Self { slide: Some(Slide { step: Step::Why, reasons: usize::MAX }), ..Self::default() }
+    }
+
     /// Returns the place in a lesson, unless it belongs to a run with another seed or text.
-    pub(super) fn load(id: &str, seed: Option<u64>, is_presented: bool) -> Option<Self> {
-        let place = all(is_presented).into_iter().find(|place| place.id == id)?;
+    pub(super) fn load(id: &str, seed: Option<u64>, is_presented: bool, homework: Option<u32>) -> Option<Self> {
+        let place = all(is_presented, homework).into_iter().find(|place| place.id == id)?;
         let is_same_text = place.version.is_none() || place.version == own::version(id);
         (is_same_text && seed.is_none_or(|seed| seed == place.seed)).then_some(place)
     }
 
-    pub(super) fn store(&self) {
-        let mut all = all(self.slide.is_some());
+    pub(super) fn store(&self, homework: Option<u32>) {
+        let mut all = all(self.slide.is_some(), homework);
         all.retain(|place| place.id != self.id);
         all.insert(0, self.clone());
         all.truncate(KEPT);
         if self.slide.is_some() {
             tab_storage::set(SLIDES, &all);
         } else {
-            keep::set(PLACES, &all);
+            keep::set(&key_in(homework, PLACES), &all);
         }
     }
 }

@@ -1,14 +1,12 @@
 //! A lesson in presenter mode: one slide at a time in large type, above the stage. The prediction is a show of hands.
 
-use super::{Learner, LearnerAction};
+use super::panel::act;
+use super::{Learner, LearnerAction, challenge};
 use super::{LessonView, Msg};
 use crate::store::playlist;
 use crate::widgets::presentation::{headline, keep_focus};
 use crate::widgets::text::plain_prose;
-use gloo::timers::callback::Timeout;
-use terrarium_model::lesson::{ResolvedChoice, ResolvedLesson, Step, letter};
-use wasm_bindgen::JsCast;
-use web_sys::HtmlInputElement;
+use terrarium_model::lesson::{ResolvedLesson, Step, letter};
 use yew::prelude::*;
 
 /// Renders the slide above the stage.
@@ -21,12 +19,13 @@ pub(crate) fn slide(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             html! { <>{ heading(&lesson.title) }{ for lesson.text.get(learner.paragraph).map(|text| numbered(text, learner.paragraph + 1, lesson.text.len())) }</> }
         }
         Step::Bet => {
-            html! { <>{ heading(&lesson.question) }{ options(ctx, lesson, step, learner.bet, false) }{ hands(ctx, lesson, learner, false) }</> }
+            html! { <>{ heading(&lesson.question) }{ options(ctx, lesson, step, learner.bet, false) }{ learner.hands.view(ctx, lesson, false) }</> }
         }
         Step::Look => {
             html! { <>{ heading(&lesson.look) }{ options(ctx, lesson, step, learner.seen, learner.shows_answer) }</> }
         }
-        Step::Why | Step::Task => why(ctx, lesson, learner),
+        Step::Why => why(ctx, lesson, learner),
+        Step::Task => return html! { <div class="slide task">{ your_turn(view, ctx, lesson) }</div> },
     };
     html! { <header class={classes!("slide", step.word())} aria-live={(!view.cluster.preferences.muted).then_some("polite")}>{ text }</header> }
 }
@@ -77,21 +76,22 @@ pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
         return Html::default();
     }
     let button = |label: &'static str, title: &'static str, action| {
-        html! { <button class="btn line" {title} onclick={super::panel::act(ctx, action)} onmousedown={keep_focus()}>{ label }</button> }
+        html! { <button class="btn line" {title} onclick={act(ctx, action)} onmousedown={keep_focus()}>{ label }</button> }
     };
-    if view.learner.step == Step::Task {
-        return button("Start over", "Restart the challenge", LearnerAction::Try);
-    }
-    let (slide, _) = view.learner.slide();
-    let is_last = view
-        .cluster
-        .session
-        .lesson()
-        .is_some_and(|lesson| slide.step == Step::Why && slide.reasons == lesson.reasons().count());
-    let hands = if view.learner.is_counting { "Show the bars" } else { "Count hands" };
+    let ((slide, _), hands) = (view.learner.slide(), &view.learner.hands);
+    let is_last = view.cluster.session.lesson().is_some_and(|lesson| view.learner.is_on_last_slide(&lesson));
     html! {
         <>
-            if slide.step == Step::Bet { { button(hands, "Show of hands (H)", LearnerAction::Hands) } }
+            if slide.step == Step::Task {
+                { button("Wait 10 s", "Let the cluster run", LearnerAction::Do("run 10s".into())) }
+                { button("Start over", "Restart the challenge", LearnerAction::Try) }
+            }
+            if hands.counting.is_some() {
+                { button("Show the bars", "Show of hands (H)", LearnerAction::Hands(0)) }
+            } else if slide.step == Step::Bet {
+                { button("Count hands", "Show of hands (H)", LearnerAction::Hands(0)) }
+                if hands.has_vote(0) { { button("Vote again", "Count a second show of hands", LearnerAction::Hands(1)) } }
+            }
             // During the run, the play bar has its own Next button.
             if slide.step != Step::Run && (!is_last || playlist::of(&view.cluster.route).is_some()) {
                 { button("Next slide", "Next slide (PageDown)", LearnerAction::Turn(true)) }
@@ -100,48 +100,23 @@ pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     }
 }
 
-/// Moves the focus to the first field of a show of hands, once it has been rendered.
-pub(super) fn focus_hands() {
-    let focus = || {
-        let field = gloo::utils::document().query_selector(".hands input").ok().flatten();
-        field.iter().map(JsCast::unchecked_ref::<HtmlInputElement>).for_each(|field| {
-            // A removed element doesn't need focus.
-            let _ = field.focus();
-            field.select();
-        });
+/// Renders a challenge for the class to solve together. After the first move, its caption replaces the instruction.
+fn your_turn(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
+    let (Some(task), moves) = (lesson.tasks.first(), &view.learner.moves) else { return Html::default() };
+    let attempt = moves.attempts.first().cloned().unwrap_or_default();
+    let offer = |n: usize| {
+        let (label, commands) = &task.offers[n];
+        let onclick = act(ctx, LearnerAction::Do(commands.clone()));
+        html! { <button class="btn line" {onclick} disabled={moves.is_busy()} onmousedown={keep_focus()}>{ plain_prose(label) }</button> }
     };
-    Timeout::new(0, focus).forget();
-}
-
-/// Renders a show of hands: a field for each option while the presenter counts, and then a bar.
-fn hands(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner, reveals: bool) -> Html {
-    let (all, most) = (learner.hands.iter().sum::<u32>(), learner.hands.into_iter().fold(1, u32::max));
-    if all == 0 && !learner.is_counting {
-        return Html::default();
+    let is_over = (attempt.solved || attempt.broken.is_some()) && !moves.is_busy();
+    html! {
+        <>
+            { if moves.has_started() { headline(&view.cluster) } else { heading(&format!("Your turn: {}", task.goal)) } }
+            { challenge::goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, challenge::state(&attempt, n, goal)))) }
+            if !is_over { <div class="moves" role="group" aria-label="Moves">{ for lesson.order(Step::Task).into_iter().map(offer) }</div> }
+        </>
     }
-    let one = |(n, choice): (usize, &ResolvedChoice)| {
-        let hands = learner.hands.get(n).copied().unwrap_or_default();
-        if learner.is_counting {
-            let oninput = ctx.link().callback(move |event: InputEvent| {
-                let typed = event.target_unchecked_into::<HtmlInputElement>().value();
-                Msg::Learn(LearnerAction::Count(n, typed.parse().unwrap_or_default()))
-            });
-            let value = if hands > 0 { hands.to_string() } else { String::new() };
-            return html! { <label>{ format!("Hands for {}", letter(n)) }<input inputmode="numeric" maxlength="4" {value} {oninput} /></label> };
-        }
-        let (class, mark) = if reveals && choice.holds { ("right", " ✓") } else { ("", "") };
-        let text = format!("{}{mark}: {hands} ({}%)", letter(n), (200 * hands + all) / (2 * all));
-        html! { <div {class} style={format!("--part: {}%", 100 * hands / most)}>{ text }</div> }
-    };
-    // The page's shortcuts don't apply in a field.
-    let onkeydown = ctx.link().batch_callback(|event: KeyboardEvent| {
-        let is_done = matches!(&*event.key(), "Enter" | "Escape" | "PageDown" | "PageUp" | "h" | "H");
-        is_done.then(|| {
-            event.prevent_default();
-            Msg::Learn(LearnerAction::Hands)
-        })
-    });
-    html! { <div class="hands" role="group" aria-label="Show of hands" {onkeydown}>{ for lesson.shown_choices().map(one) }</div> }
 }
 
 /// Renders the result, first with the prediction's correct option, and then with each reason.
@@ -156,7 +131,7 @@ fn why(ctx: &Context<LessonView>, lesson: &ResolvedLesson, learner: &Learner) ->
             } else {
                 <p class="recalled">{ "Earlier question: " }{ plain_prose(&lesson.question) }</p>
                 if let Some((n, choice)) = held { <p class="held"><kbd translate="no">{ letter(n) }</kbd><b>{ plain_prose(&choice.answer) }</b></p> }
-                { hands(ctx, lesson, learner, true) }
+                { learner.hands.view(ctx, lesson, true) }
             }
         </>
     }

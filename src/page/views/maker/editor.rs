@@ -3,7 +3,7 @@
 //! The source text is the only state, and it's stored on every change. The worker runs it and reports what's still
 //! missing.
 
-use crate::browser::{download, tab_storage};
+use crate::browser::{dom, download, tab_storage};
 use crate::session::Session;
 use crate::store::own;
 use gloo::timers::callback::Timeout;
@@ -15,6 +15,9 @@ use web_sys::HtmlElement;
 
 /// How long after the last keystroke the lesson is run again.
 const PAUSE_MS: u32 = 450;
+
+/// How many changes can still be undone after a preview or a reload.
+const STORED_CHANGES: usize = 100;
 
 /// The form's tabs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
@@ -60,8 +63,10 @@ pub(crate) enum MakerAction {
     Turn(Sheet),
     /// Focus a field.
     Go(Field),
-    /// Set a field's value.
+    /// Type in a field.
     Write(Field, String),
+    /// Set a field's value with a click.
+    Set(Field, String),
     /// The field lost focus.
     Left,
     /// Replace the whole source.
@@ -76,8 +81,10 @@ pub(crate) enum MakerAction {
     AddCommand(String),
     /// Replace the selected command.
     EditCommand(String),
-    /// Make this option the true one, with this predicate or else the one that fits it best.
-    MarkRight(usize, Option<String>),
+    /// Say which option the author expects to be true. This never changes the lesson.
+    Expect(Option<usize>),
+    /// Confirm that an option's condition is the intended one, although its wording suggests another.
+    KeepCondition(usize),
     /// Add a step that is anchored to this predicate.
     AddStep(String),
     RemoveStep(usize),
@@ -113,6 +120,12 @@ pub(crate) struct Maker {
     pub(super) typed: Option<(Option<Field>, String)>,
     /// The selected command.
     pub(super) chosen: Option<usize>,
+    /// The option that the author marked as right.
+    pub(super) expected: Option<usize>,
+    /// The claims that the author has confirmed.
+    pub(super) confirmed: Vec<String>,
+    /// Whether a command was just added, and has to be scrolled into view.
+    pub(super) has_new_command: bool,
     /// Whether predicates are typed by hand.
     pub(super) by_hand: bool,
     /// Whether the browser failed to store the lesson.
@@ -132,7 +145,12 @@ impl Maker {
         let chosen = draft.commands().iter().position(|(phase, _)| *phase == Phase::Act);
         let sheet = tab_storage::get(&sheet_key(name)).unwrap_or_default();
         session.make(draft.text(), sheet > Sheet::Run, true);
-        Self { name: name.to_owned(), draft, chosen, sheet, ..Self::default() }
+        let history = tab_storage::get::<[Vec<String>; 2]>(&history_key(name));
+        // The history ends with the source that it belongs to, which another tab may have changed since.
+        let [mut earlier, undone] = history.filter(|[all, _]| all.last() == Some(&draft.text())).unwrap_or_default();
+        earlier.pop();
+        let expected = tab_storage::get(&expected_key(name));
+        Self { name: name.to_owned(), draft, chosen, sheet, expected, earlier, undone, ..Self::default() }
     }
 
     /// Handles an action. Calls `run` once the user has paused typing.
@@ -159,6 +177,10 @@ impl Maker {
                 self.draft.set(field, &text);
                 self.typed = Some((Some(field), text));
             }
+            MakerAction::Set(field, text) => {
+                self.draft.set(field, &text);
+                self.typed = None;
+            }
             MakerAction::Left => self.typed = None,
             MakerAction::Text(text) => {
                 self.draft = Draft::read(&text);
@@ -175,11 +197,15 @@ impl Maker {
                 }
                 self.draft.set_commands(all);
             }
-            MakerAction::MarkRight(n, predicate) => self.mark_right(n, predicate, &session.made().offers.facts),
+            MakerAction::Expect(option) => self.expected = option,
+            MakerAction::KeepCondition(n) => self.confirmed.push(self.claim(n)),
             MakerAction::AddStep(predicate) => self.add_step(&predicate, &session.made().offers.facts),
             MakerAction::RemoveStep(n) => self.draft.remove_step(n),
             MakerAction::AddOption => self.draft.add_option(),
-            MakerAction::RemoveOption(nth) => self.draft.remove_option(nth),
+            MakerAction::RemoveOption(nth) => {
+                self.draft.remove_option(nth);
+                self.expected = None;
+            }
             MakerAction::RemoveTask => self.draft.remove_task(),
             MakerAction::ByHand => self.by_hand = true,
             MakerAction::Run => return self.run_now(session),
@@ -213,6 +239,7 @@ impl Maker {
                 }
             }
         }
+        tab_storage::set(&expected_key(&self.name), self.expected);
         let text = self.draft.text();
         if text != before {
             if is_new_change {
@@ -220,6 +247,8 @@ impl Maker {
                 self.undone.clear();
             }
             self.is_unstored = !own::put(&self.name, &text);
+            let recent = &self.earlier[self.earlier.len().saturating_sub(STORED_CHANGES)..];
+            tab_storage::set(&history_key(&self.name), [&[recent, &[text]].concat(), &self.undone]);
             self.later = Some(Timeout::new(PAUSE_MS, run));
         }
     }
@@ -259,6 +288,9 @@ impl Maker {
 
     /// Focuses the requested field. Call this after rendering.
     pub(crate) fn settle(&mut self) {
+        if std::mem::take(&mut self.has_new_command) {
+            dom::focus(".done-list .on input");
+        }
         let Some(field) = self.wanted.take() else { return };
         let element = document().get_element_by_id(&id(field)).and_then(|it| it.dyn_into::<HtmlElement>().ok());
         // A removed element doesn't need focus.
@@ -274,4 +306,12 @@ pub(super) fn id(field: Field) -> String {
 /// The key under which the browser tab remembers a draft's open tab.
 fn sheet_key(name: &str) -> String {
     format!("terrarium-sheet {name}")
+}
+
+fn history_key(name: &str) -> String {
+    format!("terrarium-undo {name}")
+}
+
+fn expected_key(name: &str) -> String {
+    format!("terrarium-expected {name}")
 }

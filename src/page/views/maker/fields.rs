@@ -108,7 +108,7 @@ const BY_HAND: &str = "?";
 fn chosen(ctx: &Context<MakerView>, of: Field) -> Callback<Event> {
     ctx.link().batch_callback(move |event: Event| {
         let value = event.target()?.dyn_into::<HtmlSelectElement>().ok()?.value();
-        Some(Msg::Make(if value == BY_HAND { MakerAction::ByHand } else { MakerAction::Write(of, value) }))
+        Some(Msg::Make(if value == BY_HAND { MakerAction::ByHand } else { MakerAction::Set(of, value) }))
     })
 }
 
@@ -124,16 +124,17 @@ pub(super) fn predicate(
     let (made, now) = (view.cluster.session.made(), view.maker.shown(Some(of)));
     let facts = &made.offers.facts;
     let is_fact = |predicate: &str| facts.iter().any(|fact| fact.predicate == predicate);
-    let is_opposite = now.strip_prefix("not (").and_then(|it| it.strip_suffix(')')).is_some_and(is_fact);
+    let negates = |n| now == format!("not ({})", view.maker.draft.get(Field::Holds(n)));
+    let is_opposite = (negates(0) || negates(1)) && !is_fact(&now);
     let is_known = now.is_empty() || is_opposite || is_fact(&now);
     let by_hand = view.maker.by_hand || !is_known;
     let one = |fact: &Fact| option(&fact.words, &fact.predicate, fact.predicate == now);
     let group = |holds: bool| facts.iter().filter(move |fact| fact.holds == holds).map(one);
     let result = held.filter(|_| !now.is_empty()).map(|held| {
         let (class, words) = if held {
-            ("so", "This is the right answer: it’s true at the end of the run")
+            ("so", "True in this run, so this is the right answer")
         } else {
-            ("otherwise", "False at the end of the run")
+            ("otherwise", "False in this run")
         };
         html! { <small class={class}>if held { { icon("check", 13) } }{ words }</small> }
     });
@@ -143,8 +144,8 @@ pub(super) fn predicate(
                 <select id={id(of)} onchange={chosen(ctx, of)}>
                     { option("Choose…", "", now.is_empty()) }
                     if is_opposite { { option("the other answer’s condition is false", &now, true) } }
-                    <optgroup label="True at the end of the run">{ for group(true) }</optgroup>
-                    <optgroup label="False at the end of the run">{ for group(false) }</optgroup>
+                    <optgroup label="True in this run">{ for group(true) }</optgroup>
+                    <optgroup label="False in this run">{ for group(false) }</optgroup>
                     { option("Write your own…", BY_HAND, !is_known) }
                 </select>
             </label>

@@ -168,20 +168,24 @@ fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     }
 }
 
+/// Returns whether an option is true in the run, if it has a condition.
+fn is_true(view: &MakerView, n: usize) -> Option<bool> {
+    let (made, predicate) = (view.cluster.session.made(), view.maker.draft.get(Field::Holds(n)));
+    let known = || made.holds.iter().find(|(of, _)| *of == predicate).map(|(_, held)| *held);
+    made.offers.holds(&predicate).or_else(known).filter(|_| !predicate.is_empty())
+}
+
 fn option(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
-    let (made, draft) = (view.cluster.session.made(), &view.maker.draft);
-    let predicate_now = draft.get(Field::Holds(n));
-    let known = || made.holds.iter().find(|(of, _)| *of == predicate_now).map(|(_, held)| *held);
-    let held = made.offers.holds(&predicate_now).or_else(known).filter(|_| !predicate_now.is_empty());
+    let (draft, held) = (&view.maker.draft, is_true(view, n));
     let is_other = held == Some(false);
     html! {
         <fieldset key={n}>
             <legend><kbd>{ letter(n) }</kbd></legend>
             { field(view, ctx, Field::Answer(n), Kind::Line, "Answer text", if n == 0 { "It’s lost" } else { "It’s safe" }) }
             { field(view, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
-            if held != Some(true) { { guided::suggestions(view, ctx, n, false) } }
+            { guided::expectation(view, ctx, n, held) }
+            { guided::suggestions(view, ctx, n) }
             { predicate(view, ctx, Field::Holds(n), "Correct if", held) }
-            if held == Some(true) { { guided::suggestions(view, ctx, n, true) } }
             if is_other {
                 { field(view, ctx, Field::Reply(n), Kind::Texts, "Feedback for learners who choose it", "Kafka had acknowledged it, but only one broker had it.") }
                 { elsewhere(view, ctx, n) }
@@ -234,8 +238,8 @@ fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
             <>
                 <p class="text">{ "After the explanation, learners can try a challenge in the same cluster. This lesson \
                  doesn’t have one yet." }</p>
-                <p class="aside">{ "To add one, solve it in the sandbox and reload the commands from there. Then select the \
-                 first command of the solution." }</p>
+                <p class="aside">{ "To add one, click “Try it here”, solve it, and click “Use in the lesson”. Then select the \
+                 solution’s first command, and click “Start the solution here”." }</p>
                 { button(ctx, "Show the commands", MakerAction::Go(Field::Commands)) }
             </>
         };
@@ -255,8 +259,22 @@ fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
 fn foot(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     let (made, checked) = (view.cluster.session.made(), view.cluster.session.checked());
     let of_check = checked.iter().flat_map(|checked| &checked.wrong);
-    let wrong: Vec<&DraftProblem> =
-        if made.wrong.is_empty() { of_check.collect() } else { made.wrong.iter().collect() };
+    let contradiction = (0..view.maker.draft.options()).find_map(|n| {
+        let message = match view.maker.expected == Some(n) && is_true(view, n) == Some(false) {
+            true => format!("The run contradicts {}, which you marked as right.", letter(n)),
+            false => view
+                .maker
+                .doubt(n, &made.offers.facts)
+                .map(|_| format!("Does the condition for {} match its text?", letter(n)))?,
+        };
+        Some(DraftProblem { field: Some(Field::Holds(n)), message, seed: None })
+    });
+    let mut wrong: Vec<&DraftProblem> = contradiction.iter().chain(&made.wrong).collect();
+    let can_check = wrong.is_empty();
+    if can_check {
+        wrong.extend(of_check);
+    }
+    let right = (0..view.maker.draft.options()).find(|n| is_true(view, *n) == Some(true)).unwrap_or_default();
     let one = |wrong: &&DraftProblem| {
         let message = match wrong.seed {
             Some(seed) if seed > 1 => format!("With seed {seed}, the run turns out differently: {}", wrong.message),
@@ -270,7 +288,7 @@ fn foot(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     let has_passed = wrong.is_empty() && checked.as_ref().is_some_and(|checked| checked.over);
     let state = match &checked {
         _ if !wrong.is_empty() => format!("{} to do", wrong.len()),
-        Some(checked) if checked.over => "All checks passed. The lesson is ready.".into(),
+        Some(checked) if checked.over => format!("All checks passed: {} was right in all 20 runs.", letter(right)),
         Some(checked) => format!("Run {} of {}…", checked.done, checked.of),
         None if view.cluster.session.lesson().is_none() => String::new(),
         None => "Nothing is missing. Click Check to run it 20 times.".into(),
@@ -279,10 +297,10 @@ fn foot(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         <div class="lesson-foot">
             <p role="status">{ state }</p>
             <button class="btn line" onclick={ctx.props().shell.go(View::Lesson(view.maker.name.clone()))}>{ icon("play", 16) }{ "Preview" }</button>
-            <button class="btn primary" onclick={ctx.link().callback(|_| Msg::Make(MakerAction::Check))} disabled={is_checking || !made.wrong.is_empty()}>{ "Check" }</button>
+            <button class="btn primary" onclick={ctx.link().callback(|_| Msg::Make(MakerAction::Check))} disabled={is_checking || !can_check}>{ "Check" }</button>
             if has_passed {
                 <div class="to-playlist">
-                    <span>{ "Next, go to the Teach page with this lesson in your playlist." }</span>
+                    <span>{ "The check doesn’t compare your wording with the run or its pictures, so preview the lesson too." }</span>
                     <button class="btn primary" onclick={add_to_playlist(view)}>{ "Add to playlist" }</button>
                 </div>
             }

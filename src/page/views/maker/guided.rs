@@ -3,7 +3,8 @@
 use super::MakerView;
 use super::fields::{Kind, button, choice, field, menu};
 use super::{Maker, MakerAction};
-use terrarium_course::fitting;
+use crate::widgets::text::plain_prose;
+use terrarium_course::{contradicting, fitting};
 use terrarium_model::lesson::{Draft, Fact, Field, Phase};
 use terrarium_model::tour::MOST_STEPS;
 use yew::prelude::*;
@@ -51,7 +52,7 @@ pub(super) fn cast(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     for before in ["producer", "--topic", "consumer"] {
         actors.append(&mut names_after(draft, before));
     }
-    let set = |label: &str, words: String| button(ctx, label, MakerAction::Write(Field::Cast, words));
+    let set = |label: &str, words: String| button(ctx, label, MakerAction::Set(Field::Cast, words));
     let mut buttons = Vec::new();
     if cast.is_empty() {
         buttons.push(set("Choose the cast yourself", actors.join(" ")));
@@ -99,41 +100,58 @@ pub(super) fn steps(view: &MakerView, ctx: &Context<MakerView>) -> Html {
     }
 }
 
-/// Renders the button that marks an option as right, or the other conditions that fit it.
-pub(super) fn suggestions(view: &MakerView, ctx: &Context<MakerView>, n: usize, is_right: bool) -> Html {
-    if !is_right {
-        return button(ctx, "Mark as the right answer", MakerAction::MarkRight(n, None));
-    }
+/// Renders the conditions that an answer may mean. Only the author's click sets one.
+pub(super) fn suggestions(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
     let (made, draft) = (view.cluster.session.made(), &view.maker.draft);
-    let mut buttons = Vec::new();
-    for fact in fitting(&draft.get(Field::Answer(n)), true, &made.offers.facts) {
-        if fact.predicate != draft.get(Field::Holds(n)) {
-            buttons.push(button(ctx, &fact.words, MakerAction::MarkRight(n, Some(fact.predicate.clone()))));
-        }
+    let (answer, predicate) = (draft.get(Field::Answer(n)), draft.get(Field::Holds(n)));
+    let confirm =
+        |words: &str, predicate: &str| button(ctx, words, MakerAction::Set(Field::Holds(n), predicate.into()));
+    if let Some(fact) = view.maker.doubt(n, &made.offers.facts) {
+        let text = format!("This answer sounds like “{}”, which is {} in this run.", fact.words, fact.holds);
+        let keep = button(ctx, "No, keep my condition", MakerAction::KeepCondition(n));
+        return warning(&text, html! { <>{ confirm("That’s what it means", &fact.predicate) }{ keep }</> });
     }
-    group("Other conditions that may fit", buttons)
+    let mut buttons = Vec::new();
+    for fact in fitting(&answer, &made.offers.facts) {
+        buttons.push(confirm(&fact.words, &fact.predicate));
+    }
+    let other = draft.get(Field::Holds(usize::from(n == 0)));
+    if draft.options() == 2 && !other.is_empty() {
+        buttons.push(confirm("The opposite of the other answer", &format!("not ({other})")));
+    }
+    html! { if predicate.is_empty() && !buttons.is_empty() { { group("Does this answer mean one of these?", buttons) } } }
+}
+
+/// Renders the button that marks an option as right, or what the run says about that.
+pub(super) fn expectation(view: &MakerView, ctx: &Context<MakerView>, n: usize, is_true: Option<bool>) -> Html {
+    let unmark = || button(ctx, "Unmark it", MakerAction::Expect(None));
+    match is_true {
+        Some(true) => Html::default(),
+        _ if view.maker.expected != Some(n) => button(ctx, "Mark as the right answer", MakerAction::Expect(Some(n))),
+        None => {
+            warning("Now choose the condition that matches this answer. The run will show whether it’s true.", unmark())
+        }
+        Some(false) => warning(
+            "The run contradicts this answer. Watch it on the Run tab, and then change the answer or the run.",
+            unmark(),
+        ),
+    }
+}
+
+fn warning(text: &str, button: Html) -> Html {
+    html! { <div class="share-warning" role="alert"><p>{ plain_prose(text) }</p>{ button }</div> }
 }
 
 impl Maker {
-    /// Makes one option true, with `predicate` or else the one that fits it best, and makes the others false.
-    pub(super) fn mark_right(&mut self, right: usize, predicate: Option<String>, facts: &[Fact]) {
-        let best = |draft: &Draft, n| {
-            fitting(&draft.get(Field::Answer(n)), n == right, facts).first().map(|fact| fact.predicate.clone())
-        };
-        let Some(predicate) = predicate.or_else(|| best(&self.draft, right)) else { return };
-        let count = self.draft.options().max(2);
-        for n in 0..count {
-            let now = self.draft.get(Field::Holds(n));
-            let is_false = facts.iter().any(|fact| fact.predicate == now && !fact.holds);
-            let value = match () {
-                () if n == right => Some(predicate.clone()),
-                () if is_false => None,
-                // With two answers, exactly one is then true in any run.
-                () if count == 2 => Some(format!("not ({predicate})")),
-                () => best(&self.draft, n),
-            };
-            value.iter().for_each(|value| self.draft.set(Field::Holds(n), value));
-        }
+    /// Returns an option's text together with its condition.
+    pub(super) fn claim(&self, n: usize) -> String {
+        format!("{}\n{}", self.draft.get(Field::Answer(n)), self.draft.get(Field::Holds(n)))
+    }
+
+    /// Returns a fact that suggests that an option has the wrong condition, unless the author has confirmed it.
+    pub(super) fn doubt<'a>(&self, n: usize, facts: &'a [Fact]) -> Option<&'a Fact> {
+        let (answer, predicate) = (self.draft.get(Field::Answer(n)), self.draft.get(Field::Holds(n)));
+        contradicting(&answer, &predicate, facts).filter(|_| !self.confirmed.contains(&self.claim(n)))
     }
 
     /// Adds a command to the run, before the wait that lets it play out.
@@ -145,9 +163,18 @@ impl Maker {
         if !has_wait && !line.starts_with("run ") {
             all.insert(at, (Phase::Act, "run 20s".into()));
         }
+        // The run has to outlast the event.
+        if line.starts_with("busy ") {
+            match &mut all[at].1 {
+                wait if wait == "run 20s" => "run 40s".clone_into(wait),
+                wait if wait == "run 40s" => {}
+                _ => all.insert(at, (Phase::Act, "run 35s".into())),
+            }
+        }
         all.insert(at, (Phase::Act, line));
         self.draft.set_commands(all);
         self.chosen = Some(at);
+        self.has_new_command = true;
     }
 
     /// Adds a step that is anchored to a fact, with the fact as its first caption.

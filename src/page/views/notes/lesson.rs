@@ -21,6 +21,7 @@ pub(super) fn notes(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson
                 <section class={classes!("now", notes.slide.step.word())}>
                     <h2>{ "On screen" }{ place(notes.slide, lesson) }</h2>
                     <h1>{ plain_prose(&with_titles(&lesson.text_at(notes.slide))) }</h1>
+                    { notes.own_notes() }
                     if !say.is_empty() { <ul>{ for say.iter().map(|text| html! { <li>{ plain_prose(&with_titles(text)) }</li> }) }</ul> }
                 </section>
                 <section class="letters">
@@ -63,7 +64,10 @@ fn choice(notes: &Notes, ctx: &Context<Notes>, lesson: &ResolvedLesson, n: usize
 }
 
 fn next(notes: &Notes, lesson: &ResolvedLesson) -> Html {
-    let slide = notes.slide.turn(true, lesson.reasons().count());
+    let mut slide = notes.slide.turn(true, lesson.reasons().count());
+    if slide == notes.slide && notes.follows && !lesson.tasks.is_empty() && !notes.item.skips_challenge {
+        slide.step = Step::Task;
+    }
     let is_last = slide == notes.slide || notes.slide.step == Step::Task;
     let answer = lesson.check.answers.iter().find(|(_, is_right)| *is_right && notes.slide.step == Step::Look);
     html! {
@@ -86,8 +90,8 @@ fn asked(lesson: &ResolvedLesson) -> Html {
             <h2>{ "If anyone asks" }</h2>
             <p>{ "When the other answers would be right:" }</p>
             <dl>{ for right.map(|(n, text)| html! { <><dt>{ letter(n) }</dt><dd>{ plain_prose(&with_titles(text)) }</dd></> }) }</dl>
-            <p>{ "To try more, press " }<kbd translate="no">{ "F" }</kbd>{ " and then “Start the challenge”:" }</p>
-            <ul>{ for offers.map(|(label, line)| html! { <li>{ plain_prose(label) }<code translate="no">{ line.replace('\n', "; ") }</code></li> }) }</ul>
+            if !lesson.tasks.is_empty() { <p>{ "The challenge’s moves, which you can also paste into a detour’s terminal:" }</p> }
+            <ul>{ for offers.map(|(label, line)| html! { <li>{ plain_prose(label) }<pre translate="no">{ line }</pre></li> }) }</ul>
         </section>
     }
 }

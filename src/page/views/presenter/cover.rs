@@ -1,85 +1,126 @@
-//! The slides with a QR code: a playlist's first and last slide, and the code for whatever is being presented.
+//! The slides without a cluster: QR codes, a scenario's title, and the teacher's own text.
 
 use super::{Msg, Presenter};
 use crate::browser::icons::icon;
-use crate::browser::{qr, url};
-use crate::store::{incidents, own, playlist};
+use crate::browser::qr;
+use crate::store::{classes, incidents, own, playlist};
 use crate::widgets::presentation::channel::PresentedContent;
-use crate::widgets::presentation::{Presented, local_warning};
+use crate::widgets::presentation::{Presented, current_item, keep_focus, local_warning};
 use crate::widgets::text::plain_prose;
 use terrarium_model::presentation::Cues;
 use terrarium_model::route::{Route, View};
+use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;
 
-/// A longer link is left off the slide, because no one would type it.
-const LONGEST_TYPED: usize = 130;
-
-/// Returns `true` if a playlist's first or last slide is on screen.
+/// Returns `true` if one of a playlist's slides without a cluster is on screen.
 pub(crate) fn is_on_cover(route: &Route) -> bool {
     route.present && route.view == View::Course && playlist::of(route).is_some()
 }
 
-/// Returns the heading and the instruction of a playlist's first or last slide.
-fn cover_text(route: &Route) -> (String, &'static str) {
-    let title = playlist::of(route).unwrap_or_default().title;
-    match route.other("end") {
-        None => (title, "Scan the code to follow along."),
+/// Returns the slide's heading and text, and whether it has a QR code.
+fn cover_text(route: &Route) -> (String, String, bool) {
+    let (title, item) = (playlist::of(route).unwrap_or_default().title, current_item(route).unwrap_or_default());
+    if let Some((heading, text)) = classes::of(route).unwrap_or_default().slide(&item) {
+        return (heading.into(), text.into(), false);
+    }
+    if let Some(scenario) = Scenario::named(&item) {
+        return (scenario.title().into(), scenario.text(), false);
+    }
+    let (heading, instruction) = match route.other("end") {
+        None if let Some((title, _)) = own::heading(&item) => {
+            (title, "Scan the code to add this item to your playlist.")
+        }
+        None => (title, "Scan the code, or type the address."),
         Some(_) if playlist::skips(route, "codes") => (title, "That’s all. Scan the code to take the lessons again."),
         Some(_) => ("Hand in your results".into(), "Finish the playlist, and send your result code to your teacher."),
-    }
+    };
+    (heading, instruction.into(), true)
 }
 
-/// Describes a playlist's first or last slide for the speaker notes.
+/// Describes the slide for the speaker notes.
 pub(super) fn presented(route: &Route) -> Presented {
-    let (title, instruction) = cover_text(route);
-    let cues = Cues { said: (title.clone(), instruction.into()), title, ..Cues::default() };
+    let (title, text, _) = cover_text(route);
+    let cues = Cues { said: (title.clone(), text), title, ..Cues::default() };
     Presented { content: PresentedContent::Caption(cues), item: None }
 }
 
-/// Renders a playlist's first or last slide.
 pub(super) fn cover(ctx: &Context<Presenter>, buttons: Html) -> Html {
-    let (heading, instruction) = cover_text(&ctx.props().page.route);
-    let detail =
-        format!("{} · No account needed", playlist::count(&playlist::of(&ctx.props().page.route).unwrap_or_default()));
-    let route = Route { present: false, embed: false, ..playlist::route_of(&ctx.props().page.route, None) };
+    let route = &ctx.props().page.route;
+    let (heading, text, has_code) = cover_text(route);
+    let (item, is_last) = (current_item(route), route.other("end").is_some());
     let turn = |label: &'static str, next: bool| {
-        html! { <button class="btn line" onclick={ctx.link().callback(move |_| Msg::Turn(next))}>{ label }</button> }
+        html! { <button class="btn line" onclick={ctx.link().callback(move |_| Msg::Turn(next))} onmousedown={keep_focus()}>{ label }</button> }
+    };
+    let content = match item.as_ref().filter(|item| own::heading(item).is_some()) {
+        _ if !has_code => html! {
+            <div class="text-slide"><h1>{ plain_prose(&heading) }</h1><p tabindex="0">{ for text.split_inclusive('\n').map(line) }</p></div>
+        },
+        Some(item) => slide(
+            ctx,
+            &heading,
+            &text,
+            "On a laptop, use the link from your teacher.",
+            &item_link(route, Some(item), None),
+        ),
+        None => {
+            let detail = format!("{} · No account needed", playlist::count(&playlist::of(route).unwrap_or_default()));
+            slide(ctx, &heading, &text, &detail, &playlist::join_link(route))
+        }
     };
     html! {
         <>
-            { slide(ctx, &heading, instruction, &detail, &route) }
+            { content }
             <div class="playbar">
                 <span class="grow"></span>
-                { if ctx.props().page.route.other("end").is_some() { turn("Back", false) } else { turn("Start", true) } }
+                if is_last || item.is_some() { { turn("Back", false) } }
+                if !is_last { { turn(if item.is_some() { "Next slide" } else { "Start" }, true) } }
                 { buttons }
             </div>
         </>
     }
 }
 
-/// Renders the QR code for what's being presented.
-pub(super) fn current_code(ctx: &Context<Presenter>, item: Option<String>, seed: Option<u64>) -> Html {
-    let mut route =
-        Route { present: false, embed: false, ..playlist::route_of(&ctx.props().page.route, item.as_ref()) };
-    let seed = seed.or_else(|| Some(incidents::load(&ctx.props().page.route)?.attempt.seed));
+/// Renders a line of a text slide. A link, such as one to a prepared sandbox, opens in its own tab.
+fn line(text: &str) -> Html {
+    match text.strip_prefix("https://").or_else(|| text.strip_prefix("http://")) {
+        Some(address) => {
+            let label = if address.contains("#session=") { "Open the prepared cluster\n" } else { address };
+            html! { <a class="link" href={text.trim().to_owned()} target="_blank">{ label }</a> }
+        }
+        None => plain_prose(text),
+    }
+}
+
+/// Returns the link to one item. It contains no other custom item, to keep its QR code as sparse as possible.
+fn item_link(from: &Route, item: Option<&String>, seed: Option<u64>) -> String {
+    let mut route = Route { present: false, embed: false, ..playlist::route_of(from, item) };
     // With the same seed, students see the same names and the same order of answers.
     route.seed = seed.filter(|_| playlist::of(&route).is_none());
-    if !qr::fits(&playlist::shared_link(&route)) {
-        (route.rest, route.seed) = (Vec::new(), seed);
+    let link = playlist::shared_link(&route);
+    let link = link.split('#').next().unwrap_or_default().to_owned() + &playlist::fragment(item.cloned().as_slice());
+    if qr::fits(&link) {
+        link
+    } else {
+        playlist::shared_link(&Route { rest: Vec::new(), seed: seed.or(Some(1)), ..route })
     }
+}
+
+/// Renders the QR code for what's being presented.
+pub(super) fn current_code(ctx: &Context<Presenter>, item: Option<String>, seed: Option<u64>) -> Html {
+    let route = &ctx.props().page.route;
+    let link = item_link(route, item.as_ref(), seed.or_else(|| Some(incidents::load(route)?.attempt.seed)));
     let (heading, instruction) = match item.and_then(|item| own::heading(&item)) {
         Some((title, _)) => (title, "Scan the code to open this on your phone."),
         None => ("Try it yourself".into(), "Scan the code to open Kafka Terrarium."),
     };
     let close = ctx.link().callback(|_| Msg::ToggleCode);
-    html! { <div class="code-overlay" onclick={close}>{ slide(ctx, &heading, instruction, "Press Q to go back.", &route) }</div> }
+    html! { <div class="code-overlay" onclick={close}>{ slide(ctx, &heading, instruction, "Press Q to go back.", &link) }</div> }
 }
 
-fn slide(ctx: &Context<Presenter>, heading: &str, instruction: &'static str, detail: &str, route: &Route) -> Html {
-    let link = playlist::shared_link(route);
-    let typed = link.split("&title=").next().unwrap_or_default().trim_start_matches("https://");
-    let typed = (typed.len() <= LONGEST_TYPED && !link.contains('#')).then(|| typed.to_owned());
-    let instruction = if qr::fits(&link) {
+fn slide(ctx: &Context<Presenter>, heading: &str, instruction: &str, detail: &str, link: &str) -> Html {
+    let typed = link.split("&title=").next().filter(|_| !link.contains("#lessons"));
+    let typed = typed.map(|typed| typed.trim_start_matches("https://").to_owned());
+    let instruction = if qr::fits(link) {
         instruction
     } else {
         "This link is too long for a QR code. Your teacher will send it to you."
@@ -90,9 +131,13 @@ fn slide(ctx: &Context<Presenter>, heading: &str, instruction: &'static str, det
                 <p class="brand">{ icon("logo", 40) }{ "Kafka Terrarium" }</p>
                 <h1 class={(heading.len() > 44).then_some("long")}>{ plain_prose(heading) }</h1>
                 <p>{ instruction }</p><small>{ detail }</small>
-                if url::is_local() { { local_warning(ctx.link().callback(|()| Msg::Refresh)) } } else { <code>{ typed }</code> }
+                if terrarium_course::is_local(link) {
+                    { local_warning(ctx.link().callback(|()| Msg::Refresh)) }
+                } else {
+                    <code translate="no">{ typed }</code>
+                }
             </div>
-            { qr::code(&link, "QR code") }
+            { qr::code(link, "QR code") }
         </div>
     }
 }

@@ -1,10 +1,12 @@
 //! The presentation's side of the speaker notes. It sends what's on screen to the notes window, and receives the keys
 //! pressed there.
 
-use crate::widgets::presentation::channel::{NotesChannel, NotesMessage, PresentedContent};
+use crate::store::{classes, own, playlist};
+use crate::widgets::presentation::channel::{ItemNotes, NotesChannel, NotesMessage, PresentedContent};
+use crate::widgets::presentation::current_item;
 use gloo::utils::window;
 use js_sys::Date;
-use terrarium_model::route::View;
+use terrarium_model::route::Route;
 use yew::prelude::*;
 
 /// Opens the notes as a separate window, because a tab would cover the presentation.
@@ -14,8 +16,8 @@ pub(super) struct Speaker {
     channel: Option<NotesChannel>,
     /// The last update sent to the notes.
     sent: Option<PresentedContent>,
-    /// The view being presented, and when the presentation started.
-    since: Option<(View, f64)>,
+    /// The item being presented, and when it started.
+    since: Option<(String, f64)>,
     /// Whether a notes window is open.
     has_notes: bool,
 }
@@ -44,11 +46,17 @@ impl Speaker {
     }
 
     /// Sends what's being presented to the notes, if it has changed.
-    pub(super) fn show(&mut self, view: &View, content: &PresentedContent) {
-        self.since.take_if(|(of, _)| of != view);
-        let (_, since) = self.since.get_or_insert_with(|| (view.clone(), Date::now()));
+    pub(super) fn show(&mut self, route: &Route, content: &PresentedContent) {
+        let item = current_item(route).unwrap_or_default();
+        self.since.take_if(|(of, _)| *of != item);
+        let (_, since) = self.since.get_or_insert_with(|| (item.clone(), Date::now()));
         if let Some(channel) = self.channel.as_ref().filter(|_| self.sent.as_ref() != Some(content)) {
-            channel.say(&NotesMessage::Shown(content.clone(), *since));
+            let notes = ItemNotes {
+                text: classes::of(route).unwrap_or_default().note(&item).to_owned(),
+                minutes: own::heading(&item).map(|(_, minutes)| minutes),
+                skips_challenge: playlist::skips(route, "challenges"),
+            };
+            channel.say(&NotesMessage::Shown(content.clone(), *since, notes));
             self.sent = Some(content.clone());
         }
     }

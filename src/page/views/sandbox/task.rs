@@ -22,8 +22,8 @@ fn has_passed(session: &Session) -> bool {
 /// Stores a pass in the learner's progress.
 pub(super) fn record(session: &Session, module: u32) {
     let id = progress::task_id(module);
-    if has_passed(session) && !progress::load().has_solved(&id) {
-        progress::update(|progress| progress.solve(&id));
+    if has_passed(session) && !progress::load(None).has_solved(&id) {
+        progress::update(None, &|progress| progress.solve(&id));
     }
 }
 

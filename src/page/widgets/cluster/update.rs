@@ -132,7 +132,8 @@ impl Cluster {
                 self.choice.reveal_again();
             }
             // A detour stays in the mode of its view, and a presentation would give away an assessment's answers.
-            Action::Present if self.route.detour => {}
+            Action::Present
+                if self.route.detour || !self.route.present && !crate::store::playlist::can_present(&self.route) => {}
             Action::Present => self.route.present = !self.route.present && !self.lesson.is_graded,
             Action::Detour => self.start_detour(Vec::new()),
             Action::Clicker(key) => {

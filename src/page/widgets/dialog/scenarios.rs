@@ -14,14 +14,13 @@ thread_local! {
     static THUMBNAILS: RefCell<Option<Vec<(String, String)>>> = const { RefCell::new(None) };
 }
 
-/// Renders a scenario's thumbnail, or an empty space until the thumbnails have been downloaded.
-fn picture(sender: &Sender, name: &str) -> Html {
+/// Renders a scenario's thumbnail, or an empty space until the thumbnails have been downloaded and `loaded` is called.
+pub(crate) fn thumbnail(name: &str, loaded: Callback<()>) -> Html {
     let download = || {
-        let link = sender.clone();
         files::static_file("thumbnails.json", move |text| {
             let value = text.ok().and_then(|text| js_sys::JSON::parse(&text).ok());
             THUMBNAILS.set(Some(value.and_then(|it| serde_wasm_bindgen::from_value(it).ok()).unwrap_or_default()));
-            link.send_message(Action::Refresh);
+            loaded.emit(());
         });
         Vec::new()
     };
@@ -57,7 +56,7 @@ fn gallery(Props { sender }: &Props) -> Html {
         html! {
             <button key={scenario.name} class={classes!("scenario", is_first.then_some("first"))} onclick={begin}>
                 <b>{ scenario.title() }</b><span>{ scenario.text() }</span>
-                if scenario.group.is_some() { { picture(sender, scenario.name) } }
+                if scenario.group.is_some() { { thumbnail(scenario.name, sender.callback(|()| Action::Refresh)) } }
             </button>
         }
     };

@@ -18,11 +18,20 @@ pub(crate) enum NotesMessage {
     /// The notes have closed.
     Closed,
     /// What's being presented, and the wall-clock time at which the presentation started.
-    Shown(PresentedContent, f64),
+    Shown(PresentedContent, f64, ItemNotes),
     /// The presentation has ended.
     Over,
     /// A clicker key was pressed in the notes window.
     Pressed(String),
+}
+
+/// What the class's plan says about the item on screen.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ItemNotes {
+    /// The teacher's own notes.
+    pub(crate) text: String,
+    pub(crate) minutes: Option<u32>,
+    pub(crate) skips_challenge: bool,
 }
 
 /// What's being presented.

@@ -56,7 +56,9 @@ fn narration(cluster: &Cluster) -> Narration {
         let subject = lesson.stage_in(cluster.lesson.step);
         let headline = match subject {
             _ if cluster.lesson.hides_causes => Some(HIDDEN.to_owned()),
-            _ if cluster.lesson.step == Step::Run && cluster.session.is_in_tour() => lesson.watch.first().cloned(),
+            _ if cluster.lesson.step == Step::Run && cluster.session.is_in_tour() => {
+                lesson.watch.first().map(|text| format!("Coming up: {text}"))
+            }
             _ if cluster.lesson.step == Step::Task => {
                 let event = cluster.session.with(|player| {
                     // An event from before the latest move would read as that move's result.

@@ -81,8 +81,8 @@ impl Field {
             Self::Look => "What do you ask the learner afterward?".into(),
             Self::Outcome => "What was the outcome?".into(),
             Self::Chain => "Which event should the lesson explain?".into(),
-            Self::Goal => "What is the goal of the task?".into(),
-            Self::Reached => "When is the task complete?".into(),
+            Self::Goal => "What is the goal of the challenge?".into(),
+            Self::Reached => "When is the challenge solved?".into(),
             _ => return None,
         })
     }

@@ -1,0 +1,199 @@
+//! A class's results for some lessons: the tally of each lesson, the points of each student, and the CSV file.
+
+use super::{Gradebook, Student};
+use crate::csv::{self, as_text};
+use crate::{Answer, Outline, lesson, retired};
+use terrarium_model::lesson::Confidence;
+
+/// The most lessons in a report. Handmade codes can name thousands.
+const MOST_LESSONS: usize = 150;
+
+/// What a report needs to know about a lesson.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LessonKey {
+    /// Its ID in result codes.
+    pub id: String,
+    pub title: String,
+    options: Vec<(usize, String)>,
+    /// The answers to the Check question, in the file's order.
+    checks: Vec<String>,
+    pub has_challenge: bool,
+}
+
+impl LessonKey {
+    /// `source` is the lesson's file, if it's available.
+    pub fn new(id: &str, source: Option<&str>) -> Self {
+        // A merged lesson's results don't count for its replacement.
+        let built_in = lesson(id).filter(|it| it.id == id).or_else(|| retired(id)).cloned();
+        let outline = built_in.or_else(|| Outline::read(source?));
+        let title = outline.as_ref().map_or("A lesson that isn’t in this browser", |it| &it.title).replace('`', "");
+        let mut options = outline.map(|it| it.answers).unwrap_or_default();
+        let lines = source.unwrap_or_default().lines();
+        let mut checks: Vec<String> =
+            lines.filter_map(|line| Some(line.strip_prefix("answer ")?.split('"').nth(1)?.into())).collect();
+        // Without its own answers, the Check question reuses the prediction's.
+        if source.is_some() && checks.is_empty() {
+            checks = options.iter().map(|(_, text)| text.clone()).collect();
+        }
+        for (option, text) in retired(id).iter().flat_map(|old| &old.answers) {
+            options.push((*option, format!("Earlier version: {text}")));
+        }
+        Self {
+            id: id.into(),
+            title,
+            options,
+            checks,
+            has_challenge: source.is_none_or(|text| text.contains("\ntask ")),
+        }
+    }
+
+    /// Returns the text of a prediction.
+    pub fn option(&self, id: usize) -> String {
+        answer_text(self.options.iter().find(|(own, _)| *own == id).map(|(_, text)| text), id)
+    }
+
+    /// Returns the text of an answer to the Check question.
+    pub fn check(&self, position: usize) -> String {
+        answer_text(self.checks.get(position), position)
+    }
+
+    /// Returns the points for an answer, and the most that are possible. Each part of a lesson is worth one.
+    pub fn points(&self, answer: Option<&Answer>) -> (usize, usize) {
+        let earned = answer.map_or(0, |Answer { result, check, .. }| {
+            let parts = [result.held, check.is_some_and(|it| it.1), result.solved && self.has_challenge];
+            parts.into_iter().filter(|is_earned| *is_earned).count()
+        });
+        (earned, 2 + usize::from(self.has_challenge))
+    }
+}
+
+fn answer_text(text: Option<&String>, position: usize) -> String {
+    text.map_or_else(|| format!("Answer {} in the lesson file", position + 1), |text| text.replace('`', ""))
+}
+
+/// How a class did in one lesson.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tally {
+    pub taken: usize,
+    pub right: usize,
+    pub solved: usize,
+    pub certain_but_wrong: usize,
+    /// The most common wrong prediction, and how many students made it.
+    pub top_mistake: (String, usize),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Report {
+    pub is_homework: bool,
+    pub lessons: Vec<LessonKey>,
+    /// The students who have taken at least one of the lessons.
+    pub students: Vec<Student>,
+}
+
+impl Gradebook {
+    /// Returns the lessons that have results but aren't `listed`, and whether that's all of them.
+    pub fn other_lessons(&self, is_homework: bool, listed: &[String]) -> (Vec<String>, bool) {
+        let mut others = Vec::new();
+        for student in self.students.iter().filter(|it| it.work.homework.is_some() == is_homework) {
+            for Answer { result, .. } in &student.work.answers {
+                if listed.contains(&result.id) || others.contains(&result.id) {
+                    continue;
+                }
+                if listed.len() + others.len() >= MOST_LESSONS {
+                    return (others, false);
+                }
+                others.push(result.id.clone());
+            }
+        }
+        (others, true)
+    }
+
+    pub fn report(&self, is_homework: bool, lessons: Vec<LessonKey>) -> Report {
+        let mut students = self.students.clone();
+        students.retain(|it| {
+            it.work.homework.is_some() == is_homework && lessons.iter().any(|lesson| it.answer(&lesson.id).is_some())
+        });
+        Report { is_homework, lessons, students }
+    }
+}
+
+impl Report {
+    pub fn tally(&self, lesson: &LessonKey) -> Tally {
+        let (mut tally, mut mistakes) = (Tally::default(), [0; 26]);
+        for Answer { result, confidence, .. } in self.students.iter().filter_map(|it| it.answer(&lesson.id)) {
+            tally.taken += 1;
+            tally.right += usize::from(result.held);
+            tally.solved += usize::from(result.solved);
+            tally.certain_but_wrong += usize::from(!result.held && *confidence == Some(Confidence::Certain));
+            if let Some(option) = result.answer.filter(|option| !result.held && *option < mistakes.len()) {
+                mistakes[option] += 1;
+                if mistakes[option] > tally.top_mistake.1 {
+                    tally.top_mistake = (lesson.option(option), mistakes[option]);
+                }
+            }
+        }
+        tally
+    }
+
+    /// Returns a student's points for homework, and the most that are possible.
+    pub fn points(&self, student: &Student) -> (usize, usize) {
+        let each = self.lessons.iter().map(|lesson| lesson.points(student.answer(&lesson.id)));
+        each.fold((0, 0), |sum, points| (sum.0 + points.0, sum.1 + points.1))
+    }
+
+    /// Writes one row for each student.
+    pub fn csv(&self, separator: char) -> String {
+        let has_files = self.students.iter().any(|student| !student.saved.is_empty());
+        let mut rows = Vec::new();
+        for student in &self.students {
+            let [headings, row] = self.row(student, has_files);
+            if rows.is_empty() {
+                rows.push(headings);
+            }
+            rows.push(row);
+        }
+        csv::write(&rows, separator)
+    }
+
+    /// Returns the headings, and a student's cells. A cell is empty if there was nothing to answer, or no answer.
+    fn row(&self, student: &Student, has_files: bool) -> [Vec<String>; 2] {
+        let [mut headings, mut cells] = [Vec::new(), Vec::new()];
+        let mut add = |heading: &str, cell: &str| {
+            headings.push(heading.to_owned());
+            cells.push(cell.to_owned());
+        };
+        let count = |counts: fn(&Answer) -> bool| {
+            self.lessons.iter().filter(|lesson| student.answer(&lesson.id).is_some_and(counts)).count().to_string()
+        };
+        add("Name", &as_text(&student.name()));
+        if has_files {
+            add("Saved", &student.saved.get(..16).unwrap_or(&student.saved).replace('T', " "));
+        }
+        if self.is_homework {
+            let (points, most) = self.points(student);
+            add("Points", &points.to_string());
+            add("Out of", &most.to_string());
+        }
+        add("Predictions", &count(|_| true));
+        add("Right predictions", &count(|it| it.result.held));
+        add("Challenges solved", &count(|it| it.result.solved));
+        for lesson in &self.lessons {
+            let answer = student.answer(&lesson.id);
+            let mut add = |part: &str, cell: Option<&str>| {
+                add(&format!("{} ({part})", lesson.title), &as_text(cell.unwrap_or_default()))
+            };
+            let yes = |is_true: bool| if is_true { "yes" } else { "no" };
+            add("prediction", answer.and_then(|it| it.result.answer).map(|id| lesson.option(id)).as_deref());
+            add("prediction right", answer.map(|it| yes(it.result.held)));
+            add("confidence", answer.and_then(|it| it.confidence).map(|it| Confidence::ALL[it as usize].1));
+            if self.is_homework {
+                let check = answer.and_then(|it| it.check);
+                add("Check answer", check.map(|(position, _)| lesson.check(position)).as_deref());
+                add("Check right", check.map(|(_, is_right)| yes(is_right)));
+            }
+            let challenge = answer.filter(|it| lesson.has_challenge || it.result.solved);
+            add("challenge solved", challenge.map(|it| yes(it.result.solved)));
+        }
+        [headings, cells]
+    }
+}

@@ -1,0 +1,69 @@
+use super::*;
+use crate::{LessonResult, own_id, text_of};
+
+fn answer(id: &str, option: usize, held: bool, check: Option<(usize, bool)>, solved: bool) -> Answer {
+    Answer { result: LessonResult { id: id.into(), answer: Some(option), held, solved }, confidence: None, check }
+}
+
+fn student(learner: u64, name: &str, homework: Option<u32>, answers: Vec<Answer>) -> Student {
+    Submission { learner, name: name.into(), homework, answers }.into()
+}
+
+const OWN: &str = "lesson own-000001 \"Busy?\" --minutes 5\noption \"1-3\"\noption \"=Yes\"";
+
+#[test]
+fn homework_has_a_point_for_each_part_and_the_text_of_each_answer() {
+    let mut book = Gradebook::default();
+    let answers =
+        vec![answer("5.1", 0, true, Some((2, false)), true), answer("own-000001", 0, false, Some((1, true)), false)];
+    book.add(student(1, "Ada", Some(7), answers));
+    book.add(student(2, "Bo", Some(7), vec![answer("5.1", 1, false, None, false)]));
+    book.add(student(1, "Ada", None, vec![answer("5.1", 2, false, None, false)]));
+    let lessons = vec![LessonKey::new("5.1", text_of("5.1")), LessonKey::new("own-000001", Some(OWN))];
+    let csv = book.report(true, lessons.clone()).csv(';').replace('"', "");
+    let rows: Vec<&str> = csv.lines().collect();
+    assert!(rows[0].starts_with("\u{feff}Name;Points;Out of;") && rows[0].ends_with(";Busy? (challenge solved)"));
+    assert_eq!(rows[1], "Ada;3;5;2;1;1;It will be lost without an error;yes;;Two;no;yes;'1-3;no;;'=Yes;yes;");
+    assert_eq!(rows[2..], ["Bo;0;5;1;0;0;It will be stored in the topic;no;;;;no;;;;;;"]);
+    let in_class = book.report(false, lessons);
+    let top_mistake = ("It will fail with an exception".into(), 1);
+    assert_eq!(in_class.tally(&in_class.lessons[0]), Tally { taken: 1, top_mistake, ..Tally::default() });
+}
+
+#[test]
+fn a_later_code_updates_its_student_and_an_earlier_one_takes_nothing_away() {
+    let early = student(1, "", Some(7), vec![answer("5.1", 0, true, None, false)]);
+    let late = student(1, "Ada", Some(7), vec![answer("5.1", 0, true, Some((1, true)), true)]);
+    let mut book = Gradebook::default();
+    let changes = [&early, &late, &early].map(|it| book.add(it.clone()));
+    assert_eq!((changes, book.students), ([Change::NewStudent, Change::Updated, Change::Duplicate], vec![late]));
+}
+
+#[test]
+fn codes_that_name_thousands_of_lessons_make_a_limited_report() {
+    let mut book = Gradebook::default();
+    for learner in 0..100 {
+        let answers = (0..127).map(|n| answer(&own_id(learner * 127 + n), 0, true, None, false)).collect();
+        book.add(student(learner.into(), "", None, answers));
+    }
+    let (others, is_complete) = book.other_lessons(false, &["5.1".into()]);
+    assert_eq!((others.len(), is_complete), (149, false));
+}
+
+#[test]
+fn a_released_file_keeps_its_meaning() {
+    let text = include_str!("../../../../tests/released/results-1.txt");
+    let book = Gradebook::of(&[("a".into(), text.into()), ("b".into(), text.into())]);
+    let results = Vec::from_iter(book.students.iter().flat_map(|it| &it.work.answers).map(|it| it.result.clone()));
+    assert_eq!(results, Results::read(text.as_bytes()).unwrap().lessons);
+    assert_eq!(LessonKey::new("7.4", None).option(2), "Earlier version: They fail");
+}
+
+#[test]
+fn homework_from_one_browser_has_one_row() {
+    let mut book = Gradebook::default();
+    for name in ["Sam", "Sam Lee", "Kim", "Sam"] {
+        book.add(student(1, name, Some(7), Vec::new()));
+    }
+    assert_eq!(Vec::from_iter(book.students.iter().map(Student::name)), ["Sam Lee / Kim"]);
+}

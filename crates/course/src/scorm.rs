@@ -1,0 +1,128 @@
+//! Writes a SCORM 1.2 package for a learning management system (LMS).
+//!
+//! `xtask` includes this file to package the whole course, so it must use only `std` and `flate2`.
+
+use flate2::Compression;
+use flate2::write::DeflateEncoder;
+use std::fmt::Write as _;
+use std::io::Write as _;
+
+pub const MANIFEST: &str = "imsmanifest.xml";
+
+/// The file that the LMS opens, with the lesson in its query string.
+pub const LESSON: &str = "lesson.html";
+
+/// Escapes text for XML or HTML, and drops the characters that XML doesn't allow.
+pub fn escaped(text: &str) -> String {
+    let text = text.replace(|c: char| c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}'), "");
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}
+
+/// Returns the manifest that describes the package to the LMS. `page` names the single-file page, if it's included.
+pub fn manifest(identifier: &str, title: &str, lessons: &[(String, String)], page: Option<&str>) -> String {
+    let mut items = String::new();
+    for (id, title) in lessons {
+        // Writing to a `String` can't fail.
+        let _ = writeln!(
+            items,
+            "      <item identifier=\"lesson-{id}\" identifierref=\"page\" parameters=\"?lesson={id}\">\n        \
+             <title>{}</title>\n      </item>",
+            escaped(title)
+        );
+    }
+    format!(
+        r#"<?xml version="1.0" encoding="UTF-8"?>
+<manifest identifier="{identifier}" version="1.2"
+    xmlns="http://www.imsproject.org/xsd/imscp_rootv1p1p2" xmlns:adlcp="http://www.adlnet.org/xsd/adlcp_rootv1p2">
+  <metadata><schema>ADL SCORM</schema><schemaversion>1.2</schemaversion></metadata>
+  <organizations default="course">
+    <organization identifier="course">
+      <title>{title}</title>
+{items}    </organization>
+  </organizations>
+  <resources>
+    <resource identifier="page" type="webcontent" adlcp:scormtype="sco" href="{LESSON}">
+      <file href="{LESSON}"/>
+      {page}
+    </resource>
+  </resources>
+</manifest>
+"#,
+        title = escaped(title),
+        page = page.map(|name| format!("<file href=\"{name}\"/>")).unwrap_or_default(),
+    )
+}
+
+/// ZIP's checksum. `flate2` has it too, but with 16 kB of tables.
+fn crc32(bytes: &[u8]) -> u32 {
+    let shift = |sum: u32, _| if sum & 1 == 1 { sum >> 1 ^ 0xedb8_8320 } else { sum >> 1 };
+    !bytes.iter().fold(u32::MAX, |sum, byte| (0..8).fold(sum ^ u32::from(*byte), shift))
+}
+
+/// Creates a ZIP archive, or returns `None` if it would be too large. All files get the same date, so the output is
+/// reproducible.
+pub fn zip(files: &[(&str, &[u8])]) -> Option<Vec<u8>> {
+    /// January 1, 1980, in ZIP's date format.
+    const DATE: u16 = 0x21;
+    let (mut out, mut directory) = (Vec::new(), Vec::new());
+    for (name, bytes) in files {
+        let mut packer = DeflateEncoder::new(Vec::new(), Compression::best());
+        packer.write_all(bytes).ok()?;
+        let packed = packer.finish().ok()?;
+        let lengths = [crc32(bytes), u32::try_from(packed.len()).ok()?, u32::try_from(bytes.len()).ok()?];
+        // Version 2.0, UTF-8 names, deflate compression, midnight.
+        let mut about: Vec<u8> = [20, 0x800, 8, 0, DATE].into_iter().flat_map(u16::to_le_bytes).collect();
+        about.extend(lengths.into_iter().flat_map(u32::to_le_bytes));
+        about.extend(u16::try_from(name.len()).ok()?.to_le_bytes());
+        about.extend([0, 0]);
+        let at = u32::try_from(out.len()).ok()?;
+        for part in [b"PK\x03\x04".as_slice(), &about, name.as_bytes(), &packed] {
+            out.extend_from_slice(part);
+        }
+        // The central directory repeats the header and adds its offset. No comment, first disk, no attributes.
+        for part in [b"PK\x01\x02\x14\x00".as_slice(), &about, &[0; 10], &at.to_le_bytes(), name.as_bytes()] {
+            directory.extend_from_slice(part);
+        }
+    }
+    let (count, at) = (u16::try_from(files.len()).ok()?.to_le_bytes(), u32::try_from(out.len()).ok()?.to_le_bytes());
+    let size = u32::try_from(directory.len()).ok()?.to_le_bytes();
+    for part in [&directory, b"PK\x05\x06\0\0\0\0".as_slice(), &count, &count, &size, &at, &[0, 0]] {
+        out.extend_from_slice(part);
+    }
+    Some(out)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use flate2::read::DeflateDecoder;
+    use std::io::Read as _;
+
+    #[test]
+    fn the_manifest_lists_each_lesson() {
+        let manifest = manifest("a", "Week\u{7} 1", &[("1.1".into(), "1.1 Is \"a < b\" & so on?".into())], None);
+        assert!(manifest.contains("<title>Week 1</title>"), "{manifest}");
+        assert!(manifest.contains("identifierref=\"page\" parameters=\"?lesson=1.1\""), "{manifest}");
+        assert!(manifest.contains("<title>1.1 Is &quot;a &lt; b&quot; &amp; so on?</title>"), "{manifest}");
+    }
+
+    #[test]
+    fn the_zip_contains_its_files() {
+        let text = "a page ".repeat(100);
+        let zip = zip(&[("a.html", text.as_bytes()), ("b", &[])]).unwrap();
+        assert_eq!(crc32(b"123456789"), 0xcbf4_3926);
+        let number = |at: usize| u32::from_le_bytes(zip[at..at + 4].try_into().unwrap()) as usize;
+        let end = zip.len() - 22;
+        assert_eq!(
+            (&zip[end..end + 4], zip[end + 10], number(end + 12) + number(end + 16)),
+            (&b"PK\x05\x06"[..], 2, end)
+        );
+        let directory = number(end + 16);
+        assert_eq!(&zip[directory..directory + 4], b"PK\x01\x02");
+        assert_eq!(&zip[directory + 46..directory + 52], b"a.html");
+        let (packed, whole) = (number(directory + 20), number(directory + 24));
+        let mut read = String::new();
+        DeflateDecoder::new(&zip[36..36 + packed]).read_to_string(&mut read).unwrap();
+        assert_eq!((read.len(), read), (whole, text));
+    }
+}

@@ -1,0 +1,116 @@
+//! The shows of hands for a presented prediction: a first vote, and a second one after a discussion.
+
+use super::{LearnerAction, LessonView, Msg};
+use crate::browser::dom;
+use crate::store::classes;
+use gloo::timers::callback::Timeout;
+use terrarium_course::HandCount;
+use terrarium_model::lesson::{ResolvedLesson, letter};
+use terrarium_model::route::Route;
+use wasm_bindgen::JsCast;
+use web_sys::HtmlInputElement;
+use yew::prelude::*;
+
+#[derive(Default)]
+pub(super) struct Hands {
+    /// The hands for each option, by vote and by position on screen.
+    pub(super) votes: [[u32; 4]; 2],
+    /// The vote that the presenter is entering. Afterward, it's shown as bars.
+    pub(super) counting: Option<usize>,
+    /// The ID of the class that keeps the counts.
+    class: Option<u32>,
+}
+
+impl Hands {
+    /// `in_tab` has the counts of a presentation that doesn't belong to a class.
+    pub(super) fn load(route: &Route, id: &str, in_tab: [[u32; 4]; 2]) -> Self {
+        let Some(class) = classes::of(route) else { return Self { votes: in_tab, ..Self::default() } };
+        let votes = class.hands.iter().find(|count| count.item == id).map(|count| count.votes).unwrap_or_default();
+        Self { votes, counting: None, class: Some(class.id) }
+    }
+
+    pub(super) fn has_vote(&self, vote: usize) -> bool {
+        self.votes[vote] != [0; 4]
+    }
+
+    pub(super) fn latest_vote(&self) -> usize {
+        self.has_vote(1).into()
+    }
+
+    pub(super) fn toggle(&mut self, vote: usize) {
+        self.counting = self.counting.is_none().then_some(vote);
+        Timeout::new(0, || {
+            select(".hands input");
+        })
+        .forget();
+    }
+
+    pub(super) fn count(&mut self, option: usize, hands: u32, lesson: &ResolvedLesson) {
+        let Some(count) = self.counting.and_then(|vote| self.votes[vote].get_mut(option)) else { return };
+        *count = hands;
+        let Some(class) = self.class else { return };
+        classes::update(class, &mut |class| {
+            class.hands.retain(|count| count.item != lesson.id);
+            class.hands.push(HandCount {
+                item: lesson.id.clone(),
+                options: lesson.shown_choices().map(|(_, choice)| choice.answer.clone()).collect(),
+                right: lesson.shown_choices().position(|(_, choice)| choice.holds).unwrap_or_default(),
+                votes: self.votes,
+            });
+        });
+    }
+
+    /// Renders a row for each vote. `reveals` marks the correct option.
+    pub(super) fn view(&self, ctx: &Context<LessonView>, lesson: &ResolvedLesson, reveals: bool) -> Html {
+        let row = |vote: usize| match self.counting == Some(vote) {
+            true => self.fields(ctx, vote, lesson.choices.len()),
+            false => self.bars(vote, lesson, reveals),
+        };
+        html! { <>{ row(0) }{ row(1) }</> }
+    }
+
+    fn bars(&self, vote: usize, lesson: &ResolvedLesson, reveals: bool) -> Html {
+        let (counts, mut bars) = (self.votes[vote].map(u64::from), Vec::new());
+        let all: u64 = counts.iter().sum();
+        if all == 0 {
+            return Html::default();
+        }
+        for ((n, choice), hands) in lesson.shown_choices().zip(counts) {
+            let (class, mark) = if reveals && choice.holds { ("right", " ✓") } else { ("", "") };
+            let percent = (200 * hands + all) / (2 * all);
+            let round = if self.has_vote(1) { ["1st · ", "2nd · "][vote] } else { "" };
+            let text = format!("{round}{}{mark}: {hands} ({percent}%)", letter(n));
+            bars.push(html! { <div {class} style={format!("--part: {percent}%")}>{ text }</div> });
+        }
+        html! { <div class="hands" role="group" aria-label={["Show of hands", "Second show of hands"][vote]}>{ bars }</div> }
+    }
+
+    fn fields(&self, ctx: &Context<LessonView>, vote: usize, options: usize) -> Html {
+        let field = |(n, hands): (usize, u32)| {
+            let oninput = ctx.link().callback(move |event: InputEvent| {
+                let typed = event.target_unchecked_into::<HtmlInputElement>().value();
+                Msg::Learn(LearnerAction::Count(n, typed.parse().unwrap_or_default()))
+            });
+            let value = if hands > 0 { hands.to_string() } else { String::new() };
+            html! { <label>{ format!("Hands for {}", letter(n)) }<input inputmode="numeric" maxlength="4" placeholder="0" {value} {oninput} /></label> }
+        };
+        // The page's shortcuts don't apply in a field.
+        let onkeydown = ctx.link().batch_callback(move |event: KeyboardEvent| {
+            let key = event.key();
+            matches!(&*key, "Enter" | "Escape" | "PageDown" | "PageUp" | "h" | "H").then(|| event.prevent_default())?;
+            let has_moved_on = key == "Enter" && select(".hands :focus-within + label input");
+            (!has_moved_on).then_some(Msg::Learn(LearnerAction::Hands(vote)))
+        });
+        let fields = self.votes[vote].into_iter().enumerate().take(options).map(field);
+        html! { <div class="hands" role="group" aria-label="Count the hands" {onkeydown}>{ for fields }</div> }
+    }
+}
+
+/// Selects a field's text, and returns whether the field exists.
+fn select(selector: &str) -> bool {
+    let Some(field) = dom::find(selector) else { return false };
+    // A removed element doesn't need focus.
+    let _ = field.focus();
+    field.unchecked_ref::<HtmlInputElement>().select();
+    true
+}

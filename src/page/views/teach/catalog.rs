@@ -1,0 +1,139 @@
+//! The list of everything that a playlist can contain, and its search.
+
+use super::controls::{BUTTON, card, checkbox, group, note, paragraph, tab_link};
+use super::managing::{ClassAction, READY_MADE};
+use super::{Field, Msg, Teach};
+use crate::browser::files;
+use crate::browser::icons::icon;
+use crate::store::{incidents, own};
+use terrarium_course::{INCIDENTS, lessons, modules};
+use terrarium_model::route::{INCIDENT_PREFIX, Route, View};
+use terrarium_model::scenarios::{SCENARIOS, Scenario};
+use yew::prelude::*;
+
+const OWN: &str = "Your lessons";
+
+struct Entry {
+    section: String,
+    item: String,
+    description: String,
+}
+
+fn entries() -> Vec<Entry> {
+    let mut all = Vec::new();
+    let mut add = |section: &str, item: &str, description: &str| {
+        all.push(Entry { section: section.into(), item: item.into(), description: description.replace('`', "") });
+    };
+    for (name, text) in own::all() {
+        add(OWN, &name, first_sentence(text.lines().find_map(|line| line.strip_prefix("> ")).unwrap_or_default()));
+    }
+    for module in modules() {
+        for lesson in module.lessons {
+            add(
+                &format!("{}. {}", module.number, module.title),
+                &lesson.id,
+                &format!("Covers {}.", lesson.terms.join(", ")),
+            );
+        }
+    }
+    for scenario in SCENARIOS.iter().filter(|it| it.group.is_some()) {
+        add("Scenarios", scenario.name, first_sentence(&scenario.text()));
+    }
+    for (id, difficulty, _) in INCIDENTS {
+        add("Incidents", &format!("{INCIDENT_PREFIX}{id}"), &format!("An on-call exercise ({difficulty})."));
+    }
+    for id in incidents::custom_ids() {
+        add("Incidents", &format!("{INCIDENT_PREFIX}{id}"), "Your own on-call exercise.");
+    }
+    all
+}
+
+fn first_sentence(text: &str) -> &str {
+    text.split_inclusive(". ").next().unwrap_or_default()
+}
+
+/// Returns an item's title without markup, and its length in minutes.
+pub(super) fn heading(item: &str) -> (String, u32) {
+    let (title, minutes) = own::heading(item).unwrap_or_default();
+    (title.replace('`', ""), minutes)
+}
+
+impl Teach {
+    /// Returns the sections that start open.
+    pub(super) fn used_sections(&self) -> Vec<String> {
+        let mut all = entries();
+        all.retain(|it| {
+            it.section == OWN
+                || self.class.items.contains(&it.item)
+                || self.class.items.is_empty() && it.item == lessons()[0].id
+        });
+        all.into_iter().map(|entry| entry.section).collect()
+    }
+
+    /// Returns a built-in lesson's file, if it has been downloaded.
+    pub(super) fn source(&self, id: &str) -> Option<&str> {
+        self.sources.iter().find(|(own, text)| own == id && !text.is_empty()).map(|(_, text)| &**text)
+    }
+
+    /// Downloads the lessons that a search needs, and those that have the text of the homework's answers.
+    pub(super) fn download_sources(&mut self) {
+        for lesson in lessons() {
+            let is_graded = || {
+                self.gradebook.students.iter().any(|it| it.work.homework.is_some() && it.answer(&lesson.id).is_some())
+            };
+            if self.sources.iter().all(|(id, _)| *id != lesson.id) && (!self.search.is_empty() || is_graded()) {
+                self.sources.push((lesson.id.clone(), "".into()));
+                let (send, shell) = (self.send.clone(), self.shell.clone());
+                files::course_file(&format!("{}.lesson", lesson.id), move |text| match text {
+                    Ok(text) => send.emit(Msg::Source(lesson.id.clone(), text)),
+                    Err(message) => shell.error(message),
+                });
+            }
+        }
+    }
+
+    fn matches(&self, Entry { section, item, description }: &Entry) -> bool {
+        let mut text = format!("{item} {} {section} {description}", heading(item).0);
+        let source = Scenario::named(item).map(|it| it.script).or_else(|| self.source(item)).unwrap_or_default();
+        // Only the prose counts, because many scripts change a setting that they aren't about.
+        text.extend(source.lines().filter(|line| line.starts_with('>') || line.starts_with("#:")));
+        text.make_ascii_lowercase();
+        self.search.to_ascii_lowercase().split_whitespace().all(|word| text.contains(word))
+    }
+
+    pub(super) fn catalog(&self) -> Html {
+        let mut starts = vec![note("Start from:")];
+        for (n, (label, ..)) in READY_MADE.iter().enumerate() {
+            starts.push(self.button(BUTTON, label, Msg::Class(ClassAction::StartFrom(n))));
+        }
+        let mut found = entries();
+        found.retain(|entry| self.search.is_empty() || self.matches(entry));
+        let mut sections: Vec<Html> =
+            found.chunk_by(|a, b| a.section == b.section).map(|all| self.section(all)).collect();
+        if found.is_empty() {
+            sections.push(paragraph("t-empty", "No lessons match your search."));
+        }
+        let search = self.field(Field::Search, "Search lessons", "Search by title, term, or setting", &self.search);
+        card("t-pick", "Pick lessons", "", &[search, group("t-starts", &starts), group("t-catalog", &sections)])
+    }
+
+    fn section(&self, entries: &[Entry]) -> Html {
+        let name = &entries[0].section;
+        let is_open = self.is_expanded(name) || !self.search.is_empty();
+        let count = entries.iter().filter(|entry| self.class.items.contains(&entry.item)).count();
+        let row = |Entry { item, description, .. }: &Entry| {
+            let (title, minutes) = heading(item);
+            let pick = checkbox(item, &title, self.class.items.contains(item), self.click(Msg::Pick(item.clone())));
+            let preview = tab_link("Preview", &Route::from(View::Lesson(item.clone())).query());
+            group("t-entry", &[pick, preview, note(&format!("{minutes} min · {description}"))])
+        };
+        html! {
+            <div>
+                <button aria-expanded={is_open.to_string()} onclick={self.click(Msg::Expand(name.clone()))}>
+                    { icon("right", 14) }{ name }<small>{ (count > 0).then(|| format!("{count} selected")) }</small>
+                </button>
+                <div>{ for entries.iter().filter(|_| is_open).map(row) }</div>
+            </div>
+        }
+    }
+}

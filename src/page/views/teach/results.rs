@@ -1,0 +1,204 @@
+//! The class's results: homework points, predictions made in class, and shows of hands.
+
+use super::catalog::heading;
+use super::collecting::text_message;
+use super::controls::{BUTTON, button, card, group, note, paragraph};
+use super::exporting::File;
+use super::managing::ClassAction;
+use super::{Field, Msg, Teach};
+use crate::store::{own, playlist};
+use terrarium_course::gradebook::{LessonKey, Report, Student, Tally};
+use terrarium_course::{Answer, identity};
+use terrarium_model::lesson::{Confidence, letter};
+use terrarium_model::text::count;
+use yew::prelude::*;
+
+/// The parts of the card that start closed.
+const OTHER_LESSONS: [&str; 2] = ["other lessons", "other homework"];
+const STUDENTS: &str = "students";
+
+impl Teach {
+    /// Returns the IDs that the playlist's lessons have in result codes.
+    fn listed_lessons(&self) -> Vec<String> {
+        let lessons =
+            self.class.items.iter().filter(|item| playlist::is_lesson(item) && self.class.slide(item).is_none());
+        lessons.map(|item| playlist::shared_name(item)).collect()
+    }
+
+    pub(super) fn report(&self, is_homework: bool) -> Report {
+        let mut ids = self.listed_lessons();
+        if ids.is_empty() || self.is_expanded(OTHER_LESSONS[usize::from(is_homework)]) {
+            ids.append(&mut self.gradebook.other_lessons(is_homework, &ids).0);
+        }
+        // The playlist's version of a lesson takes priority over any other.
+        let mut own = playlist::custom_texts(&self.class.items);
+        own.extend(own::all().into_iter().map(|(_, text)| text));
+        let key = |id: &String| {
+            let own = own.iter().map(String::as_str).find(|text| identity(text) == *id);
+            let mut key = LessonKey::new(id, own.or_else(|| self.source(id)));
+            key.has_challenge &= self.class.has("challenges");
+            key
+        };
+        self.gradebook.report(is_homework, ids.iter().map(key).collect())
+    }
+
+    pub(super) fn results(&self) -> Html {
+        let has_results = !self.class.results.is_empty() || !self.class.hands.is_empty();
+        let tables = match has_results {
+            true => group("t-tables", &[self.report_view(true), self.report_view(false), self.hand_counts()]),
+            false => paragraph(
+                "t-empty",
+                "Students get a short code when they finish your playlist or your homework. Paste their codes to see \
+                 how they did. Shows of hands from your presentation appear here too.",
+            ),
+        };
+        let buttons = [
+            self.button(BUTTON, "Add codes", text_message(&self.codes)),
+            self.file_button("Choose files"),
+            button(BUTTON, "Clear results", has_results.then(|| self.click(Msg::Class(ClassAction::ClearResults)))),
+        ];
+        let form = [
+            paragraph("", "Paste result codes here"),
+            note("Collect them in your class chat or a form, then paste the whole thread. Nothing is uploaded."),
+            self.field(Field::Codes, "Paste result codes here", "KT1-…", &self.codes),
+            group("t-jumps", &buttons),
+            html! { <div class="t-remarks" role="status" tabindex="-1">{ for self.remarks.iter().map(|text| paragraph("", text)) }</div> },
+        ];
+        card("t-results", "Results", &self.class.name(), &[tables, group("t-drop", &form)])
+    }
+
+    fn report_view(&self, is_homework: bool) -> Html {
+        let (report, listed) = (self.report(is_homework), self.listed_lessons());
+        let (others, is_complete) = self.gradebook.other_lessons(is_homework, &listed);
+        let mut parts = Vec::new();
+        if !report.students.is_empty() {
+            let title = if is_homework { "Homework" } else { "In class" };
+            let title = format!("{title}: {}", count(report.students.len() as i64, "student"));
+            parts
+                .push(subheading(&title, self.button(BUTTON, "Save as CSV", Msg::Download(File::Csv { is_homework }))));
+            parts.push(lesson_table(&report));
+            if !is_homework {
+                parts.push(self.button("link", "Each student’s results and confidence", Msg::Expand(STUDENTS.into())));
+            }
+            parts.push(if is_homework || self.is_expanded(STUDENTS) {
+                student_table(&report)
+            } else {
+                Html::default()
+            });
+        }
+        if !others.is_empty() && !listed.is_empty() {
+            let label = match self.is_expanded(OTHER_LESSONS[usize::from(is_homework)]) {
+                true => "Show only this playlist".into(),
+                false => format!("Include results for {}", count(others.len() as i64, "other lesson")),
+            };
+            parts.push(self.button("link", &label, Msg::Expand(OTHER_LESSONS[usize::from(is_homework)].into())));
+        }
+        if !is_complete {
+            parts.push(note("These codes name too many lessons, so some are left out."));
+        }
+        group("t-report", &parts)
+    }
+
+    fn hand_counts(&self) -> Html {
+        let mut rows = Vec::new();
+        for count in &self.class.hands {
+            for (n, option) in count.options.iter().enumerate().take(4) {
+                let verdict = if n == count.right { " (right)" } else { "" };
+                let [first, second] =
+                    count.votes.map(|vote| if vote == [0; 4] { "–".into() } else { vote[n].to_string() });
+                let lesson = if n == 0 { heading(&count.item).0 } else { String::new() };
+                let option = format!("{}: {}{verdict}", letter(n), option.replace('`', ""));
+                rows.push([lesson, option, first, second].map(Html::from).into());
+            }
+        }
+        if rows.is_empty() {
+            return Html::default();
+        }
+        let table = table("Shows of hands", &["Lesson", "Answer", "First vote", "Second vote"], rows);
+        group("t-report", &[subheading("Shows of hands", Html::default()), table])
+    }
+}
+
+fn subheading(title: &str, action: Html) -> Html {
+    html! { <header><h3>{ title }</h3>{ action }</header> }
+}
+
+fn table(label: &'static str, headings: &[&str], rows: Vec<Vec<Html>>) -> Html {
+    let row = |cells: Vec<Html>| html! { <tr>{ for cells.into_iter().map(|cell| html! { <td>{ cell }</td> }) }</tr> };
+    html! {
+        <div class="t-table" role="group" aria-label={label} tabindex="0">
+            <table>
+                <thead><tr>{ for headings.iter().map(|text| html! { <th scope="col">{ *text }</th> }) }</tr></thead>
+                <tbody>{ for rows.into_iter().map(row) }</tbody>
+            </table>
+        </div>
+    }
+}
+
+/// Renders the one sentence that a teacher should read first, and then a row for each lesson.
+fn lesson_table(report: &Report) -> Html {
+    let (mut rows, mut hardest) = (Vec::new(), ("", 1, 1));
+    for lesson in &report.lessons {
+        let Tally { taken, right, solved, certain_but_wrong, top_mistake: (mistake, mistaken) } = report.tally(lesson);
+        if taken == 0 {
+            rows.push(vec![lesson.title.clone().into(), "No results yet".into()]);
+            continue;
+        }
+        if right * hardest.2 < hardest.1 * taken {
+            hardest = (&lesson.title, right, taken);
+        }
+        let part = |count: usize, class: &'static str, words: &str| {
+            html! { if count > 0 { <span {class} style={format!("flex: {count}")}>{ format!("{count} {words}") }</span> } }
+        };
+        let solved =
+            if solved == 0 && !lesson.has_challenge { "No challenge".into() } else { format!("{solved} of {taken}") };
+        let mistake = if mistaken > 0 { format!("{mistake} ({mistaken})") } else { mistake };
+        let mut row = Vec::from([lesson.title.clone(), mistake, certain_but_wrong.to_string(), solved].map(Html::from));
+        row.insert(1, group("t-bar", &[part(right, "t-right", "right"), part(taken - right, "t-top", "wrong")]));
+        rows.push(row);
+    }
+    let finding = match hardest {
+        ("", ..) => "Every prediction was right.".into(),
+        (title, right, taken) if right * 2 > taken => {
+            format!("“{title}” was the hardest, but {right} of {taken} still predicted it correctly.")
+        }
+        (title, right, taken) => format!("“{title}” needs another look: {right} of {taken} predicted it correctly."),
+    };
+    let headings = ["Lesson", "Predictions", "Top mistake", "Certain but wrong", "Challenge solved"];
+    group("t-lessons", &[paragraph("t-finding", &finding), table("Results by lesson", &headings, rows)])
+}
+
+fn student_table(report: &Report) -> Html {
+    let mut headings = if report.is_homework { vec!["Student", "Points"] } else { vec!["Student"] };
+    headings.extend(report.lessons.iter().map(|lesson| lesson.title.as_str()));
+    let row = |student: &Student| {
+        let (mut cells, (points, most)) = (vec![student.name().into()], report.points(student));
+        cells.extend(report.is_homework.then(|| paragraph("t-points", &format!("{points} of {most}"))));
+        for lesson in &report.lessons {
+            let answer = student.answer(&lesson.id);
+            cells.push(answer.map_or_else(|| note("Not taken"), |it| answer_cell(it, lesson, report.is_homework)));
+        }
+        cells
+    };
+    table(
+        if report.is_homework { "Points by student" } else { "Results by student" },
+        &headings,
+        report.students.iter().map(row).collect(),
+    )
+}
+
+fn answer_cell(answer: &Answer, lesson: &LessonKey, is_homework: bool) -> Html {
+    let part = |is_right: bool, name: &str| match is_right {
+        true => paragraph("t-ok", &format!("✓ {name}")),
+        false => paragraph("warn", &format!("✗ {name}")),
+    };
+    let confidence = answer.confidence.map(|it| format!(" ({})", Confidence::ALL[it as usize].1)).unwrap_or_default();
+    let mut parts = vec![part(answer.result.held, &format!("Prediction{confidence}"))];
+    if is_homework {
+        parts.push(answer.check.map_or_else(|| note("Check not answered"), |(_, is_right)| part(is_right, "Check")));
+    }
+    if lesson.has_challenge {
+        parts.push(part(answer.result.solved, "Challenge"));
+    }
+    group("t-answer", &parts)
+}
