@@ -141,7 +141,7 @@ fullTier("a teacher prepares two classes, writes a lesson, presents it, and grad
       const modules = await page.locator(".join .qr").evaluate((svg) => svg.viewBox.baseVal.width);
       assert.ok(modules <= 57, `the first code has ${modules} modules per side`);
       await page.keyboard.press("PageDown");
-      await page.getByText("Scan the code to add this item").waitFor();
+      await page.getByText("Scan this code to follow along").waitFor();
       await page.keyboard.press("PageDown");
       await page.locator(".slide.set-up").waitFor();
       await page.keyboard.press("q");
@@ -232,6 +232,14 @@ fullTier("a teacher prepares two classes, writes a lesson, presents it, and grad
       await page.getByText("“What if a consumer is <b>busy</b>?” needs another look: 1 of 3 predicted it correctly.").waitFor();
       assert.match((await rowsOf(page, "Results by lesson")).join(), /Nothing, it stays in the group \(2\) 1 No challenge,.* 1 of 3$/);
       assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 5", "2 of 5", "4 of 5"]);
+      await page.getByLabel("Include each lesson’s challenge").uncheck();
+      await page.locator("[value='1.0']").check();
+      assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 5", "2 of 5", "4 of 5"], "editing the class changes no points");
+      await button(page, "Grade the current playlist instead").click();
+      assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 6", "2 of 6", "3 of 6"]);
+      await button(page, "Undo").last().click();
+      await page.getByLabel("Include each lesson’s challenge").check();
+      await page.locator("[value='1.0']").uncheck();
       const csv = await downloaded(page, "Save as CSV");
       assert.deepEqual([...csv.subarray(0, 3)], [0xef, 0xbb, 0xbf], "Excel reads UTF-8");
       assert.deepEqual(JSON.parse(`[${csv.toString().split("\r\n")[2]}]`), [
@@ -310,7 +318,7 @@ test("a presentation has the teacher's short link, slides, and notes, a scenario
       await page.keyboard.press("PageDown");
       await page.reload();
       await heading(page, "The leader dies");
-      assert.equal(await page.locator(".position").innerText(), "3 of 3");
+      assert.equal(await page.locator(".position").innerText(), "Part 3 of 3");
       await notes.getByText("of 3 minutes").waitFor();
     },
     { ...laptop, path: "?teach" },

@@ -29,6 +29,16 @@ pub struct ClassPlan {
     pub hands: Vec<HandCount>,
     /// Each results file's name and text. A code has no name.
     pub results: Vec<(String, String)>,
+    /// What homework is graded on. It's kept apart from `items`, so that editing the class doesn't change any points.
+    pub assignment: Option<Assignment>,
+}
+
+/// A playlist as it was assigned.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Assignment {
+    /// The IDs that its lessons have in result codes.
+    pub lessons: Vec<String>,
+    pub has_challenges: bool,
 }
 
 /// The shows of hands for one lesson's prediction.
@@ -82,6 +92,7 @@ impl ClassPlan {
         if !self.results.starts_with(&old.results) {
             self.results = [&old.results[..], &self.results].concat();
         }
+        self.assignment = old.assignment.clone().or(self.assignment.take());
         if self.hands.is_empty() {
             self.hands = old.hands.clone();
         }

@@ -25,7 +25,7 @@ mod spoilers;
 mod summary;
 
 pub use class::{Class, PredictionTally};
-pub use class_plan::{ClassFile, ClassPlan, HandCount, SLIDE_PREFIX, Schedule};
+pub use class_plan::{Assignment, ClassFile, ClassPlan, HandCount, SLIDE_PREFIX, Schedule};
 pub use code::{Answer, CodeError, ResultCode, Submission, SureResult, codes_in};
 pub use exam::{Answered, Exam, ExamKind, ItemKind};
 pub use fitting::{contradicting, fitting};

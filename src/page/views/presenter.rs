@@ -177,7 +177,7 @@ impl Presenter {
     fn controls(&self, ctx: &Context<Self>) -> Controls {
         let route = &ctx.props().page.route;
         let position = agenda(route).zip(current_item(route)).and_then(|(items, item)| {
-            Some(format!("{} of {}", items.iter().position(|own| *own == item)? + 1, items.len()))
+            Some(format!("Part {} of {}", items.iter().position(|own| *own == item)? + 1, items.len()))
         });
         let buttons = html! {
             if !route.detour {

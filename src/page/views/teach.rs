@@ -150,7 +150,12 @@ impl Component for Teach {
             }
             Msg::Focus(selector) => self.focus = Some(selector.into()),
             Msg::UseAddress => self.address_error = url::set_public_page(&self.address).err().unwrap_or_default(),
-            Msg::Copy(text) => self.copy(text),
+            Msg::Copy(text) => {
+                if text == self.link(&self.class.route(true)) && !self.has_homework() {
+                    self.assign();
+                }
+                self.copy(text);
+            }
             Msg::Copied(text) => self.copied = text,
             Msg::Write(None) => self.shell.to.sandbox.send(Action::Saves(ToWorker::Record)),
             Msg::Write(Some(template)) => {

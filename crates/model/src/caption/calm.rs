@@ -151,5 +151,6 @@ pub(super) fn calm(now: &CaptionContext<'_>) -> Caption {
 /// Returns the running producers that have had at least one record acknowledged.
 fn writers<'a>(now: &CaptionContext<'a>) -> Vec<&'a Arc<str>> {
     let up = |host: u32| now.scene.hosts.get(&host).is_some_and(|host| host.process.is_up());
-    now.scene.producers.iter().filter(|(_, view)| view.acked > 0 && up(view.host)).map(|(name, _)| name).collect()
+    let running = now.scene.producers.iter().filter(|(_, view)| up(view.host));
+    running.filter(|(_, view)| view.acked > 0 || view.oldest.is_some()).map(|(name, _)| name).collect()
 }

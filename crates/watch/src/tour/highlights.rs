@@ -230,7 +230,8 @@ impl Highlights {
             }
         }
         let needs_closing = !ends_near(&picked);
-        picked.order_by_key(|it| (it.step.from, it.step.key));
+        // The controller writes a fencing and its elections as one batch, with the cause last.
+        picked.order_by_key(|it| (it.step.from, it.step.key, it.kind != Kind::Fencing));
         let mut steps: Vec<TourStep> = picked.into_iter().map(|it| it.step).collect();
         if needs_closing {
             let since = steps.last().map_or(start, |step| step.from);

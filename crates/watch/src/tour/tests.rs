@@ -85,7 +85,8 @@ fn a_script_without_steps_gets_derived_ones_if_anything_happens() {
     assert_eq!((&tour.cast, tour.is_declared, tour.end()), (&Cast::everyone(), false, watch.position().at));
     let captions: Vec<&str> = tour.steps.iter().map(|step| &*step.caption).collect();
     assert_eq!(captions[0], "Broker 1 *crashes*.");
-    assert!(captions.contains(&"Broker 2 *becomes the leader* of `orders-0`."), "{captions:?}");
+    let failover = ["The controller *fences broker 1*.", "Broker 2 *becomes the leader* of `orders-0`."];
+    assert!(captions.windows(2).any(|pair| pair == failover), "{captions:?}");
     let (setup, _) = FAILOVER.split_once("crash").expect("it has a crash");
     assert_eq!(self::watch(setup).tour(), None);
 }

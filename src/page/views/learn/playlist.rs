@@ -9,7 +9,7 @@ use crate::store::{classes, incidents, own, progress};
 use crate::widgets::text::plain_prose;
 use terrarium_course::gradebook::LessonKey;
 use terrarium_course::{Answer, Playlist, Submission, incident_id};
-use terrarium_model::route::Route;
+use terrarium_model::route::{Route, View};
 use web_sys::HtmlInputElement;
 use yew::prelude::*;
 
@@ -89,11 +89,16 @@ fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
         |item: &String| Answer::of(&view.progress, item).is_some_and(|it| homework.is_none() || it.check.is_some());
     let is_left = |item: &String| !is_done(item) && is_lesson(item);
     let (mut rows, mut answers, mut minutes) = (Vec::new(), Vec::new(), 0);
+    let (mut earned, mut possible) = (0, 0);
     for item in &list.items {
         let (answer, mut target) = (Answer::of(&view.progress, item), route_of(route, Some(item)));
         let mut key = LessonKey::new(item, own::text(item).as_deref());
         key.has_challenge &= !skips(route, "challenges");
         let (points, most) = key.points(answer.as_ref());
+        if is_lesson(item) {
+            earned += points;
+            possible += most;
+        }
         let points = homework.map(|_| match &answer {
             _ if !is_lesson(item) => "Not graded".to_owned(),
             Some(answer) if is_done(item) && key.has_challenge && !answer.result.solved => {
@@ -126,7 +131,7 @@ fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
     let is_complete = next.is_none() && is_whole && route.other(HAND_IN).is_none();
     let (heading, detail) = match (is_complete, homework) {
         (true, None) => ("Playlist complete", list.title.clone()),
-        (true, Some(_)) => ("Ready to hand in", list.title.clone()),
+        (true, Some(_)) => ("Ready to hand in", format!("{} · {earned} of {possible} points", list.title)),
         (false, None) => (&*list.title, format!("{} · {minutes} min · No account needed", count(list))),
         (false, Some(_)) => (&*list.title, format!("Homework · {} · {minutes} min. {RULES}", count(list))),
     };
@@ -144,6 +149,7 @@ fn items(view: &LearnView, ctx: &Context<LearnView>, list: &Playlist) -> Html {
             if !is_whole { <p class="local-warning" role="alert">{ MISSING }</p> }
             <ol>{ for rows }</ol>
             { start.map(|(route, label)| shell.link(route, "btn big primary", label.into())) }
+            if classes::of(route).is_some() { { shell.link(View::Teach.into(), "btn big line", "Back to your class and its results".into()) } }
             if has_code { { hand_in(view, ctx, &code, next.is_none()) } }
         </>
     }

@@ -6,7 +6,7 @@ use super::hands::Hands;
 use super::moves::Moves;
 use super::place::{self, Place};
 use super::preview::{self, Preview};
-use crate::base::SimTime;
+use crate::base::{SimDuration, SimTime};
 use crate::browser::dom;
 use crate::session::Session;
 use crate::session::actions::PlaybackAction;
@@ -16,6 +16,7 @@ use crate::widgets::links::WATCH;
 use gloo::utils::window;
 use std::rc::Rc;
 use terrarium_course::{Answer, Answered, ExamKind, ItemKind, Progress, homework_seed, record_check};
+use terrarium_model::inspector::CauseKind;
 use terrarium_model::lesson::{Confidence, Reading, ResolvedLesson, SEEDS, Slide, Step, case_seed, commands_in};
 use terrarium_model::route::Route;
 
@@ -552,9 +553,15 @@ impl Learner {
 
     /// Shows the moment of the cause that's on the slide.
     fn rest_at_reason(&self, lesson: &ResolvedLesson, session: &Session) {
-        let cause =
-            self.reading.reason().and_then(|n| lesson.presented_causes().get(n.checked_sub(lesson.explanation.len())?));
-        session.rest_at(cause.map_or(lesson.moments.end, |cause| cause.at));
+        let position = self.reading.reason().and_then(|n| n.checked_sub(lesson.explanation.len()));
+        session.rest_at(match position.and_then(|n| lesson.presented_causes().get(n..)) {
+            // A silence is visible only at its end, just before its effect.
+            Some([cause, effect, ..]) if let CauseKind::Missing(span) = cause.kind => {
+                cause.at.max(effect.at.min(cause.at + span) - SimDuration::from_millis(20))
+            }
+            Some([cause, ..]) => cause.at,
+            _ => lesson.moments.end,
+        });
     }
 
     fn go_on(&mut self, lesson: &ResolvedLesson, session: &Rc<Session>) {
@@ -598,8 +605,8 @@ impl Learner {
             (Some(Err(error)), _) => {
                 format!("That didn’t work: {}", error.message.trim().lines().next().unwrap_or_default())
             }
-            (_, Some((label, _))) => format!("Your move: {label}"),
-            _ => format!("Your move: `{}`", line.replace("--command-property ", "")),
+            (_, Some((label, _))) => format!("Your last move: {label}"),
+            _ => format!("Your last move: `{}`", line.replace("--command-property ", "")),
         })
     }
 

@@ -86,7 +86,7 @@ fn sheet(view: &MakerView, ctx: &Context<MakerView>) -> Html {
         Sheet::Run => html! {
             <>
                 { line(Field::Deed, "Button label", "Crash broker 1") }
-                { texts(Field::Watch, "What to watch: a heading, then one item per line", "Broker 1 crashes\nWhich broker takes over?") }
+                { texts(Field::Watch, "What to watch: a heading for the side panel, then one item per line", "Broker 1 crashes\nWhich broker takes over?") }
                 { guided::steps(view, ctx) }
             </>
         },
@@ -94,7 +94,7 @@ fn sheet(view: &MakerView, ctx: &Context<MakerView>) -> Html {
             <>
                 { check_question(view, ctx) }
                 { choice(view, ctx, Field::Figure, "Number to highlight", "None", &offers.figures) }
-                { line(Field::Outcome, "Result, as a sentence that follows the number", "order was lost, even though Kafka had acknowledged it") }
+                { line(Field::Outcome, "Result, as a sentence (after the number, if you chose one)", "order was lost, even though Kafka had acknowledged it") }
                 { choice(view, ctx, Field::Chain, "Show the causes of", "", &offers.chains) }
                 { texts(Field::Explanation, "Explanation", "With `acks=1`, the leader acknowledges an order as soon as it has written it.") }
             </>
@@ -152,7 +152,7 @@ fn commands(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                         <div>
                             if !line.contains('\n') { <input class="mono" aria-label="Command" spellcheck="false" value={line.clone()} onchange={edit.clone()} /> }
                             if begins(Phase::Act) { { button(ctx, "Start the run here", MakerAction::Begin(Phase::Act)) } }
-                            if begins(Phase::Task) && *phase != Phase::SetUp { { button(ctx, "Start the solution here", MakerAction::Begin(Phase::Task)) } }
+                            if begins(Phase::Task) && *phase != Phase::SetUp { { button(ctx, "Start the challenge’s solution here", MakerAction::Begin(Phase::Task)) } }
                             { button(ctx, "Remove", MakerAction::Remove) }
                         </div>
                     }
@@ -239,7 +239,7 @@ fn task(view: &MakerView, ctx: &Context<MakerView>) -> Html {
                 <p class="text">{ "After the explanation, learners can try a challenge in the same cluster. This lesson \
                  doesn’t have one yet." }</p>
                 <p class="aside">{ "To add one, click “Try it here”, solve it, and click “Use in the lesson”. Then select the \
-                 solution’s first command, and click “Start the solution here”." }</p>
+                 solution’s first command, and click “Start the challenge’s solution here”." }</p>
                 { button(ctx, "Show the commands", MakerAction::Go(Field::Commands)) }
             </>
         };

@@ -128,9 +128,7 @@ pub(super) fn expectation(view: &MakerView, ctx: &Context<MakerView>, n: usize, 
     match is_true {
         Some(true) => Html::default(),
         _ if view.maker.expected != Some(n) => button(ctx, "Mark as the right answer", MakerAction::Expect(Some(n))),
-        None => {
-            warning("Now choose the condition that matches this answer. The run will show whether it’s true.", unmark())
-        }
+        None => warning("Now choose the matching condition below. The run will show whether it’s true.", unmark()),
         Some(false) => warning(
             "The run contradicts this answer. Watch it on the Run tab, and then change the answer or the run.",
             unmark(),

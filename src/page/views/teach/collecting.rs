@@ -118,6 +118,9 @@ impl Teach {
             self.offer(format!("Updated the results of “{}”.", self.class.name()), "Undo", undo);
         }
         self.edit(&mut |class| class.results.append(&mut intake.results));
+        if self.has_homework() && self.class.assignment.is_none() {
+            self.assign();
+        }
         self.remarks = intake.remarks(&self.class.name());
         self.codes.clear();
         self.focus = Some(".t-remarks".into());
@@ -142,7 +145,10 @@ impl Teach {
             let problem = match Submission::read(code) {
                 Ok(Submission { homework: Some(id), .. }) if id != self.class.id => match classes::get(id) {
                     Some(class) => {
-                        classes::update(id, &mut |class| class.results.push((String::new(), code.into())));
+                        classes::update(id, &mut |class| {
+                            class.results.push((String::new(), code.into()));
+                            class.assignment = Some(super::results::graded_assignment(class));
+                        });
                         format!("is homework for “{}”, so it was added to that class.", class.name())
                     }
                     None => {

@@ -30,7 +30,7 @@ impl Teach {
                 self.button("link", "Open the lesson maker", Msg::Expand(STARTERS.into())),
             ),
             tip(
-                "A room without hosting",
+                "Serving from your laptop",
                 "Unpack a release’s terrarium binary, or install its Python wheel, and run “terrarium serve --lan”. Phones \
                  on the same network can then open the page. There’s nothing to build.",
                 hosting.map(|href| tab_link("Read about hosting and offline use", &href)).unwrap_or_default(),

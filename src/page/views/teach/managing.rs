@@ -34,6 +34,8 @@ pub(crate) enum ClassAction {
     StartFrom(usize),
     RemoveAll,
     ClearResults,
+    /// Grade homework on the playlist as it is now.
+    Regrade,
     /// Take back the results that were just added to the class with this ID.
     RemoveResults(u32, Vec<(String, String)>),
     /// Put back whatever is missing from this earlier state of a class.
@@ -82,7 +84,7 @@ impl Teach {
                 self.focus = Some("#t-order > input".into());
             }
             ClassAction::Duplicate => {
-                let copy = self.class.clone();
+                let copy = ClassPlan { assignment: None, ..self.class.clone() };
                 // A short link would keep leading to the original.
                 self.add(ClassPlan { results: Vec::new(), hands: Vec::new(), short_link: String::new(), ..copy });
                 self.focus = Some("#t-order > input".into());
@@ -100,6 +102,7 @@ impl Teach {
                 self.edit(&mut |class| {
                     class.results.clear();
                     class.hands.clear();
+                    class.assignment = None;
                 });
             }
             ClassAction::Delete | ClassAction::ClearResults => {}
@@ -107,6 +110,10 @@ impl Teach {
                 classes::update(id, &mut |class| class.results.retain(|result| !added.contains(result)));
                 self.remarks.clear();
                 self.open(Some(id));
+            }
+            ClassAction::Regrade => {
+                self.offer_undo("The points are now for the current playlist.".into());
+                self.assign();
             }
             ClassAction::RemoveAll => {
                 self.offer_undo("Removed all items.".into());
@@ -121,6 +128,11 @@ impl Teach {
                 self.edit(&mut |class| class.restore(&old));
             }
         }
+    }
+
+    /// Makes the current playlist the one that homework is graded on.
+    pub(super) fn assign(&mut self) {
+        self.edit(&mut |class| class.assignment = Some(super::results::current_assignment(class)));
     }
 
     /// Call this before removing something from the class.

@@ -2,13 +2,13 @@
 
 use super::catalog::heading;
 use super::collecting::text_message;
-use super::controls::{BUTTON, button, card, group, note, paragraph};
+use super::controls::{BUTTON, button, card, group, note, paragraph, warning};
 use super::exporting::File;
 use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
 use crate::store::{own, playlist};
 use terrarium_course::gradebook::{LessonKey, Report, Student, Tally};
-use terrarium_course::{Answer, identity};
+use terrarium_course::{Answer, Assignment, ClassPlan, identity};
 use terrarium_model::lesson::{Confidence, letter};
 use terrarium_model::text::count;
 use yew::prelude::*;
@@ -17,16 +17,31 @@ use yew::prelude::*;
 const OTHER_LESSONS: [&str; 2] = ["other lessons", "other homework"];
 const STUDENTS: &str = "students";
 
+/// Returns what a class's homework link assigns now.
+pub(super) fn current_assignment(class: &ClassPlan) -> Assignment {
+    let lessons = class.items.iter().filter(|item| playlist::is_lesson(item) && class.slide(item).is_none());
+    Assignment {
+        lessons: lessons.map(|item| playlist::shared_name(item)).collect(),
+        has_challenges: class.has("challenges"),
+    }
+}
+
+/// Returns what a class's homework is graded on.
+pub(super) fn graded_assignment(class: &ClassPlan) -> Assignment {
+    class.assignment.clone().unwrap_or_else(|| current_assignment(class))
+}
+
 impl Teach {
-    /// Returns the IDs that the playlist's lessons have in result codes.
-    fn listed_lessons(&self) -> Vec<String> {
-        let lessons =
-            self.class.items.iter().filter(|item| playlist::is_lesson(item) && self.class.slide(item).is_none());
-        lessons.map(|item| playlist::shared_name(item)).collect()
+    pub(super) fn has_homework(&self) -> bool {
+        self.gradebook.students.iter().any(|student| student.work.homework.is_some())
+    }
+
+    fn assignment(&self, is_homework: bool) -> Assignment {
+        if is_homework { graded_assignment(&self.class) } else { current_assignment(&self.class) }
     }
 
     pub(super) fn report(&self, is_homework: bool) -> Report {
-        let mut ids = self.listed_lessons();
+        let Assignment { lessons: mut ids, has_challenges } = self.assignment(is_homework);
         if ids.is_empty() || self.is_expanded(OTHER_LESSONS[usize::from(is_homework)]) {
             ids.append(&mut self.gradebook.other_lessons(is_homework, &ids).0);
         }
@@ -36,7 +51,7 @@ impl Teach {
         let key = |id: &String| {
             let own = own.iter().map(String::as_str).find(|text| identity(text) == *id);
             let mut key = LessonKey::new(id, own.or_else(|| self.source(id)));
-            key.has_challenge &= self.class.has("challenges");
+            key.has_challenge &= has_challenges;
             key
         };
         self.gradebook.report(is_homework, ids.iter().map(key).collect())
@@ -60,7 +75,7 @@ impl Teach {
         let form = [
             paragraph("", "Paste result codes here"),
             note("Collect them in your class chat or a form, then paste the whole thread. Nothing is uploaded."),
-            self.field(Field::Codes, "Paste result codes here", "KT1-…", &self.codes),
+            self.field(Field::Codes, "Paste result codes here", "KT1-… or KT2-…", &self.codes),
             group("t-jumps", &buttons),
             html! { <div class="t-remarks" role="status" tabindex="-1">{ for self.remarks.iter().map(|text| paragraph("", text)) }</div> },
         ];
@@ -68,7 +83,7 @@ impl Teach {
     }
 
     fn report_view(&self, is_homework: bool) -> Html {
-        let (report, listed) = (self.report(is_homework), self.listed_lessons());
+        let (report, listed) = (self.report(is_homework), self.assignment(is_homework).lessons);
         let (others, is_complete) = self.gradebook.other_lessons(is_homework, &listed);
         let mut parts = Vec::new();
         if !report.students.is_empty() {
@@ -85,6 +100,12 @@ impl Teach {
             } else {
                 Html::default()
             });
+        }
+        if is_homework && self.has_homework() && graded_assignment(&self.class) != current_assignment(&self.class) {
+            parts.push(warning(
+                "You’ve changed the playlist since you assigned it. The points are still for the original assignment.",
+                self.button(BUTTON, "Grade the current playlist instead", Msg::Class(ClassAction::Regrade)),
+            ));
         }
         if !others.is_empty() && !listed.is_empty() {
             let label = match self.is_expanded(OTHER_LESSONS[usize::from(is_homework)]) {

@@ -22,7 +22,7 @@ fn hosting_warning() -> Html {
 
 impl Teach {
     /// Returns a route's link, or nothing while the playlist is empty.
-    fn link(&self, route: &Route) -> String {
+    pub(super) fn link(&self, route: &Route) -> String {
         if self.has_playlist() { playlist::shared_link(route) } else { String::new() }
     }
 
@@ -40,7 +40,7 @@ impl Teach {
         let advice = match (short_link(&self.class.short_link), self.class.short_link.trim()) {
             (Some(_), _) => "The first slide shows your short link. Update its target whenever you change this class.",
             (None, "") if link.contains('#') => {
-                "Your own lessons get their own, denser QR codes when you present. A short link needs only one code."
+                "Students scan an extra QR code for each lesson that you wrote. With a short link, they scan only one."
             }
             (None, "") => "For an address that’s easier to type, shorten the link above with any link shortener.",
             (None, _) => "That isn’t a web address, so the first slide shows the full link.",

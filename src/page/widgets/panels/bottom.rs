@@ -113,6 +113,8 @@ fn height(cluster: &Cluster, tab: Tab) -> f64 {
     match tab {
         _ if cluster.panels.tall => most,
         Tab::Timeline | Tab::Log => least,
+        // On a phone, each line wraps several times.
+        Tab::Logs if cluster.canvas.width <= 640.0 => window * 0.4,
         // An expanded line needs room for its explanation.
         Tab::Logs => (window - REST).max(210.0).min(most),
         _ => (window - REST).min(most).max(least),
