@@ -235,7 +235,8 @@ fullTier("a teacher prepares two classes, writes a lesson, presents it, and grad
       await page.getByLabel("Include each lesson’s challenge").uncheck();
       await page.locator("[value='1.0']").check();
       assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 5", "2 of 5", "4 of 5"], "editing the class changes no points");
-      await button(page, "Grade the current playlist instead").click();
+      assert.equal(await page.getByLabel("Homework link").count(), 0, "one class never has two different homework links");
+      await button(page, "Replace the assignment and regrade").click();
       assert.deepEqual(await page.locator(".t-points").allInnerTexts(), ["2 of 6", "2 of 6", "3 of 6"]);
       await button(page, "Undo").last().click();
       await page.getByLabel("Include each lesson’s challenge").check();
@@ -495,7 +496,7 @@ fullTier("a playlist's handout can leave out the answers, and one question doesn
       assert.doesNotMatch(text, /duplicate parcel|got two parcels/);
       await page.locator(".thumbnail svg").waitFor();
       await page.getByLabel("Answer key").check();
-      await page.getByText("The run:").first().waitFor();
+      await page.getByText(/^The run: .*commit/).first().waitFor();
       await page.getByText("Carol ordered once and got two parcels.").waitFor();
     },
     { ...laptop, path: "?teach" },

@@ -151,7 +151,7 @@ impl Component for Teach {
             Msg::Focus(selector) => self.focus = Some(selector.into()),
             Msg::UseAddress => self.address_error = url::set_public_page(&self.address).err().unwrap_or_default(),
             Msg::Copy(text) => {
-                if text == self.link(&self.class.route(true)) && !self.has_homework() {
+                if text == self.link(&self.class.route(true)) {
                     self.assign();
                 }
                 self.copy(text);

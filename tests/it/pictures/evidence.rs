@@ -358,8 +358,12 @@ consumer c --topic orders --group g --command-property group.protocol=consumer\n
 #[test]
 fn a_phone_has_room_for_a_large_quorum() {
     for voters in [4, 5, 7] {
-        let (player, _) =
-            end_of(&format!("cluster --brokers 3 --controllers {voters}\ncrash controller 102\nrun 9s\n"), 1);
+        let mut script = "cluster --brokers 3 --controllers 3 --quorum dynamic\n".to_owned();
+        for id in 104..=100 + voters {
+            script += &format!("controller {id}\nrun 3s\n");
+            script += &format!("kafka-metadata-quorum.sh --command-config controller-{id}.properties add-controller\n");
+        }
+        let (player, _) = end_of(&(script + "crash controller 102\nrun 9s\n"), 1);
         let picture = picture(&player, &Cast { voters: true, ..Cast::everyone() }, SANDBOXES[3], Detail::Simple);
         assert!((1..=voters).all(|n| says(&picture, &(100 + n).to_string())) && says(&picture, "Down"), "{voters}");
         assert!(!says(&picture, "…"), "{voters}: {:?}", picture.labels);

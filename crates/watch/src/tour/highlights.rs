@@ -193,7 +193,14 @@ impl Highlights {
             self.chapter = self.all.len();
         }
         (new.step.from, new.step.key) = (at, key);
-        self.all.push(new);
+        // The controller writes a fencing and its effects as one batch, with the cause last.
+        let is_effect = |old: &&Highlight| {
+            new.kind == Kind::Fencing
+                && old.step.from == at
+                && matches!(old.kind, Kind::Election | Kind::Offline | Kind::Isr)
+        };
+        let effects = self.all.iter().rev().take_while(is_effect).count();
+        self.all.insert(self.all.len() - effects, new);
         true
     }
 
@@ -230,8 +237,7 @@ impl Highlights {
             }
         }
         let needs_closing = !ends_near(&picked);
-        // The controller writes a fencing and its elections as one batch, with the cause last.
-        picked.order_by_key(|it| (it.step.from, it.step.key, it.kind != Kind::Fencing));
+        picked.order_by_key(|it| (it.step.from, it.step.key));
         let mut steps: Vec<TourStep> = picked.into_iter().map(|it| it.step).collect();
         if needs_closing {
             let since = steps.last().map_or(start, |step| step.from);

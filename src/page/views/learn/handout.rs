@@ -111,7 +111,8 @@ impl Component for Handout {
                     && let Some(after) = self.session.with(end).flatten()
                     && let Some(before) = self.before.take()
                 {
-                    let steps = self.session.tour().map(|tour| tour.steps.clone()).unwrap_or_default();
+                    let steps =
+                        self.session.with(|player| Some(player.tour()?.steps.clone())).flatten().unwrap_or_default();
                     let run = steps.iter().map(|step| step.caption.replace('*', "") + " ").collect();
                     self.ready.push(Some(PrintedLesson { lesson, before, after, run }));
                     self.begin();
@@ -253,9 +254,9 @@ fn back(list: &Playlist, it: &PrintedLesson) -> Html {
             { it.after.clone() }
             <div>
                 <ol>{ held.map(option) }</ol>
-                <p class="run"><b>{ "The run: " }</b>{ plain_prose(&it.run) }</p>
                 { for lesson.explanation.iter().map(|text| html! { <p>{ plain_prose(&with_titles(text)) }</p> }) }
             </div>
+            <p class="run"><b>{ "The run: " }</b>{ plain_prose(&it.run) }</p>
         </article>
     }
 }

@@ -17,7 +17,7 @@ use yew::prelude::*;
 const HAND_IN: &str = "hand-in";
 
 const RULES: &str = "You get a point for each right prediction and Check answer, and only your first try counts. \
-    You can retry a challenge until you earn its point. Your work is saved in this browser.";
+    If a lesson has a challenge, you can retry it until you earn its point. Your work is saved in this browser.";
 
 /// An action on the result code.
 pub(crate) enum CodeAction {

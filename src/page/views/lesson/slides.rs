@@ -41,7 +41,7 @@ fn heading(text: &str) -> Html {
 
 /// Renders one of several paragraphs that take turns.
 fn numbered(text: &str, n: usize, all: usize) -> Html {
-    html! { <p class="reason" key={n}><small>{ format!("{n} of {all}") }</small><span>{ plain_prose(&terrarium_course::with_titles(text)) }</span></p> }
+    html! { <p class="reason" key={n}><small hidden={all == 1}>{ format!("{n} of {all}") }</small><span>{ plain_prose(&terrarium_course::with_titles(text)) }</span></p> }
 }
 
 /// Renders the options with their letters, and highlights the marked one. `reveals` shows the check's answer.
@@ -92,7 +92,11 @@ pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
                 { button("Count hands", "Show of hands (H)", LearnerAction::Hands(0)) }
                 if hands.has_vote(0) { { button("Vote again", "Count a second show of hands", LearnerAction::Hands(1)) } }
             }
-            // During the run, the play bar has its own Next button.
+            // During the run, the play bar has its own buttons for this.
+            if slide.step != Step::Run {
+                <button class="tbtn" aria-label="Previous slide" title="Previous slide (PageUp)" onclick={act(ctx, LearnerAction::Turn(false))}
+                    onmousedown={keep_focus()}>{ crate::browser::icons::icon("left", 18) }</button>
+            }
             if slide.step != Step::Run && (!is_last || playlist::of(&view.cluster.route).is_some()) {
                 { button("Next slide", "Next slide (PageDown)", LearnerAction::Turn(true)) }
             }

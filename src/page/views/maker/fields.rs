@@ -132,7 +132,7 @@ pub(super) fn predicate(
     let group = |holds: bool| facts.iter().filter(move |fact| fact.holds == holds).map(one);
     let result = held.filter(|_| !now.is_empty()).map(|held| {
         let (class, words) = if held {
-            ("so", "True in this run, so this is the right answer")
+            ("so", "The condition is true in this run, so this is the right answer")
         } else {
             ("otherwise", "False in this run")
         };

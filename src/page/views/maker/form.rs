@@ -182,7 +182,7 @@ fn option(view: &MakerView, ctx: &Context<MakerView>, n: usize) -> Html {
         <fieldset key={n}>
             <legend><kbd>{ letter(n) }</kbd></legend>
             { field(view, ctx, Field::Answer(n), Kind::Line, "Answer text", if n == 0 { "It’s lost" } else { "It’s safe" }) }
-            { field(view, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
+            { field(view, ctx, Field::Reason(n), Kind::Line, "Why a learner might choose it (shown under the answer)", if n == 0 { "Only broker 1 had it." } else { "Kafka acknowledged it." }) }
             { guided::expectation(view, ctx, n, held) }
             { guided::suggestions(view, ctx, n) }
             { predicate(view, ctx, Field::Holds(n), "Correct if", held) }

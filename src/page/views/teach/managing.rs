@@ -179,6 +179,7 @@ impl Teach {
                 class.id = ClassPlan::new(class.id).id;
                 class.rename_items(&own::receive_all(lessons, own::Origin::File));
                 self.add(class);
+                self.offer(format!("Imported “{}”.", self.class.name()), "Delete it", ClassAction::Delete);
             }
             Ok(_) => self.shell.error(format!("Cannot import {name}: it’s from a newer version of Kafka Terrarium.")),
             Err(_) => {

@@ -2,7 +2,7 @@
 
 use super::catalog::heading;
 use super::collecting::text_message;
-use super::controls::{BUTTON, button, card, group, note, paragraph, warning};
+use super::controls::{BUTTON, button, card, group, note, paragraph};
 use super::exporting::File;
 use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
@@ -34,6 +34,10 @@ pub(super) fn graded_assignment(class: &ClassPlan) -> Assignment {
 impl Teach {
     pub(super) fn has_homework(&self) -> bool {
         self.gradebook.students.iter().any(|student| student.work.homework.is_some())
+    }
+
+    pub(super) fn differs_from_assignment(&self) -> bool {
+        graded_assignment(&self.class) != current_assignment(&self.class)
     }
 
     fn assignment(&self, is_homework: bool) -> Assignment {
@@ -101,11 +105,8 @@ impl Teach {
                 Html::default()
             });
         }
-        if is_homework && self.has_homework() && graded_assignment(&self.class) != current_assignment(&self.class) {
-            parts.push(warning(
-                "You’ve changed the playlist since you assigned it. The points are still for the original assignment.",
-                self.button(BUTTON, "Grade the current playlist instead", Msg::Class(ClassAction::Regrade)),
-            ));
+        if is_homework && self.has_homework() && self.differs_from_assignment() {
+            parts.push(note("These points are for the playlist as you assigned it, before your changes."));
         }
         if !others.is_empty() && !listed.is_empty() {
             let label = match self.is_expanded(OTHER_LESSONS[usize::from(is_homework)]) {

@@ -3,6 +3,7 @@
 use super::catalog::heading;
 use super::controls::{BUTTON, card, group, note, paragraph, tab_link, warning};
 use super::exporting::File;
+use super::managing::ClassAction;
 use super::{Field, Msg, Teach};
 use crate::browser::{qr, url};
 use crate::store::{classes, own, playlist};
@@ -110,6 +111,19 @@ impl Teach {
     }
 
     pub(super) fn homework(&self) -> Html {
+        // Students with different links would be graded on the same lessons.
+        if self.differs_from_assignment() {
+            let content = [
+                warning(
+                    "You’ve changed the playlist since you assigned it. The link that you sent still works, and its \
+                     points haven’t changed.",
+                    Html::default(),
+                ),
+                self.button(BUTTON, "Assign it as a new class", Msg::Class(ClassAction::Duplicate)),
+                self.button(BUTTON, "Replace the assignment and regrade", Msg::Class(ClassAction::Regrade)),
+            ];
+            return card("t-homework", "Homework", "", &content);
+        }
         let link = self.link(&self.class.route(true));
         let content = [
             paragraph(
@@ -121,8 +135,8 @@ impl Teach {
             self.long_link(&link, true),
             hosting_warning(),
             note(
-                "A lesson has one point each for its prediction, its Check question, and its challenge. Scenarios and \
-                 incidents aren’t graded. To assign different lessons, make another class.",
+                "A lesson has one point each for its prediction, its Check question, and its challenge, if you \
+                 include challenges. Scenarios and incidents aren’t graded.",
             ),
             warning(
                 "A static page can’t prevent cheating. Students can look up the answers, start over in another browser, \
