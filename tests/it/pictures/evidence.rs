@@ -358,7 +358,7 @@ consumer c --topic orders --group g --command-property group.protocol=consumer\n
 #[test]
 fn a_phone_has_room_for_a_large_quorum() {
     for voters in [4, 5, 7] {
-        let mut script = "cluster --brokers 3 --controllers 3 --quorum dynamic\n".to_owned();
+        let mut script = "cluster --brokers 3 --controllers 3 --quorum dynamic\nrun 5s\n".to_owned();
         for id in 104..=100 + voters {
             script += &format!("controller {id}\nrun 3s\n");
             script += &format!("kafka-metadata-quorum.sh --command-config controller-{id}.properties add-controller\n");
