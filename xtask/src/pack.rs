@@ -38,8 +38,8 @@ pub enum Cargo {
     Keep,
 }
 
-/// Keeps the stack frames of the page's release small, because code with short, repeating offsets compresses better. The
-/// engine needs the speed that these flags give up.
+/// Makes the stack frames of the page's release even smaller than `.cargo/config.toml` does. The engine needs the speed
+/// that these flags give up.
 const PAGE_FLAGS: [&str; 2] = ["-Cllvm-args=-inline-max-stacksize=16", "-Cllvm-args=-max-store-memcpy=2"];
 
 /// The crates that the `web` profile optimizes for speed, but that only the engine needs to be fast.

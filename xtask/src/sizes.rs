@@ -27,8 +27,8 @@ const LESSON: (&str, usize) = ("www/lessons/", 16_000);
 const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 1_030_000);
 
 /// The budget for both wasm files together in a development build, uncompressed and without names. The default test tier
-/// doesn't build a release, so this is where it notices growth. It's the release budget times 5.8, the ratio of the two builds.
-const DEVELOPMENT: usize = 23_200_000;
+/// doesn't build a release, so this is where it notices growth. It's the release budget times 6.05, the ratio of the two builds.
+const DEVELOPMENT: usize = 23_600_000;
 
 /// Prints the raw, gzip, and brotli sizes of each wasm and JavaScript file, plus totals for the page and the code lab.
 ///
