@@ -49,7 +49,7 @@ test("progress from the first release still counts, and a merged lesson's link o
       const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Save as CSV").click()]);
       const [heads, row] = readFileSync(await download.path(), "utf8").replaceAll('"', "").split("\r\n");
       assert.equal(heads.match(/\(prediction\)/g).length, 3);
-      assert.match(row, /,billing will read it late,yes,,yes,[^,]+,no,,no,Earlier version: They fail,no,,no$/);
+      assert.match(row, /,billing will read it late,yes,,yes,It goes back, too,no,,no,Earlier version: They fail,no,,no$/);
       await goTo(page, "Learn");
       await link(page, "Summary").first().click();
       await page.locator(".results li", { hasText: /^What if no consumer.*Correct · Challenge solved$/ }).waitFor();
