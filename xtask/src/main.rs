@@ -174,9 +174,9 @@ fn build(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> {
         println!("{}: {:.1} MB", path.display(), bytes.len() as f64 / 1e6);
     }
     // Node.js computes the compressed sizes that a host would send. Skip that for development builds, where compressing
-    // takes longer than building. The `release` test part enforces the budgets.
+    // takes longer than building.
     match kind.release && !kind.without_node {
-        true => sizes::print(&site, false),
+        true => sizes::print(&site, !kind.gallery && !kind.names),
         false => Ok(()),
     }
 }
