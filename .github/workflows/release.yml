@@ -1,17 +1,17 @@
-# Runs the full test tier for a version tag, and attaches its files to a draft release: the site archive, the npm package,
-# and the Linux binary archive and wheel.
-# This workflow has been checked with actionlint, but it has not been run.
+# Builds and tests the release files on each platform. For a version tag, it attaches them to a draft release.
+# This workflow has been checked with actionlint, but it has not been run. Start it manually to try it without a tag.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 
 permissions:
-  contents: write
+  contents: read
 
 jobs:
-  release:
+  linux:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -21,6 +21,61 @@ jobs:
       - run: rustup default 1.95
       # The `install` and `packages` parts write the same files as `cargo xtask dist`, and check them.
       - run: .ci/run --full
-      - run: gh release create "$GITHUB_REF_NAME" target/dist/*.{tar.gz,tgz,whl} --draft --verify-tag --generate-notes
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ubuntu-24.04
+          path: target/dist/*
+          if-no-files-found: error
+
+  other-platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: ubuntu-24.04-arm, node: 20, python: "3.9" }
+          - { os: macos-15, node: 24, python: "3.13" }
+          - { os: macos-15-intel, node: 22, python: "3.11" }
+          - { os: windows-2025, node: 22, python: "3.13" }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 180
+    steps:
+      # The build embeds text files, so they need the same line endings everywhere.
+      - run: git config --global core.autocrlf false
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.node }}
+      - uses: actions/setup-python@v6
+        with:
+          python-version: ${{ matrix.python }}
+      - run: rustup default 1.95
+      - run: cargo xtask dist
+      - run: cargo xtask packages --quick
+      # The site and the npm package work everywhere, so they come from the `linux` job.
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.os }}
+          path: |
+            target/dist/*.whl
+            target/dist/*.tar.gz
+            !target/dist/*-site.tar.gz
+          if-no-files-found: error
+
+  draft:
+    if: github.ref_type == 'tag'
+    needs: [linux, other-platforms]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          path: files
+          merge-multiple: true
+      - run: gh release create "$GITHUB_REF_NAME" files/* --draft --verify-tag --notes "See the [changelog]($CHANGELOG)."
         env:
+          CHANGELOG: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}/docs/changelog.md
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}

@@ -1,10 +1,12 @@
 //! `cargo xtask dist`: builds the release files: an archive of the static site, an archive of the `terrarium` binary,
 //! the npm package, and the Python wheel.
 
+pub mod paths;
+
 use crate::offline;
 use crate::pack::{self, Cargo, Site};
 use crate::packages;
-use crate::project::Project;
+use crate::project::{ENGINE_BIN, GATEWAY_BIN, PAGE_BIN, Project};
 use crate::steps::run;
 use anyhow::{Context, Result};
 use std::env::consts::{ARCH, OS};
@@ -12,8 +14,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The files that both archives include.
-pub const DOCUMENTS: [&str; 3] = ["LICENSE", "NOTICE", "README.md"];
+/// The repository's files that both archives include.
+pub const DOCUMENTS: [&str; 2] = ["LICENSE", "NOTICE"];
+
+pub const SITE_README: &str = include_str!("dist/site.md");
+pub const BINARY_README: &str = include_str!("dist/binary.md");
 
 /// Each archive contains one folder, whose name is the archive's without this extension.
 pub const EXTENSION: &str = ".tar.gz";
@@ -59,9 +64,13 @@ pub fn build(project: &Project, page: &Site) -> Result<Archives> {
         pack::write(page, &page_folder)?;
     }
     // Building the wheel compiles the binary, and the archive reuses it.
-    let packages = packages::release(project, &page_folder)?;
+    let (packages, program) = packages::release(project, &page_folder)?;
+    for bin in [PAGE_BIN, ENGINE_BIN, GATEWAY_BIN] {
+        paths::check(&pack::compiled(project, true).join(format!("{bin}.wasm")))?;
+    }
+    paths::check(&program)?;
     let out = folder(project);
-    let archives = write(&project.root, page, &project.terrarium("release"), &out)?;
+    let archives = write(&project.root, page, &program, &out)?;
     copy_into(&packages.npm, &out)?;
     copy_into(&packages.wheel, &out)?;
     Ok(archives)
@@ -77,11 +86,12 @@ pub fn write(root: &Path, page: &Site, program: &Path, out: &Path) -> Result<Arc
     let binary = format!("kafka-terrarium-{VERSION}-{ARCH}-{OS}");
     fs::create_dir_all(out.join(&binary))?;
     copy_into(program, &out.join(&binary))?;
-    Ok(Archives { site: archive(root, out, &site)?, binary: archive(root, out, &binary)? })
+    Ok(Archives { site: archive(root, out, &site, SITE_README)?, binary: archive(root, out, &binary, BINARY_README)? })
 }
 
 /// Adds the documents to the folder `name` in `out`, and replaces that folder with its archive.
-fn archive(root: &Path, out: &Path, name: &str) -> Result<PathBuf> {
+fn archive(root: &Path, out: &Path, name: &str, readme: &str) -> Result<PathBuf> {
+    fs::write(out.join(name).join("README.md"), readme)?;
     for document in DOCUMENTS {
         copy_into(&root.join(document), &out.join(name))?;
     }

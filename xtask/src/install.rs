@@ -39,10 +39,11 @@ fn check_archives(archives: &Archives, page: &Site) -> Result<()> {
     fs::create_dir(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
     let check = || {
         let mut site = Site::new();
-        pack::add_folder(&mut site, &unpack(&archives.site, &folder)?, "")?;
+        pack::add_folder(&mut site, &unpack(&archives.site, &folder, dist::SITE_README)?, "")?;
         let url = server::start(server::listen(0)?, LiveSite::new(site, false))?;
         fetch_all(&url, page, |_| true).context("the site archive")?;
-        let program = unpack(&archives.binary, &folder)?.join(format!("terrarium{}", env::consts::EXE_SUFFIX));
+        let program = unpack(&archives.binary, &folder, dist::BINARY_README)?
+            .join(format!("terrarium{}", env::consts::EXE_SUFFIX));
         shows_its_page(&program, page, |_| true).context("the binary archive")
     };
     let checked = check();
@@ -50,14 +51,16 @@ fn check_archives(archives: &Archives, page: &Site) -> Result<()> {
     checked
 }
 
-/// Unpacks an archive into `parent` and returns its top-level folder.
-fn unpack(archive: &Path, parent: &Path) -> Result<PathBuf> {
+/// Unpacks an archive into `parent`, checks its documents, and returns its top-level folder.
+fn unpack(archive: &Path, parent: &Path, readme: &str) -> Result<PathBuf> {
     run(Command::new("tar").arg("-xzf").arg(archive).arg("-C").arg(parent))?;
     let name = archive.file_name().unwrap_or_default().to_string_lossy();
     let folder = parent.join(name.trim_end_matches(dist::EXTENSION));
     for document in dist::DOCUMENTS {
         ensure!(folder.join(document).is_file(), "missing {document} in {name}");
     }
+    let has_readme = fs::read_to_string(folder.join("README.md")).is_ok_and(|found| found == readme);
+    ensure!(has_readme, "missing or wrong README.md in {name}");
     Ok(folder)
 }
 

@@ -2,6 +2,7 @@
 
 use crate::bindgen::{BindgenTarget, Job};
 use crate::css;
+use crate::dist::paths;
 use crate::html::{self, Directive};
 use crate::lab;
 use crate::manual;
@@ -100,6 +101,10 @@ pub fn compile_bins(project: &Project, kind: Kind, cargo: Cargo, bins: &[&str]) 
         let mut build = project.cargo(&["build"]);
         build.args(WASM_PACKAGES).args(gallery.then_some("--features=terrarium-page/gallery")).args(profile);
         build.args(bins.iter().map(|bin| format!("--bin={bin}")));
+        if release {
+            let flags = serde_json::to_string(&[paths::remap(project)?])?;
+            build.arg(format!("--config=target.{WASM_TARGET}.rustflags={flags}"));
+        }
         if release && bins == [PAGE_BIN] {
             build.arg(format!("--config=target.{WASM_TARGET}.rustflags={PAGE_FLAGS:?}"));
             build.args(SMALL_IN_PAGE.map(|name| format!("--config=profile.web.package.{name}.opt-level='z'")));

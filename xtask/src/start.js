@@ -44,11 +44,19 @@ function showProgress(fraction) {
 }
 
 /** @param {unknown} error */
-function showFailure(error) {
+function adviceFor(error) {
+  if (location.protocol === "file:") {
+    return "This page needs a web server. Run <code>python3 -m http.server --bind 127.0.0.1</code> in its folder, and open the address that it prints.";
+  }
   const isUnsupported = typeof WebAssembly === "undefined" || error instanceof WebAssembly.CompileError;
-  const advice = isUnsupported
+  return isUnsupported
     ? "The download is damaged, or this browser can’t run it. Try again, or use a newer browser."
     : "The download failed. Check your connection and try again.";
+}
+
+/** @param {unknown} error */
+function showFailure(error) {
+  const advice = adviceFor(error);
   for (const part of document.querySelectorAll(".startup-progress, .setup-picture")) part.setAttribute("hidden", "");
   for (const card of document.querySelectorAll(".startup-failure")) {
     card.removeAttribute("hidden");

@@ -8,6 +8,7 @@ use crate::steps::{is_there, output, run, step};
 use crate::test::Tier;
 use crate::{browser, clients, setup};
 use anyhow::{Context, Result, ensure};
+use std::env::consts::EXE_SUFFIX;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
@@ -16,19 +17,11 @@ use std::{env, fs};
 /// The tests for each package. Those in a `full` directory only run in the full tier.
 const TESTS: &str = "tests/packages";
 
-const NODE_CLIENTS: [&str; 2] = [clients::KAFKAJS, "ws@8.23.4"];
-const NODE_FULL_TIER: [&str; 6] = [
-    "@confluentinc/schemaregistry@1.10.1",
-    "@types/node@20.19.43",
-    "jest@30.5.2",
-    "playwright-core@1.65.1",
-    "typescript@5.9.3",
-    "vitest@4.1.12",
-];
+const NPM_FLAGS: [&str; 4] = ["--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error"];
 
-/// This is the last pytest version that supports Python 3.9. The example uses a newer one where it can.
-const PYTHON_CLIENTS: [&str; 2] = ["confluent-kafka==2.16.1", "pytest==8.4.2"];
-const PYTHON_FULL_TIER: [&str; 2] = ["confluent-kafka[avro,schemaregistry]==2.16.1", "pytest-xdist==3.8.0"];
+/// Their versions are in constraints.txt.
+const PYTHON_CLIENTS: [&str; 2] = ["confluent-kafka", "pytest"];
+const PYTHON_FULL_TIER: [&str; 1] = ["--requirement=requirements.in"];
 
 /// Runs a tier's tests, plus the examples in the full tier. It continues after a failure, to report every failure.
 pub fn test(project: &Project, packages: &Packages, tier: Tier) -> Result<()> {
@@ -58,12 +51,14 @@ pub fn test(project: &Project, packages: &Packages, tier: Tier) -> Result<()> {
 
 fn test_node(machine: &Machine, tier: Tier) -> Result<()> {
     let folder = machine.copy(&format!("{TESTS}/node"))?;
-    machine.node_project(&folder, &[&NODE_CLIENTS[..], tier.pick(&[][..], &NODE_FULL_TIER)].concat())?;
+    machine.node_project(&folder, tier)?;
     let mut node = machine.command("node", &folder);
     node.args(["--test", "--test-concurrency=2", "--test-reporter=spec", "--test-timeout=600000"]);
     for tests in tier.pick(&["."][..], &[".", "full"]) {
-        let paths = fs::read_dir(folder.join(tests))?.flatten().map(|entry| entry.path());
-        node.args(paths.filter(|path| path.to_string_lossy().ends_with(".test.mjs")));
+        // Newer versions of Node.js treat these as globs, so avoid backslashes.
+        let entries = fs::read_dir(folder.join(tests))?.flatten();
+        let paths = entries.map(|entry| format!("{tests}/{}", entry.file_name().to_string_lossy()));
+        node.args(paths.filter(|path| path.ends_with(".test.mjs")));
     }
     if tier == Tier::Full {
         node.env("CHROME_PATH", browser::browser().context(browser::NO_BROWSER)?);
@@ -73,8 +68,7 @@ fn test_node(machine: &Machine, tier: Tier) -> Result<()> {
 
 fn test_python(machine: &Machine, tier: Tier) -> Result<()> {
     let folder = machine.copy(&format!("{TESTS}/python"))?;
-    let python =
-        machine.python_project(&folder, &[&PYTHON_CLIENTS[..], tier.pick(&[][..], &PYTHON_FULL_TIER)].concat())?;
+    let python = machine.python_project(&folder, tier.pick(&PYTHON_CLIENTS[..], &PYTHON_FULL_TIER[..]))?;
     run(machine.command(python, &folder).args(["-m", "pytest"]).args(tier.pick(Some("--ignore=full"), None)))
 }
 
@@ -83,7 +77,7 @@ fn test_python(machine: &Machine, tier: Tier) -> Result<()> {
 pub fn bench(project: &Project, packages: &Packages) -> Result<()> {
     let machine = Machine::new(project, packages)?;
     let folder = machine.copy(&format!("{TESTS}/bench"))?;
-    machine.node_project(&folder, &NODE_CLIENTS)?;
+    machine.node_project(&folder, Tier::Default)?;
     let mut bench = machine.command(machine.python_project(&folder, &PYTHON_CLIENTS)?, &folder);
     if is_there(project.command("go").arg("version")) {
         // The throughput benchmark's module pins kfake's version.
@@ -112,9 +106,10 @@ struct Machine<'a> {
 impl<'a> Machine<'a> {
     fn new(project: &'a Project, packages: &'a Packages) -> Result<Self> {
         let all = env::var_os("PATH").unwrap_or_default();
-        let has_rust = |folder: &PathBuf| ["cargo", "rustc"].iter().any(|name| folder.join(name).exists());
+        let has = |folder: &Path, name: &str| folder.join(format!("{name}{EXE_SUFFIX}")).exists();
+        let has_rust = |folder: &PathBuf| has(folder, "cargo") || has(folder, "rustc");
         // A system-wide Rust shares its directory with programs that the tests need.
-        let is_needed = |folder: &PathBuf| ["node", "sh"].iter().any(|name| folder.join(name).exists());
+        let is_needed = |folder: &PathBuf| has(folder, "node") || has(folder, "sh");
         let path = env::join_paths(env::split_paths(&all).filter(|folder| !has_rust(folder) || is_needed(folder)))?;
         let home = empty(env::temp_dir().join(format!("terrarium-packages-{}", process::id())))?;
         Ok(Self { project, packages, home, path })
@@ -130,24 +125,35 @@ impl<'a> Machine<'a> {
         Ok(to)
     }
 
-    /// Installs the npm package without a registry, and then the other packages.
-    fn node_project(&self, folder: &Path, others: &[&str]) -> Result<()> {
-        fs::write(folder.join("package.json"), "{}\n")?;
-        run(self.npm_install(folder).arg("--offline").arg(&self.packages.npm))?;
-        run(self.npm_install(folder).args(others))
+    /// Copies the files that list and lock the tests' dependencies.
+    fn copy_locks(&self, names: [&str; 2], folder: &Path) -> Result<()> {
+        for name in names {
+            fs::copy(self.project.root.join(TESTS).join(name), folder.join(name))
+                .with_context(|| format!("cannot copy {TESTS}/{name}"))?;
+        }
+        Ok(())
+    }
+
+    /// Installs a tier's locked dependencies, and then the npm package without a registry.
+    fn node_project(&self, folder: &Path, tier: Tier) -> Result<()> {
+        self.copy_locks(["package.json", "package-lock.json"], folder)?;
+        let dev = tier.pick("--omit=dev", "--include=dev");
+        run(self.npm(folder).args(["ci", dev]).args(NPM_FLAGS))?;
+        run(self.npm_install(folder).args([dev, "--offline"]).arg(&self.packages.npm))
     }
 
     /// Installs the wheel without an index in a new virtual environment, and then the other packages. Returns its Python.
     fn python_project(&self, folder: &Path, others: &[&str]) -> Result<PathBuf> {
+        self.copy_locks(["requirements.in", "constraints.txt"], folder)?;
         let python = setup::new_venv(&folder.join(".venv"))?;
         run(self.enter(&mut setup::pip_install(&python), folder).arg("--no-index").arg(&self.packages.wheel))?;
-        run(self.enter(&mut setup::pip_install(&python), folder).args(others))?;
+        run(self.enter(&mut setup::pip_install(&python), folder).arg("--constraint=constraints.txt").args(others))?;
         Ok(python)
     }
 
     fn npm_install(&self, folder: &Path) -> Command {
         let mut npm = self.npm(folder);
-        npm.args(["install", "--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error"]);
+        npm.arg("install").args(NPM_FLAGS);
         npm
     }
 

@@ -4,6 +4,7 @@
 //! the same way, but the wheel's binary is a small launcher for the debug binary.
 
 mod check;
+mod glibc;
 
 use crate::bindgen::{BindgenTarget, Job};
 use crate::pack::{self, Cargo, Kind, Site};
@@ -19,6 +20,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const MATURIN: &str = "maturin==1.17.1";
+
+/// Zig can link against an older glibc than the build machine's.
+const ZIG: &str = "ziglang==0.17.1";
 
 /// The release npm package's size budget in bytes, both as a tarball and installed.
 const NPM_BUDGET: u64 = 10_000_000;
@@ -47,16 +51,17 @@ impl Packages {
 
 /// `cargo xtask packages`: tests or benchmarks packages that are already built.
 pub fn run_all(project: &Project, arguments: &mut lexopt::Parser) -> Result<()> {
-    let (mut folder, mut bench) = (None, false);
+    let (mut folder, mut bench, mut tier) = (None, false, Tier::Full);
     while let Some(argument) = arguments.next()? {
         match argument {
             Long("bench") => bench = true,
+            Long("quick") => tier = Tier::Default,
             Value(path) if folder.is_none() => folder = Some(PathBuf::from(path)),
             other => return Err(other.unexpected().into()),
         }
     }
     let packages = Packages::find(&folder.unwrap_or_else(|| dist::folder(project)))?;
-    if bench { check::bench(project, &packages) } else { check::test(project, &packages, Tier::Full) }
+    if bench { check::bench(project, &packages) } else { check::test(project, &packages, tier) }
 }
 
 /// The `packages` test part.
@@ -68,7 +73,7 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
         return Ok(Outcome::Skipped("install Python 3.9 or later (Debian: python3 and python3-venv)".into()));
     }
     if !cfg!(unix) {
-        return Ok(Outcome::Skipped("the tests use Unix signals: run them on Linux or macOS".into()));
+        return Ok(Outcome::Skipped("run `cargo xtask dist` and `cargo xtask packages --quick` instead".into()));
     }
     let packages = match tier {
         Tier::Default => development(project)?,
@@ -82,16 +87,28 @@ pub fn part(project: &Project, tier: Tier) -> Result<Outcome> {
     Ok(test::passed())
 }
 
-/// Builds the release packages around the page in a directory. This also compiles the release binary.
-pub fn release(project: &Project, page: &Path) -> Result<Packages> {
+/// Builds the release packages around the page in a directory. Also returns the path of the wheel's binary.
+pub fn release(project: &Project, page: &Path) -> Result<(Packages, PathBuf)> {
     let out = empty(project.target.join("packages/release"))?;
     npm(project, true, page, &out)?;
+    let host = output(project.command("rustc").arg("--print=host-tuple"))?.trim().to_owned();
+    let uses_glibc = host.ends_with("-linux-gnu");
     step("building the release binary and the wheel", || {
         let mut maturin = maturin(project, &project.root.join("Cargo.toml"), &out)?;
+        maturin.args(["--release", "--locked", "--target", &host, "--target-dir"]).arg(&project.target);
+        maturin.env("CARGO_ENCODED_RUSTFLAGS", dist::paths::remap(project)?);
+        if uses_glibc {
+            maturin.args(["--zig", "--compatibility", &glibc::tag()]);
+            maturin.env("CARGO_ZIGBUILD_PYTHON_PATH", setup::python_tools(project, "zig", &[ZIG])?);
+        }
         // build.rs embeds the folder that this variable names.
-        run(maturin.args(["--release", "--locked", "--target-dir"]).arg(&project.target).env("TERRARIUM_PAGE", page))
+        run(maturin.env("TERRARIUM_PAGE", page))
     })?;
-    Packages::find(&out)
+    let (packages, program) = (Packages::find(&out)?, project.terrarium(&format!("{host}/release")));
+    if uses_glibc {
+        step("checking the glibc version", || glibc::check(&program, &packages.wheel))?;
+    }
+    Ok((packages, program))
 }
 
 /// Builds the development packages.
