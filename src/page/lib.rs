@@ -22,6 +22,7 @@ pub fn start() {
     while let Ok(Some(sheet)) = gloo::utils::document().query_selector("link[disabled]") {
         sheet.remove_attribute("disabled").expect("the attribute name is valid");
     }
+    browser::dom::render_after_input();
     views::learn::keep_first_frame();
     if browser::url::asks_for_notes() {
         yew::Renderer::<views::notes::Notes>::new().render();

@@ -47,6 +47,8 @@ const args = [
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
+  // Validate each wasm function when it first runs. Most never do.
+  "--js-flags=--wasm-lazy-validation",
   `--host-resolver-rules=MAP ${INSECURE_HOST} 127.0.0.1`,
   `--disable-features=${DISABLED_FEATURES}`,
 ];

@@ -34,6 +34,20 @@ test("typing goes to the prompt however the terminal was reached", () =>
     assert.equal(await page.locator(".term > li").count(), 1);
   }, still));
 
+test("a key takes effect before the next one can arrive, however slow the machine is", () =>
+  withPage(async (page) => {
+    await opened(page);
+    const focused = await page.evaluate(async () => {
+      // Every piece of work now seems to take 20 ms.
+      let now = Date.now();
+      Date.now = () => (now += 20);
+      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "9", bubbles: true }));
+      for (let microtasks = 0; microtasks < 20; microtasks += 1) await Promise.resolve();
+      return document.activeElement.id;
+    });
+    assert.equal(focused, "line");
+  }, still));
+
 fullTier("letters don't change a cluster that is hidden or behind a dialog", () =>
   withPage(
     async (page) => {

@@ -2,6 +2,8 @@
 
 use gloo::events::{EventListener, EventListenerOptions, EventListenerPhase};
 use gloo::utils::{document, window};
+use std::pin::pin;
+use std::task::{Context, Waker};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, Event, HtmlElement, KeyboardEvent};
 use yew::TargetCast;
@@ -29,6 +31,20 @@ pub(crate) fn on_key(order: KeyOrder, handle: impl Fn(&KeyboardEvent) -> bool + 
             event.prevent_default();
         }
     })
+}
+
+/// Renders the effect of each key and click before the next one can arrive.
+///
+/// Yew postpones slow work with a timer, and browsers deliver input before timers. So on a busy machine, the letters of a
+/// command could arrive before the prompt appeared, and act as shortcuts.
+pub(crate) fn render_after_input() {
+    // One poll does all the work. Awaiting would hang, because two pending flushes wake each other forever.
+    let flush = || async {
+        let _ = pin!(yew::scheduler::flush()).poll(&mut Context::from_waker(Waker::noop()));
+    };
+    for event in ["keydown", "keyup", "pointerdown", "click", "input", "change"] {
+        EventListener::new(&window(), event, move |_| wasm_bindgen_futures::spawn_local(flush())).forget();
+    }
 }
 
 /// Returns the key, unless it has a modifier or is being typed into a field.
