@@ -83,7 +83,7 @@ write("vitest.d.mts", "export {};\n");
 const declarations = ["--declaration", "--emitDeclarationOnly", "--stripInternal", "--noCheck", "--strict"];
 const language = ["--target", "es2023", "--module", "preserve", "--lib", "es2023,esnext.disposable", "--types", "node"];
 const tsc = [require.resolve("typescript/bin/tsc"), ...declarations, ...language, "--outDir", resolve(OUT, "types")];
-execFileSync(process.execPath, [...tsc, "src/index.ts"], { cwd: HERE, stdio: "inherit" });
+execFileSync(process.execPath, [...tsc, "src/index.ts", "src/jest.ts"], { cwd: HERE, stdio: "inherit" });
 
 const { name, ...manifest } = JSON.parse(readFileSync(join(HERE, "package.json"), "utf8"));
 write("package.json", `${JSON.stringify({ name, version: VERSION, ...manifest }, null, 2)}\n`);

@@ -1,25 +1,23 @@
 //! `terrarium gateway`: serves a simulated cluster on TCP ports.
 
+mod stdin;
+
 use super::arguments::{GatewayArguments, LISTEN};
 use super::import::Reports;
 use super::lines::JsonLines;
 use super::run::{name_of, read};
 use super::wire::WireLog;
 use super::{Console, Status, http, keyboard, live, serve, tool};
-use crate::gateway::{Commander, Gateway, GatewayError, GatewaySpec, Service, Stopped, Watcher, answer_line};
+use crate::gateway::{Gateway, GatewayError, GatewaySpec, Service, Stopped, Watcher};
 use crate::script::Output;
 use crate::session::Session;
 use crate::sim::TraceEvent;
 use serde_json::json;
-use std::io::{BufRead as _, Write as _};
+use std::io::Write as _;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::mpsc::channel;
-use std::time::Duration;
-use terrarium_gateway::{Commands, DEFAULT_LIVE_SCRIPT, Narrator, summary_json};
-
-/// How long a command may keep the gateway busy after stdin has closed, with `--until-eof`.
-const BUSY_LIMIT: Duration = Duration::from_secs(10);
+use stdin::Stdin;
+use terrarium_gateway::{DEFAULT_LIVE_SCRIPT, Narrator, summary_json, unfired_warning};
 
 pub(super) fn gateway(arguments: &GatewayArguments, console: &mut Console<'_>) -> Status {
     match attempt(arguments, console) {
@@ -51,6 +49,8 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
         record: arguments.record.is_some(),
         watcher: Some(Box::new(Logs { narrator, wire })),
     };
+    let reads_stdin = arguments.file.as_deref().and_then(Path::to_str) != Some("-");
+    let stdin = reads_stdin.then(|| Stdin::read(arguments.until_eof));
     let reel = arguments.live.then(Arc::default);
     let gateway = Gateway::start_with(spec, reel.clone()).map_err(|error| told(&name, &error))?;
     for (what, address) in [("Kafka clients", arguments.listen), ("commands", arguments.control)] {
@@ -89,12 +89,11 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
             console.err(&format!("terrarium: {message}\n"));
         }
     }
-    let reads_stdin = arguments.file.as_deref().and_then(Path::to_str) != Some("-");
-    if reads_stdin {
-        take_stdin(gateway.commander(), arguments.until_eof);
+    if let Some(stdin) = stdin {
+        stdin.run_commands(gateway.commander());
     }
-    let stopped = gateway.wait().map_err(|error| told(&name, &error))?;
-    end(arguments, console, &stopped)
+    let (stopped, unfired) = gateway.outcome().map_err(|error| told(&name, &error))?;
+    end(arguments, console, &stopped, &unfired)
 }
 
 /// Returns the fields of the ready line that only some gateways have.
@@ -133,11 +132,19 @@ fn print(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }
 
-fn end(arguments: &GatewayArguments, console: &mut Console<'_>, stopped: &Stopped) -> Result<Status, String> {
+fn end(
+    arguments: &GatewayArguments,
+    console: &mut Console<'_>,
+    stopped: &Stopped,
+    unfired: &[String],
+) -> Result<Status, String> {
     if let (Some(file), Some(save)) = (&arguments.record, &stopped.save) {
         write(file, save)?;
     }
-    console.out(&format!("{}\n", json!({ "stopped": summary_json(&stopped.summary) })));
+    for command in unfired {
+        console.err(&format!("{}\n", unfired_warning(command)));
+    }
+    console.out(&format!("{}\n", json!({ "stopped": summary_json(&stopped.summary, unfired) })));
     if !arguments.quiet {
         console.err(&format!("{}\n", stopped.summary));
     }
@@ -154,43 +161,4 @@ fn told(name: &str, error: &GatewayError) -> String {
 #[expect(clippy::disallowed_methods, reason = "the command line writes the run to a file")]
 fn write(file: &Path, save: &[u8]) -> Result<(), String> {
     std::fs::write(file, save).map_err(|error| format!("terrarium: cannot write {}: {error}", file.display()))
-}
-
-/// Accepts commands on stdin, just like the control port.
-#[expect(clippy::disallowed_methods, reason = "a thread blocks on stdin")]
-fn take_stdin(commander: Commander, until_eof: bool) {
-    std::thread::spawn(move || {
-        let (mut stdin, mut read, mut is_open) = (std::io::stdin().lock(), Commands::default(), true);
-        while is_open {
-            let mut line = Vec::new();
-            is_open = stdin.read_until(b'\n', &mut line).is_ok_and(|n| n > 0);
-            read.extend(&line);
-            if !is_open && !read.pending().is_empty() {
-                // Treat EOF as the end of the last line.
-                read.extend(b"\n");
-            }
-            while let Some(command) = read.take() {
-                let answer = answer_line(&command.and_then(|line| commander.command(&line)));
-                // It's fine if nothing is reading the responses.
-                let _ = std::io::stdout().write_all(answer.as_bytes());
-            }
-        }
-        if until_eof {
-            stop_soon(commander);
-        }
-    });
-}
-
-/// Stops the gateway. If it's busy with a long `run` from the control port, exits without waiting for that.
-#[expect(clippy::disallowed_methods, reason = "the parent process is gone, so nothing else would stop this one")]
-fn stop_soon(commander: Commander) {
-    let (responded, response) = channel();
-    std::thread::spawn(move || {
-        let _ = commander.command("quit");
-        let _ = responded.send(());
-    });
-    if response.recv_timeout(BUSY_LIMIT).is_err() {
-        print("terrarium: exiting in the middle of a command, because stdin was closed");
-        std::process::exit(Status::Wrong as i32);
-    }
 }

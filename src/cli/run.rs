@@ -17,6 +17,7 @@ use std::io::Read as _;
 use std::path::Path;
 use terrarium_sim::script::{coverage_notes, loss_note};
 use terrarium_sim::session::limits;
+use terrarium_sim::sim::request_faults::{unfired_faults, unfired_warning};
 use terrarium_sim::sim::unwritable_imports;
 use terrarium_watch::tour::{Plan, Recorder};
 
@@ -222,8 +223,12 @@ impl Run<'_, '_> {
             _ => None,
         };
         let notes = if judgement.is_some() { coverage_notes(world) } else { show.iter().filter_map(note).collect() };
+        let unfired = unfired_faults(world);
+        for command in &unfired {
+            self.console.err(&format!("{}: {}\n", self.name, unfired_warning(command)));
+        }
         if self.quiet {
-            let mut object = terrarium_gateway::summary_json(&summary);
+            let mut object = terrarium_gateway::summary_json(&summary, &unfired);
             if !notes.is_empty() {
                 object["unchecked"] = notes.into();
             }

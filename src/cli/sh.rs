@@ -209,7 +209,7 @@ impl<'a, 'b> Shell<'a, 'b> {
 
     fn give(&mut self, text: &str) {
         // With breakpoints, `run_to_hit` handles `run`, so nothing needs these events.
-        let reply = limits::command(&mut self.session, text, &mut |_, _| {});
+        let reply = limits::command(&mut self.session, text);
         match reply {
             Ok(Reply::Done) => {
                 // Confirmations go to stderr, so stdout only has the requested output.

@@ -87,12 +87,15 @@ pub struct Ready {
     pub brokers: Vec<ReadyBroker>,
 }
 
+/// A run's result, and the commands whose faults never fired.
+type Outcome = Result<(Stopped, Vec<String>), GatewayError>;
+
 /// A running gateway. Dropping it stops it.
 pub struct Gateway {
     ready: Ready,
     services: Vec<Service>,
     commander: Commander,
-    thread: Option<JoinHandle<Result<Stopped, GatewayError>>>,
+    thread: Option<JoinHandle<Outcome>>,
 }
 
 /// Sends commands to a gateway from any thread.
@@ -159,7 +162,11 @@ impl Gateway {
     ///
     /// # Panics
     /// Panics if the gateway's thread did, which is a bug.
-    pub fn wait(mut self) -> Result<Stopped, GatewayError> {
+    pub fn wait(self) -> Result<Stopped, GatewayError> {
+        self.outcome().map(|(stopped, _)| stopped)
+    }
+
+    pub(crate) fn outcome(mut self) -> Outcome {
         let thread = self.thread.take().expect("the thread is only joined once");
         thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }

@@ -1,7 +1,7 @@
 //! The native event loop: one thread that sleeps until the next simulation or socket event, and then calls the driver.
 
 use super::port::Port;
-use super::{Answer, GatewayError, GatewaySpec, Ready, Refusal, Service, Stopped};
+use super::{Answer, GatewayError, GatewaySpec, Outcome, Ready, Refusal, Service};
 use mio::net::{TcpListener, TcpStream};
 use mio::{Events, Interest, Poll, Token, Waker};
 use std::io;
@@ -123,7 +123,7 @@ fn listen_for_control(address: SocketAddr, poll: &Poll) -> Result<(TcpListener, 
 
 impl EventLoop {
     /// Runs until the gateway is stopped.
-    pub(super) fn run(mut self) -> Result<Stopped, GatewayError> {
+    pub(super) fn run(mut self) -> Outcome {
         let mut events = Events::with_capacity(1_024);
         let listeners = CONTROL.0..FIRST_PORT + self.driver.system().ports.len();
         loop {

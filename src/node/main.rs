@@ -229,8 +229,16 @@ impl Gateway {
 
     /// Closes every socket.
     pub fn stop(self) -> Stopped {
-        let terrarium_gateway::Stopped { summary, save } = self.driver.stop();
-        Stopped { json: summary_json(&summary).to_string(), text: summary.to_string(), good: summary.is_good(), save }
+        let (terrarium_gateway::Stopped { summary, save }, unfired) = self.driver.stop();
+        for command in &unfired {
+            log(&terrarium_gateway::unfired_warning(command));
+        }
+        Stopped {
+            json: summary_json(&summary, &unfired).to_string(),
+            text: summary.to_string(),
+            good: summary.is_good(),
+            save,
+        }
     }
 }
 

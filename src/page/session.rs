@@ -312,7 +312,9 @@ impl Session {
     fn open(&self, opened: Opened) {
         self.lifecycle.stage.set(lifecycle::WorkerStage::Opened);
         self.metadata.begin(&opened);
-        let opened_to_stand = opened.stands && !self.wanted.is_aside;
+        // A recording would run on without its clients.
+        let starts_paused =
+            opened.stands && !self.wanted.is_aside || terrarium_model::scene::is_recording(&opened.scene);
         self.branching.begin();
         self.prompt.begin();
         self.breakpoints.begin();
@@ -327,7 +329,7 @@ impl Session {
         player.set_tour(opened.tour.filter(|_| !self.is_fork()));
         match &self.teaches {
             Some(teaching) => teaching.begin(&mut player),
-            None if opened_to_stand => self.playback.begin_still(&mut player),
+            None if starts_paused => self.playback.begin_still(&mut player),
             None => self.playback.begin(&mut player),
         }
         self.player.replace(Some(player));

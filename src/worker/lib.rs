@@ -101,6 +101,9 @@ pub fn start() {
             let bytes = js_sys::Uint8Array::new(&event.data()).to_vec();
             match decode(&bytes) {
                 Some(Request::Session(message)) => worker.clone().handle(*message),
+                Some(Request::Import { bytes, title }) => {
+                    wasm_bindgen_futures::spawn_local(worker.clone().import(saves::with_title(bytes, &title)))
+                }
                 Some(Request::Fork { title }) => worker.fork(&title),
                 Some(Request::Activity(at)) => worker.report(|track| Parsed::Activity(activity(track, at))),
                 Some(Request::Lag(group, partitions)) => {

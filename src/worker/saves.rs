@@ -162,3 +162,11 @@ impl Worker {
         }
     }
 }
+
+/// Gives a save a title, unless it has one. A save that can't be read stays as it is, so that importing it says why.
+pub(super) fn with_title(bytes: Vec<u8>, title: &str) -> Vec<u8> {
+    match describe(&bytes) {
+        Ok(summary) if summary.title.is_none() => retitled(&bytes, title).unwrap_or(bytes),
+        _ => bytes,
+    }
+}

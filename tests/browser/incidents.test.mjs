@@ -22,7 +22,7 @@ async function type(page, command, output) {
 
 async function isAccessible(page) {
   if (!(await page.evaluate(() => Boolean(window.axe)))) await page.addScriptTag({ path: axe });
-  const { violations } = await page.evaluate(() => window.axe.run());
+  const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
   assert.deepEqual(violations.map((it) => `${it.id}: ${it.nodes[0].html}`), []);
   assert.equal(await page.locator(".incident").evaluate((it) => it.scrollWidth > it.clientWidth), false);
 }

@@ -3,11 +3,12 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { withPage } from "./harness.mjs";
-import { select } from "./terrarium.mjs";
+import { opened, select, shown, state } from "./terrarium.mjs";
 
 const { Kafka, Partitioners, logLevel } = createRequire(new URL("../../lab/package.json", import.meta.url))("kafkajs");
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
@@ -49,7 +50,7 @@ const partitions = (role) => role?.match(/P\d/g) ?? [];
 
 async function assertAccessible(page) {
   if (!(await page.evaluate(() => Boolean(window.axe)))) await page.addScriptTag({ path: axe });
-  const { violations } = await page.evaluate(() => window.axe.run());
+  const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
   assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);
 }
 
@@ -144,3 +145,22 @@ test("a link with the wrong token says what to do", options, async () => {
     await withPage(check, { path: ready.live.replace(/=.*/, "=wrong"), allow: [/WebSocket.*403/] });
   });
 });
+
+test("a test's recording opens paused, under its name, and shows what its client went through", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await page.evaluate((bytes) => {
+      const dataTransfer = new DataTransfer();
+      dataTransfer.items.add(new File([new Uint8Array(bytes)], "lost-ack.save"));
+      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true, cancelable: true }));
+    }, [...readFileSync(new URL("lost-ack.save", import.meta.url))]);
+    await page.getByRole("button", { name: "Open lost-ack" }).click();
+    await page.locator(".log").getByText(/The Produce response from broker \d to \w+ is lost/).waitFor();
+    assert.doesNotMatch(await page.locator(".log").innerText(), /outside (asks|connects)|message to outside/i);
+    await shown(page);
+    assert.equal((await state(page)).playing, false);
+    assert.match(await page.title(), /^lost-ack/);
+    await page.getByRole("tab", { name: "Messages" }).click();
+    await page.getByRole("button", { name: /^Produce/ }).first().waitFor();
+    assert.doesNotMatch(await page.locator("#panel table").innerText(), /Fetch|BrokerHeartbeat|outside/);
+  }));

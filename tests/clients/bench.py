@@ -196,7 +196,7 @@ def main():
             cluster.end()
     median = lambda rows, at: None if rows[0][at] is None else statistics.median(row[at] for row in rows)
     base = [median(found["gateway, RF 1"], at) for at in (0, 1)]
-    print("| cluster | records/s written | to RF 1 | records/s read | to RF 1 | first answer after | memory to bytes on the wire |")
+    print("| Cluster | Records written/s | vs. first row | Records read/s | vs. first row | Startup time | Peak memory per byte sent |")
     print("|---|---|---|---|---|---|---|")
     for name, rows in found.items():
         written, read, _, memory = (median(rows, at) for at in range(4))

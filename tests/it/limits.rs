@@ -204,7 +204,10 @@ fn a_long_typed_run_hands_over_every_event_in_pieces() {
     let mut session = finished(&format!("{TOPIC}{PRODUCER}"));
     session.take_trace();
     let (before, mut pieces) = (session.world().event_count(), Vec::new());
-    limits::command(&mut session, "run 5s", &mut |_, events| pieces.push(events.len() as u64)).unwrap();
+    let end = session.world().now() + "5s".parse().unwrap();
+    while limits::skip_some(&mut session, end, None, u64::MAX).is_none() {
+        pieces.push(session.take_trace().len() as u64);
+    }
     pieces.push(session.take_trace().len() as u64);
     assert!(pieces.len() > 3, "{pieces:?}");
     assert_eq!(pieces.iter().sum::<u64>(), session.world().event_count() - before);

@@ -25,6 +25,7 @@ mod promises;
 mod recordings;
 mod registry;
 mod released;
+mod request_faults;
 mod sandbox;
 mod script;
 mod session;
@@ -35,3 +36,6 @@ mod what_ifs;
 mod world;
 mod zookeeper;
 mod zookeeper_view;
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -242,6 +242,19 @@ fn the_readme_has_the_current_lesson_count() {
 }
 
 #[test]
+fn the_first_script_prints_what_its_guide_shows() {
+    let path = root().join("docs/guides/scripts.md");
+    let guide = fs::read_to_string(&path).unwrap();
+    let blocks = split(&guide).1;
+    let first = |language: &str| blocks.iter().find(|block| block.0 == language).unwrap().1.clone();
+    let current = guide.replacen(&first("text"), &terrarium(&["run", "-"], &first("terra")).out, 1);
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        fs::write(&path, &current).unwrap();
+    }
+    assert!(fs::read_to_string(path).unwrap() == current, "scripts.md is stale: run this test with UPDATE_GOLDEN=1");
+}
+
+#[test]
 fn the_generated_pages_are_current() {
     for (name, page) in [
         ("reference/script-language.md", script_language()),

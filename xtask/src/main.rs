@@ -65,6 +65,7 @@ Usage: cargo xtask COMMAND
   dist                                    write the site, the binary, the npm package, and the wheel to target/dist/
   packages [FOLDER] [--bench]             test the npm package and the wheel in FOLDER (default: target/dist/) without
                                           building them, or benchmark their startup against kfake and a real broker
+    --quick                               packages: run only the default tier's tests, which don't need a browser
   test [--full[=PART]] [--only PART]      run the checks and print one table; --full adds the slow parts, all seeds,
                                           and all client combinations, and --full=PART does that for one part;
                                           with --require-all, a skipped part fails

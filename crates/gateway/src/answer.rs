@@ -136,16 +136,20 @@ impl Line<'_> {
     }
 }
 
-/// Converts a run's summary to JSON.
-pub fn summary_json(summary: &Summary) -> serde_json::Value {
-    serde_json::json!({
+/// Converts a run's summary to JSON, along with the commands whose faults never fired.
+pub fn summary_json(summary: &Summary, unfired_faults: &[String]) -> serde_json::Value {
+    let mut json = serde_json::json!({
         "seed": summary.seed,
         "time_us": summary.time.0,
         "messages": summary.messages,
         "expectations": { "met": summary.met, "failed": summary.failed },
         "laws_broken": summary.laws_broken,
         "trace_hash": format!("{:016x}", summary.trace_hash),
-    })
+    });
+    if !unfired_faults.is_empty() {
+        json["unfired_faults"] = unfired_faults.into();
+    }
+    json
 }
 
 /// Converts a value to JSON. Durations are in seconds, like `t`.

@@ -5,6 +5,7 @@
 //! [`Driver::serve`]. Each connection gets a limited budget per iteration, so none can starve the others.
 
 mod commands;
+mod waiting;
 
 use crate::base::{ConnId, HostId, SimDuration, SimTime, SortedMap, SortedSet};
 use crate::clock::Clock;
@@ -14,13 +15,14 @@ use crate::peer::{Incoming, Limits, Peer};
 use crate::script::Script;
 use crate::session::{Session, limits};
 use crate::setup::{CompletedScript, authority, compose};
+use crate::sim::request_faults::unfired_faults;
 use crate::sim::{TraceEvent, TraceKind};
-use crate::wire::http::HttpResponse;
 use crate::{GatewayError, ReadyBroker, Service, Stopped, System, Watcher};
 use commands::PendingTool;
 use std::collections::VecDeque;
 use std::time::Duration;
 use terrarium_model::live::Addresses;
+use waiting::{Deferred, Skip, Wait};
 
 /// The number of simulation turns between socket polls.
 const TURNS: u64 = 4_096;
@@ -96,6 +98,9 @@ pub struct Driver<S: System> {
     looked: usize,
     /// Tools that are still running.
     tools: Vec<PendingTool>,
+    skip: Option<Skip>,
+    deferred: VecDeque<Deferred<S::Stream>>,
+    waits: Vec<Wait>,
     /// The number of session outputs already handled.
     heard: usize,
     watcher: Option<Box<dyn Watcher>>,
@@ -136,6 +141,9 @@ impl<S: System> Driver<S> {
             waiting: SortedSet::new(),
             looked: 0,
             tools: Vec::new(),
+            skip: None,
+            deferred: VecDeque::new(),
+            waits: Vec::new(),
             heard: 0,
             watcher: options.watcher,
             live: options.live.then(Live::default),
@@ -199,25 +207,32 @@ impl<S: System> Driver<S> {
         self.stopping
     }
 
-    /// Closes every connection, and returns the run's result.
-    pub fn stop(self) -> Stopped {
+    /// Closes every connection. Returns the run's result, and the commands whose faults never fired.
+    pub fn stop(mut self) -> (Stopped, Vec<String>) {
+        self.stopping = true;
+        self.cancel_skips();
+        self.check_waits();
         let save = self.session.outside_is_kept().then(|| self.session.to_save());
-        Stopped { summary: self.session.summary(), save }
+        (Stopped { summary: self.session.summary(), save }, unfired_faults(self.session.world()))
     }
 
     /// Returns how long the caller can sleep, or `None` to wait for a socket event.
     pub fn timeout(&self) -> Option<Duration> {
-        if self.lags || !self.queue.is_empty() {
+        if self.lags || self.skip.is_some() || !self.queue.is_empty() || !self.deferred.is_empty() {
             return Some(Duration::ZERO);
         }
         let wall = self.system.elapsed();
         let due = self.session.next_at().into_iter().chain(self.idle_until).min();
         let sample = self.live.as_ref().map(|live| live.due().saturating_sub(wall));
-        due.map(|at| self.clock.until(at, wall)).into_iter().chain(sample).min()
+        let waits = self.waits.iter().map(|wait| wait.deadline.saturating_sub(wall));
+        due.map(|at| self.clock.until(at, wall)).into_iter().chain(sample).chain(waits).min()
     }
 
-    /// Advances the simulation to the current wall-clock time.
+    /// Advances the simulation to the current wall-clock time, or by one slice of a skip.
     pub fn advance(&mut self) {
+        if self.skip.is_some() {
+            return self.continue_skip();
+        }
         let wall = self.system.elapsed();
         let mut target = self.clock.now(wall);
         if let Some(due) = self.session.next_at()
@@ -232,6 +247,9 @@ impl<S: System> Driver<S> {
 
     /// Adds a client's connection to a port.
     pub fn accept(&mut self, port: usize, token: usize, stream: S::Stream) {
+        if self.skip.is_some() {
+            return self.deferred.push_back(Deferred::Accept { port, token, stream });
+        }
         let (conn, limits) = match self.ports[port].server {
             Server::Broker(id) => (self.session.external_connect(id), self.limits(id)),
             Server::Http(_, port) => (Ok(self.session.external_connect_http(port)), HTTP),
@@ -249,6 +267,9 @@ impl<S: System> Driver<S> {
 
     /// Notes that a connection may be readable or writable again.
     pub fn ready(&mut self, token: usize, readable: bool) {
+        if self.skip.is_some() && !self.controls.contains_key(&token) {
+            return self.deferred.push_back(Deferred::Ready { token, readable });
+        }
         if let Some(peer) = self.peers.get_mut(&token) {
             peer.active_at = self.session.world().now();
             peer.readable |= readable;
@@ -263,14 +284,19 @@ impl<S: System> Driver<S> {
     /// # Errors
     /// Fails if the watcher has failed or the simulation has reached its memory limit, which ends the run.
     pub fn serve(&mut self) -> Result<(), GatewayError> {
-        // As in Kafka, close idle connections only after polling, so that data that arrived in the meantime counts as
-        // activity.
-        self.close_idle();
-        self.collect();
-        self.look_at_waiting();
+        self.resume_deferred();
+        if self.skip.is_none() {
+            // As in Kafka, close idle connections only after polling, so that data that arrived in the meantime counts
+            // as activity.
+            self.close_idle();
+            self.collect();
+            self.look_at_waiting();
+        }
         for _ in 0..self.queue.len() {
             let Some(token) = self.queue.pop_front() else { break };
-            if let Some(peer) = self.peers.get_mut(&token) {
+            if self.skip.is_some() && self.peers.contains_key(&token) {
+                self.queue.push_back(token);
+            } else if let Some(peer) = self.peers.get_mut(&token) {
                 peer.queued = false;
                 self.serve_peer(token);
             } else if let Some(control) = self.controls.get_mut(&token) {
@@ -317,30 +343,13 @@ impl<S: System> Driver<S> {
             self.failed.get_or_insert(GatewayError::Failed(error.message.clone()));
         }
         self.hear();
+        self.check_waits();
         if !events.is_empty() {
             self.stream();
         }
         if moved {
             self.follow_servers();
         }
-    }
-
-    /// Runs a command. A long `run` reports its events as it goes, because all of them may not fit in memory.
-    fn run_command(&mut self, text: &str) -> Result<crate::script::Reply, crate::script::Error> {
-        let mut has_reported = false;
-        let reply = limits::command(&mut self.session, text, &mut |session, events| {
-            has_reported = true;
-            if let Some(Err(message)) = self.watcher.as_mut().map(|watcher| watcher.events(session, &events)) {
-                self.failed.get_or_insert(GatewayError::Failed(message));
-            }
-            if let Some(live) = &mut self.live {
-                live.hear(&events);
-            }
-        });
-        if has_reported {
-            self.follow_servers();
-        }
-        reply
     }
 
     fn follow_servers(&mut self) {
@@ -417,7 +426,7 @@ impl<S: System> Driver<S> {
         for _ in 0..FRAMES {
             let is_ready = self.peers.get(&token).is_some_and(|peer| self.is_ready(peer));
             let Some(peer) = self.peers.get_mut(&token) else { return };
-            if peer.flush().is_err() || (peer.closing && peer.is_flushed()) {
+            if peer.flush().is_err() || peer.is_finished() {
                 return self.part(token);
             }
             if !peer.is_flushed() || peer.closing || !peer.may_have_more() {
@@ -446,12 +455,7 @@ impl<S: System> Driver<S> {
                     self.notice(&format!("Broker {broker} closed a connection: invalid receive (size = {length})."));
                     return self.part(token);
                 }
-                Incoming::BadRequest(why) => {
-                    peer.send(vec![HttpResponse { body: why.into(), ..HttpResponse::new(400) }.bytes()]);
-                    // The connection is closed either way.
-                    let _ = peer.flush();
-                    return self.part(token);
-                }
+                Incoming::Responded => {}
             }
             if bytes >= BYTES {
                 break;

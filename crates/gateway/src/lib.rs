@@ -16,6 +16,7 @@
 //! | `setup` | completes the script with ports, host names, the date, and the network |
 //! | `drive` | runs the simulation, serves the connections, and runs commands |
 //! | `peer` | a client connection: reads and writes frames |
+//! | `http` | parses requests to the registry and Connect, and adapts their responses |
 //! | `control` | a control connection: reads commands and writes one response line for each |
 //! | `requests` | the control port's JSON requests, which the test helpers use |
 //! | `live` | samples the cluster for the live view |
@@ -25,6 +26,7 @@ mod answer;
 mod clock;
 mod control;
 mod drive;
+mod http;
 mod live;
 mod narrator;
 mod peer;
@@ -37,6 +39,7 @@ pub use drive::{Driver, Options};
 pub use live::DEFAULT_LIVE_SCRIPT;
 pub use narrator::Narrator;
 pub use setup::{authority, plan};
+pub use sim::request_faults::unfired_warning;
 pub use terrarium_model::live::Reel;
 
 use script::{Output, Summary};

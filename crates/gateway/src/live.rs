@@ -6,12 +6,13 @@
 use crate::System;
 use crate::answer::{Answer, Refusal};
 use crate::base::SimTime;
-use crate::sim::{TraceEvent, World};
+use crate::sim::{TraceEvent, TraceKind, World, operator_metrics};
 use std::time::Duration;
 use terrarium_model::link::encode;
 use terrarium_model::live::{Addresses, Health, Update, keep_recent};
 use terrarium_model::scene::{Delta, Scene};
 use terrarium_model::timeline::{Line, Weight};
+use terrarium_protocol::machine::Fact;
 use terrarium_watch::observe::Sampler;
 
 /// The cluster for a live view without a script. Records are kept in memory, so each partition has a size limit.
@@ -26,6 +27,8 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// The longest time between samples in a quiet cluster. Rates and timers change without any event.
 const QUIET_INTERVAL: Duration = Duration::from_secs(1);
+
+const METRICS_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The time between samples is at least this many times the cost of one.
 const REST: u32 = 40;
@@ -48,11 +51,17 @@ pub(crate) struct Live {
     /// The earliest time for the next sample.
     rested: Duration,
     has_news: bool,
+    /// Whether a rebalance has started since the last sample.
+    has_rebalanced: bool,
+    metrics_due: Duration,
 }
 
 impl Live {
     pub(crate) fn hear(&mut self, events: &[TraceEvent]) {
         self.sampler.hear(events);
+        self.has_rebalanced |= events.iter().any(|event| {
+            matches!(event.kind, TraceKind::Fact(Fact::GroupRebalancing { .. } | Fact::GroupTargeted { .. }))
+        });
         self.has_news = true;
     }
 
@@ -100,9 +109,14 @@ impl Live {
         if is_keyframe {
             (delta, log) = (Delta::between(&Scene::default(), self.sampler.scene()), self.log.clone());
         }
+        let metrics = (start >= self.metrics_due).then(|| operator_metrics(world));
+        if metrics.is_some() {
+            self.metrics_due = start + METRICS_INTERVAL;
+        }
         system.publish(encode(&Update {
             at: world.now(),
-            health: Health::of(self.sampler.scene()),
+            health: Health::of(self.sampler.scene(), std::mem::take(&mut self.has_rebalanced)),
+            metrics,
             keyframe: is_keyframe.then(|| self.addresses.clone()),
             delta,
             log,

@@ -4,7 +4,7 @@
 //! The buffer grows only as bytes arrive, and an idle Kafka connection has none.
 
 use crate::base::{ConnId, SimDuration, SimTime};
-use crate::wire::http::HttpRequest;
+use crate::http::{Exchange, Progress};
 use bytes::{Bytes, BytesMut};
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
@@ -39,6 +39,8 @@ pub(crate) struct Peer<T> {
     /// The simulated time of the last read or write activity.
     pub(crate) active_at: SimTime,
     limits: Limits,
+    /// The current request, on a connection to an HTTP server.
+    http: Exchange,
     /// Whether it connected while the broker's machine had no power, so the broker never accepted it.
     pub(crate) is_unaccepted: bool,
 }
@@ -64,8 +66,8 @@ pub(crate) enum Incoming {
     End,
     /// An invalid frame length. The connection must be closed.
     BadLength(i32),
-    /// An invalid HTTP request, and why. The connection must be closed.
-    BadRequest(String),
+    /// The gateway has queued its own HTTP response.
+    Responded,
 }
 
 impl<T: Read + Write> Peer<T> {
@@ -82,6 +84,7 @@ impl<T: Read + Write> Peer<T> {
             queued: false,
             active_at: now,
             limits,
+            http: Exchange::default(),
             is_unaccepted: false,
         }
     }
@@ -94,7 +97,14 @@ impl<T: Read + Write> Peer<T> {
     /// Queues frames, including their length prefixes, for writing.
     pub(crate) fn send(&mut self, frames: Vec<Bytes>) {
         self.is_waiting &= frames.is_empty();
-        self.unsent.extend(frames);
+        for frame in frames {
+            self.unsent.push_back(if self.limits.is_http { self.http.respond(&frame) } else { frame });
+        }
+    }
+
+    /// Returns whether the connection's last response has been written.
+    pub(crate) fn is_finished(&self) -> bool {
+        (self.closing || self.http.is_over) && self.is_flushed()
     }
 
     /// Returns whether everything has been written. Kafka doesn't read the next request until then.
@@ -125,11 +135,25 @@ impl<T: Read + Write> Peer<T> {
         Ok(())
     }
 
+    /// Removes a frame from the buffer.
+    fn take(&mut self) -> Incoming {
+        if !self.limits.is_http {
+            return take_frame(&mut self.read, self.limits.request_max_bytes);
+        }
+        match self.http.take(&mut self.read, self.limits.request_max_bytes) {
+            Progress::Incomplete => Incoming::Nothing,
+            Progress::Request(request) => Incoming::Frame(request.bytes()),
+            Progress::Response(response) => {
+                self.unsent.push_back(response);
+                Incoming::Responded
+            }
+        }
+    }
+
     /// Reads the next frame, using `scratch` as the read buffer.
     pub(crate) fn next_frame(&mut self, scratch: &mut [u8]) -> Incoming {
         loop {
-            let take = if self.limits.is_http { take_request } else { take_frame };
-            match take(&mut self.read, self.limits.request_max_bytes) {
+            match self.take() {
                 Incoming::Nothing => {}
                 found => return found,
             }
@@ -180,21 +204,6 @@ fn take_frame(read: &mut BytesMut, max_bytes: usize) -> Incoming {
     Incoming::Frame(if size > SMALL { frame } else { Bytes::copy_from_slice(&frame) })
 }
 
-fn take_request(read: &mut BytesMut, max_bytes: usize) -> Incoming {
-    match HttpRequest::parse(read) {
-        Ok(Some((_, size))) => Incoming::Frame(Bytes::copy_from_slice(&read.split_to(size))),
-        Ok(None) if read.len() > max_bytes => {
-            Incoming::BadRequest(format!("the request is larger than {max_bytes} bytes"))
-        }
-        // A TLS client would wait forever for its handshake.
-        Ok(None) if read.first().is_some_and(|byte| !byte.is_ascii_alphabetic()) => {
-            Incoming::BadRequest("expected a plain HTTP request, without TLS".into())
-        }
-        Ok(None) => Incoming::Nothing,
-        Err(message) => Incoming::BadRequest(message),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -239,17 +248,6 @@ mod tests {
         assert_eq!(take_frame(&mut read, 104_857_600), Incoming::Nothing);
         assert!(read.capacity() < 2 * GROWTH, "{} bytes", read.capacity());
         assert_eq!(missing(&read), Some(100_000_000));
-    }
-
-    #[test]
-    fn takes_http_requests_one_at_a_time() {
-        let first = "POST /subjects/a HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}";
-        let mut read = BytesMut::from(format!("{first}GET /config HTTP/1.1\r\n").as_bytes());
-        assert_eq!(take_request(&mut read, 100), Incoming::Frame(first.into()));
-        assert_eq!(take_request(&mut read, 100), Incoming::Nothing);
-        assert_eq!(take_request(&mut read, 10), Incoming::BadRequest("the request is larger than 10 bytes".into()));
-        let mut tls = BytesMut::from(&b"\x16\x03\x01"[..]);
-        assert!(matches!(take_request(&mut tls, 100), Incoming::BadRequest(why) if why.contains("TLS")));
     }
 
     #[test]

@@ -5,6 +5,7 @@
 //! {"records":{"topic":"orders"}}                                             [{"partition":0,"offset":7,"key":…}]
 //! {"lag":{"group":"billing"}}                                                12
 //! {"save":{}}                                                                "S1RF…"
+//! {"cancel":{}}                                                              null
 //! ```
 //!
 //! Bytes are in base64. The result is the response's `value`.
@@ -12,6 +13,7 @@
 use crate::base::{ConnId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition, partition_for_key};
 use crate::session::Session;
 use crate::sim::World;
+use crate::sim::request_faults::{HELPER_CLIENT_ID, unfired_faults};
 use crate::wire::messages::ProduceRequest;
 use crate::wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use crate::wire::records::{self, Record};
@@ -21,9 +23,6 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::{Value, json};
-
-/// The `client.id` that `produce` uses.
-const CLIENT_ID: &str = "terrarium";
 
 /// The newest version of Produce that names its topics, and that ZooKeeper mode supports too.
 const PRODUCE_VERSION: i16 = 11;
@@ -36,7 +35,7 @@ const BACKOFF: SimDuration = SimDuration::from_millis(100);
 
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase", deny_unknown_fields)]
-enum Request {
+pub(crate) enum Request {
     /// Writes records with `acks=all`, and returns each one's partition and offset.
     Produce { topic: String, records: Vec<NewRecord> },
     /// Returns the records that a `read_committed` consumer would get, ordered by partition and then by offset.
@@ -45,11 +44,21 @@ enum Request {
     Lag { group: String, topics: Option<Vec<String>> },
     /// Returns the recording so far.
     Save {},
+    /// Cancels a `run` from another connection. The driver does that.
+    Cancel {},
+    /// Returns the commands whose request faults haven't fired.
+    Unfired {},
+}
+
+impl Request {
+    pub(crate) fn parse(text: &str) -> Result<Self, String> {
+        serde_json::from_str(text).map_err(|error| format!("invalid request: {error}"))
+    }
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct NewRecord {
+pub(crate) struct NewRecord {
     key: Option<String>,
     value: Option<String>,
     #[serde(default)]
@@ -60,11 +69,13 @@ struct NewRecord {
 }
 
 /// Handles a request, and returns its result.
-pub(crate) fn handle(session: &mut Session, text: &str) -> Result<Value, String> {
-    match serde_json::from_str(text).map_err(|error| format!("invalid request: {error}"))? {
+pub(crate) fn handle(session: &mut Session, request: Request) -> Result<Value, String> {
+    match request {
         Request::Produce { topic, records } => produce(session, &topic, records),
         Request::Records { topic } => read(session.world(), &topic),
         Request::Lag { group, topics } => Ok(lag(session.world(), &group, topics)?.into()),
+        Request::Unfired {} => Ok(unfired_faults(session.world()).into()),
+        Request::Cancel {} => Ok(Value::Null),
         Request::Save {} if session.outside_is_kept() => Ok(STANDARD.encode(session.to_save()).into()),
         Request::Save {} => Err("cannot save: this gateway isn't recording".into()),
     }
@@ -147,7 +158,7 @@ fn produce_frame(tp: &TopicPartition, batch: &Bytes) -> Bytes {
     let name = TopicName(StrBytes::from_string(tp.topic.to_string()));
     let topic = TopicProduceData::default().with_name(name).with_partition_data(vec![partition]);
     let body = ProduceRequest::default().with_acks(-1).with_timeout_ms(30_000).with_topic_data(vec![topic]);
-    let (api, client_id) = (ApiKey::Produce, StrBytes::from_static_str(CLIENT_ID));
+    let (api, client_id) = (ApiKey::Produce, StrBytes::from_static_str(HELPER_CLIENT_ID));
     let body = RequestKind::Produce(body);
     wire::Request { api, version: PRODUCE_VERSION, correlation_id: 0, client_id, body }.frame().slice(4..)
 }
@@ -253,7 +264,7 @@ mod tests {
     }
 
     fn ask(session: &mut Session, request: Value) -> Result<Value, String> {
-        handle(session, &request.to_string())
+        handle(session, Request::parse(&request.to_string())?)
     }
 
     fn write(session: &mut Session, records: Value) -> Result<Value, String> {
@@ -345,7 +356,9 @@ mod tests {
             let mut bytes = valid.as_bytes().to_vec();
             let at = rng.below(bytes.len() as u64) as usize;
             bytes[at] = b"-09{}[]\",:an "[rng.below(13) as usize];
-            accepted += u32::from(handle(&mut session, &String::from_utf8(bytes).unwrap()).is_ok());
+            accepted += u32::from(
+                Request::parse(&String::from_utf8(bytes).unwrap()).and_then(|it| handle(&mut session, it)).is_ok(),
+            );
         }
         assert!((1..500).contains(&accepted), "{accepted} were accepted");
     }

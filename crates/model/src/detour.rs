@@ -28,6 +28,11 @@ pub enum Request {
     OperatorMetrics,
     /// Asks for the log lines around a moment. The response is `Parsed::Logs`.
     Logs(SimTime, LogFilter),
+    /// Like [`ToWorker::Import`], with the title for a save that has none.
+    Import {
+        bytes: Vec<u8>,
+        title: String,
+    },
     /// Asks what a pasted log means. It needs no session. The response is `Parsed::Explanation`.
     Explain(String),
     /// It needs no session. The responses are `Parsed::Incident`.

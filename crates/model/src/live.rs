@@ -3,10 +3,13 @@
 //! The gateway samples its cluster a few times per second. Each [`Update`] changes the previous one's scene, except for a
 //! keyframe, which starts over from an empty scene. A recording can therefore drop everything before any keyframe.
 
+use crate::base::reports::OperatorMetrics;
 use crate::base::{SimDuration, SimTime};
+use crate::caption::{CaptionContext, CaptionWeight, caption};
 use crate::link::decode;
 use crate::scene::{self, Delta, Process, Scene};
-use crate::timeline::Line;
+use crate::stage::Selection;
+use crate::timeline::{Chronicle, Line};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -31,6 +34,9 @@ const SLOW_MOTION: f64 = 0.25;
 const RUN_UP: SimDuration = SimDuration::from_secs(1);
 const REPLAY: SimDuration = SimDuration::from_secs(10);
 
+/// How long the caption names a member that is gone, after its group has rebalanced.
+const DEPARTURE_SHOWN: SimDuration = SimDuration::from_secs(3);
+
 /// One sample of the cluster. `Head` must match its first fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Update {
@@ -43,6 +49,8 @@ pub struct Update {
     pub log: Vec<Line>,
     /// New lines for the terminal: commands are notable, output is routine, and errors are alarms.
     pub printed: Vec<Line>,
+    /// The whole run's metrics. Only some updates have them.
+    pub metrics: Option<OperatorMetrics>,
 }
 
 /// The start of an encoded [`Update`]: its time, its health, and whether it's a keyframe.
@@ -57,7 +65,7 @@ pub struct Addresses {
     pub services: Vec<(String, String)>,
 }
 
-/// The most serious condition in a cluster.
+/// A cluster's most notable condition. A rebalance outranks `Degraded`, which can last much longer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Health {
     #[default]
@@ -70,16 +78,17 @@ pub enum Health {
 }
 
 impl Health {
-    pub fn of(scene: &Scene) -> Self {
+    /// `has_rebalanced` is whether a rebalance started since the last sample. It may already be over.
+    pub fn of(scene: &Scene, has_rebalanced: bool) -> Self {
         let is_up = |broker: i32| scene.broker_process(broker) == Process::Running;
         if scene.partitions.values().any(|partition| !partition.leader.is_some_and(is_up)) {
             Self::Offline
+        } else if has_rebalanced || scene.groups.values().any(|group| group.state.rebalances()) {
+            Self::Rebalancing
         } else if !scene.brokers.keys().all(|id| is_up(*id))
             || scene.partitions.keys().any(|tp| scene.health(tp) != scene::Health::Whole)
         {
             Self::Degraded
-        } else if scene.groups.values().any(|group| group.state.rebalances()) {
-            Self::Rebalancing
         } else {
             Self::Fine
         }
@@ -140,14 +149,61 @@ pub struct Shown {
     pub log: Vec<Line>,
     /// The time in microseconds.
     pub now: f64,
+    departure: Option<Departure>,
+}
+
+/// The last member that a group lost.
+#[derive(Clone, Debug, PartialEq)]
+struct Departure {
+    group: Arc<str>,
+    client: Arc<str>,
+    has_expired: bool,
+    /// When the group was last seen rebalancing because of it.
+    at: SimTime,
 }
 
 impl Shown {
+    /// Returns the headline and the detail of a caption about the trouble at `at`, if there is any.
+    pub fn trouble(&self, at: SimTime) -> Option<(String, String)> {
+        let (scene, chronicle) = (&self.scene, &Chronicle::default());
+        let now = caption(&CaptionContext { scene, at, chronicle, waits: &scene::waits(scene, at), news: &[] });
+        let is_urgent = now.weight >= CaptionWeight::Wait && !matches!(now.about, Some(Selection::Group(_)));
+        let Some(Departure { group, client, has_expired, .. }) = self.departure.as_ref().filter(|_| !is_urgent) else {
+            return (now.weight > CaptionWeight::Calm).then_some((now.headline, now.detail));
+        };
+        let headline = match has_expired {
+            true => format!("`{client}` *missed its heartbeats* and was removed from group `{group}`."),
+            false => format!("`{client}` is *no longer in* group `{group}`."),
+        };
+        let detail = if self.is_rebalancing(group) { "The group is rebalancing its partitions." } else { "" };
+        Some((headline, detail.into()))
+    }
+
+    fn is_rebalancing(&self, group: &str) -> bool {
+        self.scene.groups.get(group).is_some_and(|group| group.state.rebalances())
+    }
+
     fn apply(&mut self, update: Update) {
+        let before = self.scene.groups.clone();
         if update.keyframe.is_some() {
             (self.scene, self.log) = Default::default();
         }
         update.delta.apply(&mut self.scene);
+        self.departure = self.departure.take().and_then(|it| match self.is_rebalancing(&it.group) {
+            true => Some(Departure { at: update.at, ..it }),
+            false => (update.at < it.at + DEPARTURE_SHOWN).then_some(it),
+        });
+        for (id, old) in &before {
+            let Some(new) = self.scene.groups.get(id) else { continue };
+            if new.members.iter().any(|member| old.members.iter().all(|it| it.id != member.id)) {
+                self.departure.take_if(|it| it.group == *id);
+            } else if let Some(gone) = old.members.iter().find(|member| new.members.iter().all(|it| it.id != member.id))
+            {
+                let has_expired = gone.session.is_some_and(|session| session.until <= update.at);
+                self.departure =
+                    Some(Departure { group: id.clone(), client: gone.client.clone(), has_expired, at: update.at });
+            }
+        }
         keep_recent(&mut self.log, update.log);
         self.now = self.now.max(update.at.0 as f64);
     }
@@ -168,6 +224,7 @@ pub struct LivePlayer {
     pub addresses: Addresses,
     /// The terminal's lines, oldest first.
     pub printed: Vec<Line>,
+    pub metrics: OperatorMetrics,
     reel: Reel,
     present: Shown,
     past: Option<Past>,
@@ -179,6 +236,9 @@ impl LivePlayer {
         let Some(mut update) = decode::<Update>(&bytes) else { return false };
         update.keyframe.iter().for_each(|addresses| self.addresses = addresses.clone());
         keep_recent(&mut self.printed, std::mem::take(&mut update.printed));
+        if let Some(metrics) = update.metrics.take() {
+            self.metrics = metrics;
+        }
         // After the gateway has stalled, its clock is behind ours.
         self.present.now = self.present.now.min(update.at.0 as f64 + MAX_DRIFT);
         self.present.apply(update);
@@ -257,7 +317,11 @@ impl LivePlayer {
     pub fn toggle_replay(&mut self) {
         if self.past.is_none() {
             let changes = self.changes();
-            let trouble = changes.windows(2).rfind(|pair| pair[0].1 == Health::Fine).map(|pair| pair[1].0);
+            // Any other change is a step toward recovery.
+            let is_disruption = |from, to| {
+                matches!((from, to), (Health::Fine, _) | (_, Health::Offline) | (Health::Degraded, Health::Rebalancing))
+            };
+            let trouble = changes.windows(2).rfind(|pair| is_disruption(pair[0].1, pair[1].1)).map(|pair| pair[1].0);
             let (from, before) = trouble.map_or((self.span().1, REPLAY), |at| (at, RUN_UP));
             self.seek(SimTime(from.0.saturating_sub(before.0)));
         }

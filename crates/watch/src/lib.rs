@@ -27,3 +27,7 @@ use terrarium_protocol::{machine, wire};
 use terrarium_server::{broker, cluster, quorum, server, storage, zookeeper};
 use terrarium_sim::{check, script, session, sim};
 use terrarium_tools::tools;
+
+#[cfg(test)]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -49,6 +49,8 @@ const NATIVE_FLAGS = ["wire", "tools", "client"];
 
 const STATUS = { good: 0, failed: 1, usage: 2, internal: 3 };
 
+const PARENT = process.ppid;
+
 type Flags = Record<string, string | true>;
 
 /** Parses a command's arguments. `known` says which flags it has, and whether each takes a value. */
@@ -166,6 +168,8 @@ async function gateway(args: string[]): Promise<number> {
   if (url && !quiet) console.error(`Watch the cluster at ${url}`);
   if (url && flags.open) openBrowser(url);
   if (file !== "-") running.control(process.stdin, process.stdout, () => flags["until-eof"] && running.stop());
+  // The commands that are left on stdin still run after it closes, unless the parent process has died.
+  if (flags["until-eof"]) setInterval(() => process.stdin.readableEnded && process.ppid !== PARENT && running.stop(), 100);
 
   const [{ json, text, good, save }] = await stopped;
   try {

@@ -1,4 +1,4 @@
-// Saves the recordings of the clusters that a failed test used. vitest.ts and jest.ts connect this to their runners.
+// Saves the recordings of the clusters that a failed test used. hooks.ts connects this to the test runners.
 
 import { mkdir, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -24,6 +24,10 @@ export class Tracker {
     for (const clusters of this.#tests.values()) clusters.push(cluster);
   }
 
+  isTracking(test: object): boolean {
+    return this.#tests.has(test);
+  }
+
   startTest(test: object): void {
     for (const cluster of this.#clusters.keys()) if (!cluster.isRunning) this.#clusters.delete(cluster);
     const shared = [...this.#clusters].filter(([, isShared]) => isShared).map(([cluster]) => cluster);
@@ -35,7 +39,13 @@ export class Tracker {
     const own = this.#tests.get(test) ?? [];
     this.#tests.delete(test);
     // A test that started no cluster may be using one that an earlier test started.
-    const clusters = (own.length > 0 ? own : [...this.#clusters.keys()]).filter((cluster) => cluster.isRecording);
+    const used = own.length > 0 ? own : [...this.#clusters.keys()];
+    if (this.#tests.size === 0) {
+      // A test that timed out may have left a skip running.
+      if (hasFailed) await Promise.all(used.map((cluster) => cluster.cancelSkips()));
+      await Promise.all(used.map((cluster) => cluster.reportUnfired()));
+    }
+    const clusters = used.filter((cluster) => cluster.isRecording);
     if (!hasFailed || clusters.length === 0) return undefined;
     try {
       const parent = process.env.TERRARIUM_RECORDINGS || tmpdir();
@@ -43,7 +53,7 @@ export class Tracker {
       const folder = await mkdtemp(join(parent, "kafka-terrarium-"));
       const stem =
         name
-          .replaceAll(/[^\w.]+/g, "-")
+          .replaceAll(/[^\p{L}\p{N}_.]+/gu, "-")
           .replaceAll(/^[-.]+|-$/g, "")
           .slice(0, 80) || "test";
       const file = (at: number): string => join(folder, `${stem}${at > 0 ? `-${at + 1}` : ""}.save`);

@@ -6,6 +6,7 @@ import { entries, flag, invalid, milliseconds, text } from "./check";
 import { messageOf, TerrariumError } from "./error";
 import { TRACKER, type TrackerHolder } from "./failures";
 import type { Ready } from "./gateway";
+import { trackTests } from "./hooks";
 import { explain, type KafkaOptions, setUp } from "./options";
 import { decode, encode, type NewRecord, type RecordPosition, type StoredRecord, type WireRecord } from "./records";
 import { Thread } from "./thread";
@@ -42,12 +43,21 @@ export interface WaitOptions extends LagOptions {
   timeout?: Duration;
 }
 
+export interface AbortOptions {
+  /** Cancels a long skip, such as `advance("1d")`. With `node:test`, pass `t.signal`. */
+  signal?: AbortSignal;
+}
+
 export interface Summary {
   /** Whether every `expect` and `run until` passed, and none of Kafka's guarantees were broken. */
   ok: boolean;
   failedExpectations: number;
   brokenGuarantees: string[];
+  /** The `drop next`, `delay next`, and `fail next` commands that no request matched, if there were any. */
+  unfiredFaults?: string[];
 }
+
+trackTests();
 
 /** The engine, once the first cluster has compiled it. */
 let compiled: WebAssembly.Module | undefined;
@@ -88,6 +98,7 @@ class KafkaCluster {
   readonly isRecording: boolean;
   private readonly registryUrl?: string;
   private readonly thread: Thread;
+  private readonly reported = new Set<string>();
 
   /** @internal */
   constructor(thread: Thread, ready: Ready, isRecording: boolean) {
@@ -128,8 +139,37 @@ class KafkaCluster {
   }
 
   /** Fast-forwards the cluster's clock, but not your client's own timers, such as its heartbeats and retries. */
-  async advance(duration: Duration): Promise<void> {
-    await this.command(`run ${Math.round(milliseconds("duration", duration) * 1e3)}us`);
+  async advance(duration: Duration, { signal }: AbortOptions = {}): Promise<void> {
+    signal?.throwIfAborted();
+    const cancel = (): void => void this.cancelSkips();
+    signal?.addEventListener("abort", cancel);
+    try {
+      await this.command(`run ${microseconds("duration", duration)}`);
+    } finally {
+      signal?.removeEventListener("abort", cancel);
+    }
+  }
+
+  /** Waits in real time, while your clients keep running, until a condition such as `state(billing) = Stable` is true. */
+  async waitUntil(condition: string, options: Pick<WaitOptions, "timeout"> = {}): Promise<void> {
+    entries("options", options, ["timeout"]);
+    const timeout = microseconds("timeout", options.timeout ?? "30s");
+    lastAnswer(await this.thread.call("send", `wait until ${text("condition", condition).trim()} within ${timeout}`));
+  }
+
+  /** @internal Cancels any `advance` or `run` in progress. */
+  async cancelSkips(): Promise<void> {
+    // A cluster that has stopped has nothing to cancel.
+    await this.request({ cancel: {} }).catch(() => {});
+  }
+
+  /** @internal Warns about the faults that haven't fired, once each. */
+  async reportUnfired(known?: string[]): Promise<void> {
+    const commands = known ?? ((await this.request({ unfired: {} }).catch(() => [])) as string[]);
+    for (const command of commands.filter((it) => !this.reported.has(it))) {
+      this.reported.add(command);
+      console.warn(`kafka-terrarium: \`${command}\` never fired, because no request matched it`);
+    }
   }
 
   /** Returns the last 5,000 lines of a broker's log, even if it's down. The lines are a selection of Kafka's. */
@@ -197,8 +237,10 @@ class KafkaCluster {
   async stop(): Promise<Summary> {
     const outcome = await this.thread.stop();
     if (typeof outcome === "string") throw new TerrariumError(outcome);
-    const { expectations, laws_broken } = JSON.parse(outcome.json);
-    return { ok: outcome.good, failedExpectations: expectations.failed, brokenGuarantees: laws_broken };
+    const { expectations, laws_broken, unfired_faults } = JSON.parse(outcome.json);
+    const summary = { ok: outcome.good, failedExpectations: expectations.failed, brokenGuarantees: laws_broken };
+    await this.reportUnfired(unfired_faults ?? []);
+    return unfired_faults ? { ...summary, unfiredFaults: unfired_faults } : summary;
   }
 
   /** Stops the cluster at the end of an `await using` block. */
@@ -209,6 +251,10 @@ class KafkaCluster {
   private async request(request: object): Promise<unknown> {
     return lastAnswer(await this.thread.call("send", JSON.stringify(request))).value;
   }
+}
+
+function microseconds(name: string, duration: Duration): string {
+  return `${Math.round(milliseconds(name, duration) * 1e3)}us`;
 }
 
 function lagRequest(group: string, { topics }: LagOptions): object {

@@ -2,6 +2,7 @@
 // that a test file leaves running, because Jest reuses its workers.
 
 import { TRACKER, Tracker, type TrackerHolder } from "./failures";
+import { addNote, type JestTest } from "./hooks";
 
 interface NodeEnvironment {
   global: TrackerHolder;
@@ -11,7 +12,7 @@ interface NodeEnvironment {
 
 interface TestEvent {
   name: string;
-  test?: { name: string; errors: unknown[] };
+  test?: JestTest;
 }
 
 /** Jest's own environment. With pnpm, only Jest can resolve it, so also resolve it from Jest's location. */
@@ -32,9 +33,7 @@ export default class KafkaEnvironment extends base.TestEnvironment {
     if (!test) return;
     if (name === "test_start") this.#tracker.startTest(test);
     if (!["test_done", "test_skip", "test_todo"].includes(name)) return;
-    const note = await this.#tracker.finishTest(test, test.name, name === "test_done" && test.errors.length > 0);
-    // Jest prints an error's stack, so the note replaces it.
-    if (note) test.errors.push(Object.assign(new Error(note), { stack: note }));
+    addNote(test, await this.#tracker.finishTest(test, test.name, name === "test_done" && test.errors.length > 0));
   }
 
   override async teardown(): Promise<void> {

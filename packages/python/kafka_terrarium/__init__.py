@@ -9,7 +9,7 @@ With pytest, use the `kafka` fixture instead.
 """
 
 from ._check import Duration, TerrariumError
-from ._cluster import CommandResult, KafkaCluster, Summary, start_kafka
+from ._cluster import CommandResult, KafkaCluster, Summary, UnfiredFaultWarning, start_kafka
 from ._options import Config, TopicOptions
 from ._records import NewRecord, RecordPosition, StoredRecord
 
@@ -24,5 +24,6 @@ __all__ = [
     "Summary",
     "TerrariumError",
     "TopicOptions",
+    "UnfiredFaultWarning",
     "start_kafka",
 ]

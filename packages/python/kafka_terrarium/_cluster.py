@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import inspect
 import json
 import os
+import warnings
 from base64 import b64decode
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event
 from time import monotonic
-from typing import Any, Literal, overload
+from typing import Any, Literal, NoReturn, overload
 
-from ._check import Duration, TerrariumError, flag, invalid, is_explained, seconds, text, whole_number
+from ._check import Duration, TerrariumError, flag, invalid, is_explained, mapping, seconds, text, whole_number
 from ._gateway import Gateway
 from ._options import Config, TopicOptions, script_lines
 from ._records import NewRecord, RecordPosition, StoredRecord, decode, encode
@@ -47,6 +49,12 @@ class Summary:
     """Whether every `expect` and `run until` passed, and none of Kafka's guarantees were broken."""
     failed_expectations: int
     broken_guarantees: list[str]
+    unfired_faults: list[str] = field(default_factory=list)
+    """The `drop next`, `delay next`, and `fail next` commands that no request matched."""
+
+
+class UnfiredFaultWarning(UserWarning):
+    """No request matched a `drop next`, `delay next`, or `fail next` command, so the test never met that fault."""
 
 
 def start_kafka(
@@ -60,6 +68,7 @@ def start_kafka(
     script: str = "",
     seed: int = 1,
     record: bool = True,
+    **unknown: NoReturn,
 ) -> KafkaCluster:
     """Starts a simulated Kafka cluster on free loopback ports. It can't outlive this process.
 
@@ -78,12 +87,16 @@ def start_kafka(
     Raises:
         TerrariumError: If an option is invalid.
     """
+    mapping("start_kafka", unknown, OPTIONS)
     lines = script_lines(brokers, controllers, topics, config, schema_registry, connect, script)
     gateway = Gateway(lines, whole_number("seed", seed, 0, 2**64 - 1), flag("record", record))
     cluster = KafkaCluster(gateway, record)
     for observer in observers:
         observer(cluster)
     return cluster
+
+
+OPTIONS = inspect.getfullargspec(start_kafka).kwonlyargs
 
 
 class KafkaCluster:
@@ -100,6 +113,7 @@ class KafkaCluster:
         self._gateway = gateway
         self._is_recording = is_recording
         self._final_recording: bytes | None = None
+        self._reported: set[str] = set()
         self.bootstrap_servers = gateway.ready["bootstrap"]
         self.brokers = self.bootstrap_servers.split(",")
         self.connect_urls = gateway.ready.get("connect", [])
@@ -148,6 +162,14 @@ class KafkaCluster:
     def advance(self, duration: Duration) -> None:
         """Fast-forwards the cluster's clock, but not your client's own timers, such as its heartbeats."""
         self.command(f"run {round(seconds('duration', duration) * 1e6)}us")
+
+    def wait_until(self, condition: str, *, timeout: Duration = "30s") -> None:
+        """Waits in real time until a condition such as `state(billing) = Stable` is true.
+
+        This blocks, so a consumer has to run in another thread or process.
+        """
+        limit = round(seconds("timeout", timeout) * 1e6)
+        _last_answer(self._gateway.send(f"wait until {text('condition', condition).strip()} within {limit}us"))
 
     def produce(self, topic: str, records: Iterable[NewRecord | str | bytes]) -> list[RecordPosition]:
         """Writes records with `acks=all`, and returns their positions. A str or bytes item is a record's value."""
@@ -220,7 +242,16 @@ class KafkaCluster:
                 self._final_recording = self._recording() if self._is_recording else None
         finally:
             result = self._gateway.stop()
-        return Summary(result["ok"], result["expectations"]["failed"], result["laws_broken"])
+        unfired = result.get("unfired_faults", [])
+        self._report_unfired(unfired)
+        return Summary(result["ok"], result["expectations"]["failed"], result["laws_broken"], unfired)
+
+    def _report_unfired(self, commands: list[str]) -> None:
+        for command in commands:
+            if command not in self._reported:
+                self._reported.add(command)
+                message = f"`{command}` never fired, because no request matched it"
+                warnings.warn(message, UnfiredFaultWarning, stacklevel=3)
 
     def _recording(self) -> bytes:
         return self._final_recording or b64decode(self._request({"save": {}}))

@@ -75,7 +75,17 @@ class Gateway:
             # The recording is fetched from the control port when it's needed, so the file is never used.
             command += ["--until-eof", "--quiet", *(["--record", os.devnull] if record else [])]
             pipe = subprocess.PIPE
-            self._process = subprocess.Popen(command, bufsize=0, stdin=pipe, stdout=pipe, stderr=self._log)
+            self._process = subprocess.Popen(
+                command,
+                bufsize=0,
+                stdin=pipe,
+                stdout=pipe,
+                stderr=self._log,
+                # In its own process group, it doesn't get the Ctrl+C that's meant for a prompt or a debugger.
+                start_new_session=True,
+                creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
+            )
+            self._owner = os.getpid()
             _processes.add(self._process)
             try:
                 first = self._process.stdout.readline() if self._process.stdout else b""
@@ -97,7 +107,8 @@ class Gateway:
 
     @property
     def is_running(self) -> bool:
-        return self._process.poll() is None
+        # A forked child can't poll its parent's process, so it finds out by connecting.
+        return os.getpid() != self._owner or self._process.poll() is None
 
     def send(self, text: str) -> list[dict[str, Any]]:
         """Sends commands on a new connection, so that threads don't delay each other. Returns every response."""
@@ -111,11 +122,20 @@ class Gateway:
                 connection.shutdown(socket.SHUT_WR)
                 with connection.makefile("rb") as responses:
                     return [json.loads(line) for line in responses]
-        except OSError as error:
-            raise TerrariumError(f"cannot reach the cluster: {error}\n{self._logged()}".rstrip()) from None
+        except BaseException as error:
+            # A signal handler may raise TimeoutError, which is an OSError without an error number.
+            if isinstance(error, OSError) and error.errno is not None:
+                raise TerrariumError(f"cannot reach the cluster: {error}\n{self._logged()}".rstrip()) from None
+            # A test's timeout or Ctrl+C ended the wait, and the gateway may be in the middle of a long skip.
+            with suppress(OSError), socket.create_connection((host, int(port)), timeout=1) as connection:
+                connection.sendall(b'{"cancel":{}}\n')
+                connection.recv(1024)
+            raise
 
     def stop(self) -> dict[str, Any]:
         """Stops the gateway, and returns the object in its `stopped` line."""
+        if os.getpid() != self._owner:
+            raise TerrariumError("cannot stop the cluster in a forked process: stop it in the process that started it")
         if self._stopped is None:
             last = _shut_down(self._process).splitlines()[-1:]
             if self._process.returncode not in (0, 1) or not last:

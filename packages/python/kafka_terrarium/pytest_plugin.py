@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import inspect
 import os
 import re
 import tempfile
 from collections.abc import Generator, Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from ._check import TerrariumError, mapping
-from ._cluster import KafkaCluster, observers, start_kafka
+from ._cluster import OPTIONS, KafkaCluster, observers, start_kafka
 
 _ADVICE = "To watch it, run `terrarium serve --open`, and drop the file on the page."
 
@@ -47,7 +47,7 @@ def kafka(request: pytest.FixtureRequest, kafka_options: dict[str, Any]) -> Iter
         if marker.args:
             raise TerrariumError("invalid `kafka` marker: expected keyword arguments, such as `brokers=3`")
         options.update(marker.kwargs)
-    mapping("pytest.mark.kafka", options, list(inspect.signature(start_kafka).parameters))
+    mapping("pytest.mark.kafka", options, OPTIONS)
     with start_kafka(**options) as cluster:
         yield cluster
 
@@ -56,6 +56,14 @@ def kafka(request: pytest.FixtureRequest, kafka_options: dict[str, Any]) -> Iter
 def pytest_runtest_setup() -> None:
     _earlier[:] = [cluster for cluster in _earlier + _started if cluster._gateway.is_running]
     _started.clear()
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_teardown() -> None:
+    # Stopping a cluster reports its faults, but these may outlive the test.
+    for cluster in _earlier + _started:
+        with suppress(TerrariumError):
+            cluster._report_unfired(cluster._request({"unfired": {}}))
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -82,7 +90,7 @@ def _save(clusters: list[KafkaCluster], test: str) -> str:
         parent = Path(os.environ.get("TERRARIUM_RECORDINGS") or tempfile.gettempdir())
         parent.mkdir(parents=True, exist_ok=True)
         folder = Path(tempfile.mkdtemp(prefix="kafka-terrarium-", dir=parent))
-        stem = re.sub(r"[^\w.]+", "-", test, flags=re.ASCII).strip("-.")[:80] or "test"
+        stem = re.sub(r"[^\w.]+", "-", test).strip("-.")[:80] or "test"
         names = [f"{stem}.save", *(f"{stem}-{number}.save" for number in range(2, len(clusters) + 1))]
         paths = [cluster.save(folder / name) for cluster, name in zip(clusters, names)]
     except (OSError, TerrariumError) as error:

@@ -134,6 +134,11 @@ impl Session {
         self.ask(&ToWorker::Import { bytes });
     }
 
+    pub(crate) fn import_file(&self, bytes: Vec<u8>, title: String) {
+        self.start_once();
+        self.request_report(&terrarium_model::detour::Request::Import { bytes, title });
+    }
+
     /// Opens the session encoded in a link.
     pub(crate) fn follow(&self, link: String) {
         self.lifecycle.follows_link.set(true);

@@ -18,6 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) struct Client {
     pub(crate) stream: TcpStream,
+    pub(crate) id: &'static str,
     correlation_id: i32,
 }
 
@@ -26,13 +27,13 @@ impl Client {
         let stream = TcpStream::connect(address).expect("somebody listens");
         stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
         stream.set_write_timeout(Some(PATIENCE)).expect("a timeout");
-        Self { stream, correlation_id: 0 }
+        Self { stream, id: "test", correlation_id: 0 }
     }
 
     /// Encodes a request as a frame with the next correlation ID.
     pub(crate) fn frame(&mut self, api: ApiKey, version: i16, body: RequestKind) -> Bytes {
         self.correlation_id += 1;
-        let client_id = StrBytes::from_static_str("test");
+        let client_id = StrBytes::from_static_str(self.id);
         Request { api, version, correlation_id: self.correlation_id, client_id, body }.frame()
     }
 

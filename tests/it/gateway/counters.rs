@@ -12,18 +12,18 @@ use kafka_terrarium::wire::{ApiKey, Compression, RequestKind, StrBytes};
 
 const POWER_LOSS: [&str; 3] = ["power-loss broker 1", "start broker 1", "run 30s"];
 
-fn start(script: &str) -> Gateway {
+pub(super) fn start(script: &str) -> Gateway {
     Gateway::start(GatewaySpec { record: true, ..GatewaySpec::new(script) }).expect("free ports")
 }
 
 #[track_caller]
-fn run(gateway: &Gateway, lines: &[&str]) {
+pub(super) fn run(gateway: &Gateway, lines: &[&str]) {
     for line in lines {
         assert_eq!(gateway.command(line).err(), None, "{line}");
     }
 }
 
-fn error(gateway: &Gateway, line: &str) -> String {
+pub(super) fn error(gateway: &Gateway, line: &str) -> String {
     gateway.command(line).expect_err(line).message
 }
 
@@ -33,16 +33,11 @@ fn status(gateway: &Gateway) -> String {
 
 /// Waits in real time until the gateway has read a request that gets no response.
 fn wait_for(gateway: &Gateway, condition: &str) {
-    let is_true = |_| {
-        std::thread::sleep(std::time::Duration::from_millis(2));
-        let value = gateway.command(&format!("show {condition}")).expect("a response").value;
-        value == Some(kafka_terrarium::script::Value::Truth(true))
-    };
-    assert!((0..10_000).any(is_true), "{condition}");
+    run(gateway, &[&format!("wait until {condition} within 60s")]);
 }
 
 /// Stops the gateway and checks that its recording has the same verdict. Also returns the history check's anomalies.
-fn stop(gateway: Gateway) -> (Summary, Vec<String>) {
+pub(super) fn stop(gateway: Gateway) -> (Summary, Vec<String>) {
     let stopped = gateway.stop().expect("it ran");
     let mut session = Session::from_save(&stopped.save.expect("a recording")).expect("it replays");
     assert_eq!(session.summary(), stopped.summary);

@@ -23,9 +23,13 @@ struct Link {
 
 impl Link {
     fn start(name: &str) -> Self {
+        Self::with_script(name, super::ORDERS)
+    }
+
+    fn with_script(name: &str, script: &str) -> Self {
         let page = folder(name);
         std::fs::write(page.join("index.html"), "the page").unwrap();
-        std::fs::write(page.join("one.terra"), super::ORDERS).unwrap();
+        std::fs::write(page.join("one.terra"), script).unwrap();
         let script = page.join("one.terra");
         let arguments = [script.to_str().unwrap(), "--live", "--listen", "127.0.0.1:0", "--until-eof", "--quiet"];
         let mut program = Program::with_environment(&arguments, &[("TERRARIUM_PAGE", page.to_str().unwrap())]);
@@ -128,13 +132,13 @@ fn updates_show_real_clients_and_commands_reach_them() {
     viewer.socket.send(Message::text("crash broker 1")).unwrap();
     assert_eq!(writer.receive(), None);
     let scene = viewer.until(|it| it.present().scene.real.values().all(|client| client.brokers.is_empty()));
-    assert_eq!((Health::of(scene), scene.real.len()), (Health::Offline, 2));
+    assert_eq!((Health::of(scene, false), scene.real.len()), (Health::Offline, 2));
 
     // A page that opens later gets the past too.
     let (mut late, end) = (link.viewer(), viewer.player.span().1);
     late.until(|it| it.span().1 >= end);
     late.player.seek(SimTime::ZERO);
-    assert_eq!(Health::of(&late.player.shown().scene), Health::Fine);
+    assert_eq!(Health::of(&late.player.shown().scene, false), Health::Fine);
 }
 
 #[test]
@@ -181,4 +185,50 @@ fn a_real_share_consumer_appears_with_its_locks() {
     let scene = viewer.until(|it| it.present().scene.consumers.values().any(|consumer| consumer.delivered == 1));
     assert_eq!(scene.real_role(scene.consumers["test #2"].host), "Share consumer in `g`: P0");
     assert_eq!(scene.groups["g"].locks(Some("test #2")), 1);
+}
+
+#[test]
+fn each_producer_has_a_card_that_counts_the_acknowledgments_that_arrived() {
+    let link = Link::start("live-producers");
+    let mut viewer = link.viewer();
+    let (mut first, mut second) = (Client::connect(&link.bootstrap), Client::connect(&link.bootstrap));
+    assert_eq!([first.produce("a"), second.produce("b"), second.produce("c")], [0, 1, 2]);
+    viewer.socket.send(Message::text("drop next Produce --response")).unwrap();
+    viewer.until(|it| it.printed.len() == 1);
+    first.send(ApiKey::Produce, 9, super::client::produce("d", -1));
+    let scene =
+        viewer.until(|it| it.present().log.iter().any(|it| it.text == "A fault drops the Produce response to test."));
+    assert_eq!([scene.producers["test"].acked, scene.producers["test #2"].acked], [1, 2]);
+    assert!(!viewer.player.metrics.metrics.is_empty());
+}
+
+#[test]
+fn an_expired_member_is_named_and_marked_while_a_broker_is_down() {
+    let timeouts = "--consumer-property session.timeout.ms=6000 --consumer-property heartbeat.interval.ms=1500";
+    let link = Link::with_script(
+        "live-expiry",
+        &format!(
+            "kafka-topics.sh --create --topic orders --partitions 2 --replication-factor 3
+        consumer billing-1 --topic orders --group billing {timeouts}
+        consumer billing-2 --topic orders --group billing {timeouts}\nrun 10s\n"
+        ),
+    );
+    let mut viewer = link.viewer();
+    let mut send = |line: &str, holds: &dyn Fn(&LivePlayer) -> bool| {
+        viewer.socket.send(Message::text(line)).unwrap();
+        viewer.until(holds);
+        viewer.player.span().1
+    };
+    let is = |health| move |player: &LivePlayer| player.changes().last().unwrap().1 == health;
+    send("status", &is(Health::Fine));
+    send("crash broker 1", &is(Health::Offline));
+    send("run 30s", &is(Health::Degraded));
+    let crashed = send("crash consumer billing-2", &|it| it.printed.last().unwrap().text.ends_with("billing-2"));
+    let expired = send("run until members(billing) = {billing-1}", &is(Health::Rebalancing));
+    let player = &mut viewer.player;
+    let headline = player.present().trouble(expired).unwrap().0;
+    assert_eq!(headline, "`billing-2` *missed its heartbeats* and was removed from group `billing`.");
+    assert_eq!(player.present().log.iter().find(|line| line.text.contains("__consumer_offsets-")), None);
+    player.toggle_replay();
+    assert!(player.shown().now > crashed.0 as f64);
 }

@@ -17,6 +17,7 @@ mod example;
 mod live;
 mod program;
 mod services;
+mod targeted;
 
 use client::{Client, all_topics, api_versions, fetch, produce, values};
 use kafka_terrarium::base::SimTime;

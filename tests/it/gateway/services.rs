@@ -45,7 +45,7 @@ fn services_respond_in_order_follow_faults_and_replay() {
     rest.get_mut().write_all(request("GET", "/connectors", "").as_bytes()).unwrap();
     assert_eq!(response(&mut rest), (200, "[]".into()));
     rest.get_mut().write_all(b"nonsense\r\n\r\n").unwrap();
-    assert_eq!(response(&mut rest), (400, "invalid request line `nonsense`".into()));
+    assert_eq!(response(&mut rest), (400, "cannot parse the request: invalid token\n".into()));
 
     gateway.command("crash registry").unwrap();
     assert_eq!(stream.read(&mut [0]).unwrap(), 0, "its connections close");
@@ -59,4 +59,31 @@ fn services_respond_in_order_follow_faults_and_replay() {
     let stopped = gateway.stop().unwrap();
     let replayed = Session::from_save(&stopped.save.unwrap()).unwrap();
     assert_eq!((replayed.summary(), replayed.difference()), (stopped.summary, None));
+}
+
+#[test]
+fn the_ports_follow_http_1_1() {
+    let gateway = Gateway::start(GatewaySpec::new(SCRIPT)).unwrap();
+    for (service, path) in gateway.services().iter().zip(["/subjects", "/connectors"]) {
+        // Reading to the end also checks that the connection closes.
+        let ask = |text: String| {
+            let (mut stream, mut all) = (connect(service).unwrap(), String::new());
+            stream.get_mut().write_all(text.as_bytes()).unwrap();
+            stream.read_to_string(&mut all).unwrap();
+            all
+        };
+        let whole = ask(format!("GET {path} HTTP/1.0\r\n\r\n"));
+        assert!(whole.starts_with("HTTP/1.1 200") && whole.ends_with("Connection: close\r\n\r\n[]"), "{whole}");
+        let closing = "HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
+        assert_eq!(ask(format!("GET {}{path} {closing}", service.url())), whole);
+        assert_eq!(ask(format!("HEAD {path} {closing}")) + "[]", whole);
+        assert!(ask(format!("HEAD / {closing}")).starts_with("HTTP/1.1 200"));
+        assert!(ask(format!("POST {path} HTTP/1.1\r\nHost: x\r\nOrigin: null\r\n\r\n")).starts_with("HTTP/1.1 403"));
+    }
+    let mut stream = connect(&gateway.services()[1]).unwrap();
+    let headers = "Host: x\r\nContent-Type: text/plain;application/json\r\nContent-Length: 2\r\nExpect: 100-continue";
+    write!(stream.get_mut(), "POST /connectors HTTP/1.1\r\n{headers}\r\n\r\n").unwrap();
+    assert_eq!(Vec::from_iter((&mut stream).lines().take(2).map(Result::unwrap)), ["HTTP/1.1 100 Continue", ""]);
+    stream.get_mut().write_all(b"{}").unwrap();
+    assert_eq!(response(&mut stream).0, 415);
 }

@@ -37,7 +37,7 @@ test("a KafkaJS producer survives its leader's crash", async (t) => {
   await kafka.advance("15s");
   // Node.js always sets SO_REUSEADDR, so it can't tell whether a port is reserved.
   const bind = `import socket; socket.socket().bind(("127.0.0.1", ${portOf(kafka.brokers[leader - 1])}))`;
-  assert.match((await start(t, "python3", ["-c", bind]).exited()).stderr, /Address already in use/);
+  assert.match((await start(t, "python3", ["-c", bind]).exited()).stderr, /Address already in use|WinError 10048/);
   await send("coffee");
 
   const after = await kafka.command("show leader(orders-0)");

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { test } from "node:test";
 import { WebSocket } from "ws";
-import { accepts, COMMAND, eventually, gateway, portOf, producer, start } from "./common.mjs";
+import { accepts, COMMAND, eventually, gateway, IS_WINDOWS, portOf, producer, start } from "./common.mjs";
 
 test("serve serves the page", async (t) => {
   const [url] = /http:\S+/.exec(await start(t, COMMAND, ["serve", "--port", "0"]).line());
@@ -42,7 +42,9 @@ test("gateway takes commands from stdin and the control port, and records the ru
 });
 
 test("gateway stops on quit and on SIGTERM", async (t) => {
-  for (const stop of [(child) => child.stdin.write("quit\n"), (child) => child.kill("SIGTERM")]) {
+  const stops = [(child) => child.stdin.write("quit\n")];
+  if (!IS_WINDOWS) stops.push((child) => child.kill("SIGTERM"));
+  for (const stop of stops) {
     const { child, line, exited } = await gateway(t, "--quiet");
     stop(child);
     await eventually(async () => JSON.parse(await line()).stopped);

@@ -10,6 +10,7 @@ import { startKafka } from "kafka-terrarium";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
 
 export const COMMAND = "node_modules/.bin/kafka-terrarium";
+export const IS_WINDOWS = process.platform === "win32";
 
 /** Starts a cluster that stops when the test does. */
 export async function cluster(t, options = { topics: { orders: { partitions: 3 } } }) {
@@ -30,6 +31,8 @@ export async function producer(t, brokers) {
 
 /** Starts a program that is killed when the test ends. `line()` returns its next line of output. */
 export function start(t, program, args) {
+  // On Windows, npm's launcher needs a shell, and killing the shell would leave the program running.
+  if (IS_WINDOWS && program === COMMAND) return start(t, "node", ["node_modules/kafka-terrarium/cli.cjs", ...args]);
   const child = spawn(program, args);
   t.after(() => child.kill("SIGKILL"));
   let stderr = "";

@@ -175,6 +175,7 @@ def test_a_failed_command_raises_and_later_commands_still_work(kafka):
         kafka.command("status")
 
 
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows has no fork")
 def test_the_gateway_exits_when_its_process_is_killed_even_after_a_fork():
     program = """
 import os, sys, kafka_terrarium

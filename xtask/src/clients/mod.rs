@@ -11,7 +11,7 @@ mod matrix;
 mod recordings;
 mod suites;
 
-pub use install::{KAFKAJS, java, once, python, python_of};
+pub use install::{java, once, python, python_of};
 
 use crate::project::Project;
 use crate::report::Outcome;

@@ -312,7 +312,8 @@ fn is_true(request: &HttpRequest, name: &str) -> bool {
 }
 
 fn body(request: &HttpRequest) -> Result<Json, HttpResponse> {
-    if !request.header("Content-Type").is_none_or(|kind| kind.contains("application/json")) {
+    let media_type = request.header("Content-Type").and_then(|value| value.split(';').next());
+    if !media_type.is_none_or(|kind| kind.trim().eq_ignore_ascii_case("application/json")) {
         return Err(error(415, "HTTP 415 Unsupported Media Type"));
     }
     request.json().map_err(|why| error(500, &why))

@@ -1,18 +1,25 @@
 //! Runs commands from the control port, the live view, and the caller, and routes each response back.
 
+use super::waiting::Deferred;
 use super::{Driver, FRAMES};
 use crate::System;
 use crate::answer::{Answer, Refusal, answer, answer_line, value_line};
 use crate::clock::Clock;
 use crate::control::{Control, ControlInput};
-use crate::requests;
-use crate::script::{
-    CommandResult, Error, Expression, Line, Origin, Output, ReadOffsets, Reply, Statement, Value, loss_note,
-};
+use crate::requests::{self, Request};
+use crate::script::{CommandResult, Error, Expression, Line, Origin, Output, ReadOffsets, Reply, Statement, loss_note};
 use crate::setup::{NO_PORT, joins};
+use terrarium_watch::queries::vocabulary;
 
 /// The prefix that streams a command's output while it runs.
 const STREAM: &str = "stream ";
+
+/// Follows the script language's own help.
+const HELP: &str = "
+The gateway also has these commands:
+  wait until lag(billing) = 0 within 30s   waits in real time, while your clients keep running
+  quit                                     stops the gateway
+";
 
 /// A running tool whose caller is waiting for the response.
 pub(super) struct PendingTool {
@@ -23,7 +30,7 @@ pub(super) struct PendingTool {
 }
 
 /// The recipient of a command's response.
-enum ReplyTarget {
+pub(super) enum ReplyTarget {
     Control(usize),
     Live,
     Caller(Box<dyn FnOnce(Result<Answer, Refusal>) + Send>),
@@ -116,7 +123,10 @@ impl<S: System> Driver<S> {
                     control.answer(&Err(Refusal::new(message)));
                     control.waits = true;
                 }
-                ControlInput::Command(text) if text.starts_with('{') => self.request(&text, token),
+                ControlInput::Command(text) if text.starts_with('{') => {
+                    control.waits = true;
+                    self.request(&text, token);
+                }
                 ControlInput::Command(text) => {
                     control.waits = true;
                     control.streams |= text.starts_with(STREAM);
@@ -136,12 +146,21 @@ impl<S: System> Driver<S> {
     }
 
     /// Handles a JSON request.
-    fn request(&mut self, text: &str, token: usize) {
-        let line = match requests::handle(&mut self.session, text) {
+    pub(super) fn request(&mut self, text: &str, token: usize) {
+        let request = Request::parse(text);
+        match &request {
+            Ok(Request::Cancel {}) => self.cancel_skips(),
+            // The packages send these when a test ends, so they can't wait.
+            Ok(Request::Save {} | Request::Unfired {}) => {}
+            _ if self.skip.is_some() => return self.deferred.push_back(Deferred::Request(text.into(), token)),
+            _ => {}
+        }
+        let line = match request.and_then(|request| requests::handle(&mut self.session, request)) {
             Ok(value) => value_line(self.session.world().now(), value),
             Err(message) => answer_line(&Err(Refusal::new(message))),
         };
         self.after_command();
+        self.enqueue(token);
         if let Some(control) = self.controls.get_mut(&token) {
             control.respond(&line);
         }
@@ -168,24 +187,41 @@ impl<S: System> Driver<S> {
         self.controls.remove(&token);
     }
 
-    /// Runs a command, and replies unless it has to wait for a tool.
-    fn run(&mut self, text: &str, asker: ReplyTarget) {
-        let (text, told) = text.strip_prefix(STREAM).map_or((text, None), |text| (text, Some(ReadOffsets::default())));
+    /// Runs a command, and replies unless it has to wait.
+    pub(super) fn run(&mut self, whole: &str, asker: ReplyTarget) {
+        let (text, told) =
+            whole.strip_prefix(STREAM).map_or((whole, None), |text| (text, Some(ReadOffsets::default())));
+        let now = self.session.world().now();
         self.stopping |= text.trim() == "quit";
         if matches!(text.trim_start().chars().next(), None | Some('#')) || text.trim() == "quit" {
-            return self.reply(asker, answer(self.session.world().now(), None));
+            return self.reply(asker, answer(now, None));
         }
-        let line = Line::parse(text).ok();
-        if let Some(line) = line.as_ref().filter(|line| joins(&line.kind)) {
-            return self.reply(asker, Err(Error::new(line.at, NO_PORT).into()));
+        if self.skip.is_some() {
+            if text.trim() != "interrupt" {
+                return self.deferred.push_back(Deferred::Command(whole.into(), asker));
+            }
+            self.cancel_skips();
+            return self.reply(asker, answer(now, None));
         }
-        let services = self.session.world().http_servers().count();
-        let statement = line.map(|line| line.kind);
-        let reply = match &statement {
-            Some(Statement::RunUntil { predicate, .. }) => self.run_until(text, predicate),
-            _ => self.run_command(text),
+        if text.split_whitespace().next() == Some("wait") {
+            return self.start_wait(text, asker);
+        }
+        let statement = match Line::parse(text) {
+            Ok(line) if joins(&line.kind) => return self.reply(asker, Err(Error::new(line.at, NO_PORT).into())),
+            Ok(line) => line.kind,
+            Err(_) if let Some(help) = help(text) => {
+                return self.reply(asker, answer(now, Some(&CommandResult::Status(help))));
+            }
+            Err(error) => return self.reply(asker, Err(error.into())),
         };
-        let now = self.session.world().now();
+        let expression = match statement {
+            Statement::Run(span) => return self.start_skip(span, None, asker),
+            Statement::RunUntil { predicate, within } => return self.start_skip(within, Some(predicate), asker),
+            Statement::Show(expression) | Statement::Expect(expression) => Some(expression),
+            _ => None,
+        };
+        let services = self.session.world().http_servers().count();
+        let reply = self.session.command(text);
         if let Some(service) = self.services().get(services) {
             let name = &service.name;
             self.notice(&format!("The {name} has no real port. To give it one, start it in the gateway's script."));
@@ -193,36 +229,20 @@ impl<S: System> Driver<S> {
         match reply {
             Ok(Reply::Waits(origin)) => self.tools.push(PendingTool { origin, asker, told }),
             Ok(Reply::Done) => self.reply(asker, answer(now, None)),
-            Ok(Reply::Said(said)) => {
-                let note = match &statement {
-                    Some(Statement::Show(it) | Statement::Expect(it) | Statement::RunUntil { predicate: it, .. }) => {
-                        loss_note(it, self.session.world()).map(|note| note + "\n")
-                    }
-                    _ => None,
-                };
-                self.reply(asker, answer(now, Some(&said)).map(|answer| Answer { err: answer.err.or(note), ..answer }));
-            }
+            Ok(Reply::Said(result)) => self.reply(asker, self.response(&result, expression.as_ref())),
             Err(error) => self.reply(asker, Err(error.into())),
         }
         self.after_command();
     }
 
-    /// Runs `run until`. A session doesn't log the commands that advance time, so a failure is logged as an `expect`.
-    /// That way, it counts in the summary and in a replay.
-    fn run_until(&mut self, text: &str, predicate: &Expression) -> Result<Reply, Error> {
-        let expectation = format!("expect {}", predicate.text);
-        // Waiting for something that can't be measured would only make the clients' sessions expire.
-        if predicate.evaluate(self.session.world()).value == Value::None {
-            return self.session.command(&expectation);
-        }
-        let reply = self.run_command(text)?;
-        if matches!(reply, Reply::Said(CommandResult::Failed(_))) {
-            self.session.command(&expectation)?;
-        }
-        Ok(reply)
+    /// Returns the response for a result, with a note about anything that its expression couldn't count.
+    pub(super) fn response(&self, result: &CommandResult, expression: Option<&Expression>) -> Result<Answer, Refusal> {
+        let world = self.session.world();
+        let note = expression.and_then(|it| loss_note(it, world)).map(|note| note + "\n");
+        answer(world.now(), Some(result)).map(|answer| Answer { err: answer.err.or(note), ..answer })
     }
 
-    fn after_command(&mut self) {
+    pub(super) fn after_command(&mut self) {
         let (now, wall) = (self.session.world().now(), self.system.elapsed());
         if now > self.clock.now(wall) {
             // The command skipped ahead in time.
@@ -233,7 +253,7 @@ impl<S: System> Driver<S> {
         std::mem::take(&mut self.waiting).into_iter().for_each(|token| self.enqueue(token));
     }
 
-    fn reply(&mut self, asker: ReplyTarget, answer: Result<Answer, Refusal>) {
+    pub(super) fn reply(&mut self, asker: ReplyTarget, answer: Result<Answer, Refusal>) {
         match asker {
             ReplyTarget::Control(token) => {
                 if let Some(control) = self.controls.get_mut(&token) {
@@ -252,4 +272,13 @@ impl<S: System> Driver<S> {
 /// Returns whether a line is input for a running tool.
 fn is_input(text: &str) -> bool {
     matches!(text.split_whitespace().next(), Some("input" | "interrupt"))
+}
+
+/// Returns the help that a line asks for, if any.
+fn help(text: &str) -> Option<String> {
+    match text.split_whitespace().collect::<Vec<_>>()[..] {
+        ["help"] | ["help", "commands"] => Some(vocabulary().help_for(text)? + HELP),
+        ["help", "wait" | "quit"] => Some(HELP.trim_start().into()),
+        _ => vocabulary().help_for(text),
+    }
 }

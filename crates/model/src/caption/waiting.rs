@@ -152,7 +152,12 @@ fn rebalance(now: &CaptionContext<'_>, group: &Arc<str>, missing: &[Arc<str>], s
     let known = so_far.rev().find_map(|assignment| assignment.assigned.as_ref());
     let had = |client: &Arc<str>| known.is_some_and(|all| all.iter().any(|(name, _)| name == client));
     let mut consumers = now.scene.consumers_of(group);
-    let newcomer = consumers.find(|(name, consumer)| !had(name) && runs(consumer.host));
+    // A real client's name may differ from its `client.id`, and the live view has no history.
+    let is_new = |name: &Arc<str>, consumer: &crate::scene::ConsumerView| match crate::scene::is_real(consumer.host) {
+        true => consumer.generation <= 0,
+        false => !had(name) && (known.is_some() || consumer.generation <= 0),
+    };
+    let newcomer = consumers.find(|(name, consumer)| is_new(name, consumer) && runs(consumer.host));
     let shares = shares_again(now.scene, group);
     let (headline, detail) = match (missing, newcomer) {
         _ if gathers => (format!("Group {} is *forming*.", name(group)), format!("It waits {span} for more members.")),

@@ -3,7 +3,7 @@
 use super::frame::Position;
 use super::time::SimInstant;
 use crate::base::{EventId, SimTime};
-use crate::scene::{Delta, PacketView, Scene, Wait, waits};
+use crate::scene::{Delta, PacketView, Scene, Wait, is_real, waits};
 use crate::timeline::Line;
 use std::collections::VecDeque;
 
@@ -81,7 +81,13 @@ impl Traffic {
             if packet.in_flight(now.as_micros()) {
                 self.in_flight.push(packet.clone());
             }
-            push_bounded(&mut self.recent, packet);
+            // The cluster's own messages make room first, until real clients have most of the list.
+            if self.recent.len() == RETAINED {
+                let mut oldest = self.recent.iter().take(RETAINED * 3 / 4);
+                let index = oldest.position(|it| !is_real(it.from) && !is_real(it.to)).unwrap_or(0);
+                self.recent.remove(index);
+            }
+            self.recent.push_back(packet);
         }
         self.in_flight.retain(|packet| !lost.contains(&packet.id));
     }
@@ -100,18 +106,14 @@ impl EventLog {
     pub(super) fn extend(&mut self, lines: Vec<Line>) {
         for line in lines {
             self.count += 1;
-            push_bounded(&mut self.lines, (self.count, line));
+            if self.lines.len() == RETAINED {
+                self.lines.pop_front();
+            }
+            self.lines.push_back((self.count, line));
         }
     }
 
     pub(super) fn mark_all_as_old(&mut self) {
         self.last_old_line = self.count;
     }
-}
-
-fn push_bounded<T>(list: &mut VecDeque<T>, item: T) {
-    if list.len() == RETAINED {
-        list.pop_front();
-    }
-    list.push_back(item);
 }

@@ -42,7 +42,7 @@ pub use knowledge::{
     Change, ClientKnowledge, HISTORY, Handled, Held, HeldKey, Outgoing, ReplicaKnowledge, TransactionView,
 };
 pub use packet::{MessagePayload, PacketView, RIDERS, records_text};
-pub use real::{FIRST_REAL_HOST, OUTSIDE, RATE_SECONDS, RealClient, has_real_clients, is_real};
+pub use real::{FIRST_REAL_HOST, OUTSIDE, RATE_SECONDS, RealClient, has_real_clients, is_real, is_recording};
 pub use registry::{RegistryView, SubjectView, VersionView};
 pub use shares::{ShareRun, ShareState, ShareView};
 pub use signal::{Channel, Part, Signal, TRAIN};

@@ -21,10 +21,15 @@ pub fn is_real(host: u32) -> bool {
 
 /// Returns whether a scene is from a gateway's run, or has a code lab program.
 pub fn has_real_clients(scene: &Scene) -> bool {
-    !scene.real.is_empty() || scene.hosts.values().any(|host| &*host.name == OUTSIDE || host.program.is_some())
+    !scene.real.is_empty() || is_recording(scene) || scene.hosts.values().any(|host| host.program.is_some())
 }
 
-/// A producer, a consumer, or another client. Producers that share a `client.id` count as one.
+/// Returns whether a scene is from a gateway's run.
+pub fn is_recording(scene: &Scene) -> bool {
+    scene.hosts.values().any(|host| &*host.name == OUTSIDE)
+}
+
+/// A producer, a consumer, or another client.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RealClient {
     /// The full `client.id`. The host's name may be shortened or numbered.

@@ -92,7 +92,7 @@ pub fn offers(selection: &Selection, scene: &Scene) -> Vec<StageAction> {
             {
                 add(&mut out, None, "check", "Heal the stalled replicas", format!("heal partition {tp}"), false);
             }
-            if let Some(host) = selection.host(scene).filter(|host| !is_real(*host)) {
+            if let Some(host) = selection.host(scene) {
                 let first = out.len();
                 host_offers(&mut out, scene, host);
                 // In the menu of a group or a partition, "it" would seem to mean that.
@@ -134,7 +134,10 @@ fn add(out: &mut Vec<StageAction>, tool: Option<Tool>, icon: &'static str, label
 pub fn node_words(scene: &Scene, host: u32) -> Option<String> {
     let view = scene.hosts.get(&host)?;
     Some(match view.role {
-        _ if is_real(host) => OUTSIDE.into(),
+        _ if let Some(client) = scene.real.get(&host) => match client.client_id.contains(['"', '\\']) {
+            false => format!("client \"{}\"", client.client_id),
+            true => OUTSIDE.into(),
+        },
         _ if view.program.is_some() => format!("program {}", view.name),
         Role::Broker(id) => format!("broker {id}"),
         Role::Controller(id) => format!("controller {id}"),
@@ -169,6 +172,14 @@ fn group_offers(out: &mut Vec<StageAction>, scene: &Scene, id: &str) {
 
 fn host_offers(out: &mut Vec<StageAction>, scene: &Scene, host: u32) {
     let (Some(node), Some(view)) = (node_words(scene, host), scene.hosts.get(&host)) else { return };
+    if is_real(host) {
+        return match view.process {
+            Process::Paused => {
+                add(out, Some(Tool::Pause), "play", "Resume its connections", format!("resume {node}"), false)
+            }
+            _ => add(out, Some(Tool::Pause), "pause", "Pause its connections", format!("pause {node}"), true),
+        };
+    }
     let server = view.role.is_server();
     let up = view.process.is_up();
     let restart = match (view.process, server) {

@@ -23,6 +23,7 @@ pub mod controller_requests;
 mod error;
 mod error_codes;
 mod error_response;
+pub mod failures;
 mod fields;
 mod group_log;
 #[rustfmt::skip]
@@ -41,6 +42,7 @@ pub mod sasl;
 mod schema;
 pub mod share;
 pub mod share_records;
+pub mod subjects;
 mod transaction_log;
 #[rustfmt::skip]
 pub mod transaction_records;

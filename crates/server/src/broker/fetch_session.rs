@@ -14,9 +14,10 @@
 use super::fetch::{Fetcher, RequestedPartition};
 use crate::base::{OrdMap, Rng, SimTime, Sort, SortedMap, TopicPartition};
 use crate::storage::Log;
-use crate::wire::ErrorCode;
 use crate::wire::messages::FetchRequest;
+use crate::wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use crate::wire::messages::fetch_response::PartitionData;
+use crate::wire::{ErrorCode, StrBytes, TopicName};
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -85,6 +86,29 @@ pub(super) struct OrderedPartition {
 /// Keeps the order of a request that lists all of its partitions.
 pub(super) fn as_listed(named: Vec<Arc<RequestedPartition>>) -> FetchOrder {
     Arc::new(named.into_iter().enumerate().map(|(place, wanted)| OrderedPartition { place, wanted }).collect())
+}
+
+/// Returns a fetch with every partition that it covers. An incremental one only lists those that have changed.
+pub fn with_session_partitions(broker: &super::Broker, request: &FetchRequest) -> FetchRequest {
+    let mut full = request.clone();
+    let session = broker.sessions.sessions.get(&request.session_id).filter(|_| request.session_epoch > INITIAL_EPOCH);
+    for (name, id, partition) in session.into_iter().flat_map(|session| session.places.keys()) {
+        let is_topic = |other: &str, other_id: Uuid| name.as_deref().map_or(other_id == *id, |name| name == other);
+        let mut forgotten = request.forgotten_topics_data.iter();
+        if forgotten.any(|it| is_topic(&it.topic, it.topic_id) && it.partitions.contains(partition)) {
+            continue;
+        }
+        let index = full.topics.iter().position(|it| is_topic(&it.topic, it.topic_id)).unwrap_or(full.topics.len());
+        if index == full.topics.len() {
+            let name = TopicName(StrBytes::from_string(name.as_deref().unwrap_or("").to_owned()));
+            full.topics.push(FetchTopic::default().with_topic(name).with_topic_id(*id));
+        }
+        let listed = &mut full.topics[index].partitions;
+        if listed.iter().all(|it| it.partition != *partition) {
+            listed.push(FetchPartition::default().with_partition(*partition));
+        }
+    }
+    full
 }
 
 /// Receives a partition that stops resting, with the follower and time of the last fetch that skipped it.

@@ -73,6 +73,7 @@ mod write_txn_markers;
 mod zookeeper_mode;
 
 pub use config::{BrokerConfig, ConfigLayers, TopicConfig, check_broker_config};
+pub use fetch_session::with_session_partitions;
 pub use fetcher::max_follower_lag;
 pub use isr::{IsrChanges, isr_changes};
 pub use lifecycle::BrokerProcess;

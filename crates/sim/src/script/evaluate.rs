@@ -6,11 +6,12 @@ use super::coverage;
 use super::error::Position;
 use super::expression::{Comparison, Expression, ExpressionKind, Query, Value};
 use super::extended::ExtendedQuery;
+use super::real_clients;
 use super::shares::ShareQuery;
 use crate::base::reports::{NEVER, Unit};
 use crate::base::{HostId, SimDuration, SimTime, Sort, TopicPartition, natural_order};
 use crate::sim::REGISTRY;
-use crate::sim::{GroupInfo, Permission, World};
+use crate::sim::{GroupInfo, Permission, World, real_client_host};
 use crate::storage::Log;
 use crate::wire::records;
 use crate::zookeeper::NO_ZOOKEEPER;
@@ -229,6 +230,9 @@ impl<'a> Evaluator<'a> {
         if let Some(reason) = coverage::why_unknown(query, self.world) {
             return self.unknown(call.at, &call.text, &reason);
         }
+        if let Some(value) = real_clients::value(query, self.world) {
+            return value;
+        }
         let errors = self.missing.len();
         let value = self.query(query, call.at);
         if self.missing.len() > errors
@@ -252,6 +256,7 @@ impl<'a> Evaluator<'a> {
             ExtendedQuery::Refetched(group) => world
                 .refetched(group)
                 .map_or_else(|reason| self.unknown(at, &format!("refetched({group})"), reason), count),
+            ExtendedQuery::PendingFaults => count(world.pending_faults().map(|fault| u64::from(fault.times)).sum()),
             ExtendedQuery::Brokers(metric) => count(metric.of_cluster(world)),
             ExtendedQuery::DuplicateWrites(name) => {
                 let topic = world.trace_name(name);
@@ -509,7 +514,10 @@ impl<'a> Evaluator<'a> {
                 _ => (String::new(), format!("{} doesn't currently refer to a host", function.text)),
             },
         };
-        let host = self.world.host_named(&name);
+        let host = self.world.host_named(&name).or_else(|| match node {
+            Node::Producer(id) | Node::Consumer(id) => real_client_host(self.world, id),
+            _ => None,
+        });
         if host.is_none() {
             self.miss(at, missing);
         }
@@ -527,7 +535,7 @@ fn controller_host(world: &World, id: i32) -> String {
 
 fn no_producer(world: &World, name: &str) -> String {
     let names: Vec<_> = world.producers().map(|(_, producer)| producer.name().to_owned()).collect();
-    no_such("producer", name, &names)
+    real_clients::no_such_client(world, "producer", name, &names)
 }
 
 /// Returns the number of acknowledged records that a topic has lost, or `None` if the topic doesn't exist.
@@ -542,13 +550,13 @@ fn no_topic(world: &World, name: &str) -> String {
 
 fn no_consumer(world: &World, name: &str) -> String {
     let names: Vec<_> = world.consumers().map(|(_, consumer)| consumer.name().to_owned()).collect();
-    no_such("consumer", name, &names)
+    real_clients::no_such_client(world, "consumer", name, &names)
 }
 
 fn no_client(world: &World, name: &str) -> String {
     let producers = world.producers().map(|(_, producer)| producer.name().to_owned());
     let names: Vec<_> = producers.chain(world.consumers().map(|(_, consumer)| consumer.name().to_owned())).collect();
-    no_such("client", name, &names)
+    real_clients::no_such_client(world, "client", name, &names)
 }
 
 fn no_group(world: &World, name: &str) -> String {

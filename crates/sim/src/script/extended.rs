@@ -11,6 +11,8 @@ pub enum ExtendedQuery {
     Streams(StreamsQuery),
     /// `refetched(group)`.
     Refetched(String),
+    /// `pending-faults()`.
+    PendingFaults,
     /// `duplicate-writes(topic)`.
     DuplicateWrites(String),
     /// `under-min-isr()`, `isr-shrinks()`, `isr-expansions()`, or `follower-lag()`.
@@ -21,7 +23,7 @@ impl ExtendedQuery {
     pub(super) fn kind(&self) -> Kind {
         match self {
             Self::Streams(query) => query.kind(),
-            Self::Refetched(_) | Self::DuplicateWrites(_) | Self::Brokers(_) => Kind::Number,
+            Self::Refetched(_) | Self::DuplicateWrites(_) | Self::Brokers(_) | Self::PendingFaults => Kind::Number,
         }
     }
 }

@@ -124,6 +124,10 @@ const EXTENDED: &[(&str, Function)] = &[
             "the number of records that real consumers fetched again, an upper bound on duplicates",
         ),
     ),
+    (
+        "requests",
+        function("pending-faults", "", "how many more times `drop next`, `delay next`, and `fail next` will fire"),
+    ),
 ];
 
 /// Returns every function, with related ones together.

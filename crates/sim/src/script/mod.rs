@@ -40,6 +40,7 @@ mod logs;
 mod output;
 mod overrides;
 mod programs;
+mod real_clients;
 mod runner;
 mod shares;
 mod shell;
@@ -76,7 +77,9 @@ pub type Chosen = NodeChoice;
 #[deprecated(note = "renamed to `ReadOffsets`")]
 pub type Seen = ReadOffsets;
 pub use shares::ShareQuery;
-pub use shell::{Pipeline, is_omitted, only_reads_text, partition_healed_by, partition_set_by, with_heredoc};
+pub use shell::{
+    Pipeline, is_omitted, only_reads_text, partition_healed_by, partition_set_by, request_fault_of, with_heredoc,
+};
 pub use source::{Continuation, MAX_SCRIPT_BYTES, goes_on, quoted, text_of_file};
 pub use verbs::{VERBS, Verb};
 pub use zookeeper::ZooKeeperQuery;

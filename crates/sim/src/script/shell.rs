@@ -14,6 +14,7 @@ use super::{pasted, tools};
 use crate::base::syntax::commands::{SHELL_PROGRAMS, tool_named};
 use crate::base::{SimDuration, SortedSet, TopicPartition};
 use crate::cluster::PartitionState;
+use crate::sim::request_faults::RequestFault;
 use crate::tools::Invocation;
 use std::sync::Arc;
 
@@ -89,6 +90,8 @@ pub(super) enum ScriptCommand {
     RollBack(String, String),
     /// `restart --force c1`.
     ForceRestart(String),
+    /// `drop next Produce --response`.
+    RequestFault(Box<RequestFault>),
 }
 
 impl ScriptCommand {
@@ -252,6 +255,11 @@ pub fn with_heredoc(line: &super::Line) -> Option<String> {
     let taken: SortedSet<&str> = input.lines().map(str::trim_end).filter(|text| text.starts_with("END")).collect();
     let tag = (0..=taken.len()).map(|n| format!("END{}", "_".repeat(n))).find(|tag| !taken.contains(&tag.as_str()))?;
     Some(format!("{} <<{tag}\n{input}{tag}", line.text))
+}
+
+/// Returns the fault of a `drop next`, `delay next`, or `fail next` command.
+pub fn request_fault_of(statement: &Statement) -> Option<&RequestFault> {
+    if let ScriptCommand::RequestFault(fault) = statement.script_command()? { Some(fault) } else { None }
 }
 
 /// Returns the partition of a `partition` command.

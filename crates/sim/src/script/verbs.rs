@@ -21,6 +21,11 @@ const fn verb(
     Verb { name, about, examples, flags }
 }
 
+const RESPONSE: (&str, &str) = ("--response", "lets the broker handle the request, and hits its response");
+const BY_CLIENT: (&str, &str) = ("--client", "the client.id that the request must have");
+const BY_TOPIC: (&str, &str) = ("--topic", "a topic that the request must include");
+const BY_GROUP: (&str, &str) = ("--group", "the group that the request must be for");
+const TIMES: (&str, &str) = ("--times", "the number of requests to hit");
 const ONE_DIR: (&str, &str) = ("--dir", "the one log directory to affect");
 
 /// Every command except Kafka's tools and shell utilities such as `grep`. The parser rejects any other first word.
@@ -156,10 +161,25 @@ pub const VERBS: &[Verb] = &[
         &["reset producer p1 broker 1", "reset metrics"],
         &[],
     ),
-    verb("drop", "drops an in-flight request or response, given its ID from the trace", &["drop 4711"], &[]),
-    verb("delay", "delays an in-flight request or response, given its ID from the trace", &["delay 4711 2s"], &[]),
+    verb(
+        "drop",
+        "drops a client's next request or response, or one with a given ID from the trace",
+        &["drop next Produce --response --client shop", "drop 4711"],
+        &[RESPONSE, BY_CLIENT, BY_TOPIC, BY_GROUP, TIMES],
+    ),
+    verb(
+        "delay",
+        "delays a client's next request or response, or one with a given ID from the trace",
+        &["delay next SyncGroup 5s --client worker", "delay 4711 2s"],
+        &[RESPONSE, BY_CLIENT, BY_TOPIC, BY_GROUP, TIMES],
+    ),
     verb("skew", "shifts a node's clock", &["skew broker 1 +500ms"], &[]),
-    verb("fail", "makes a disk fail", &["fail disk broker 1"], &[ONE_DIR]),
+    verb(
+        "fail",
+        "makes a disk or a client's next request fail",
+        &["fail disk broker 1", "fail next OffsetCommit NOT_COORDINATOR --times 3"],
+        &[ONE_DIR, RESPONSE, BY_CLIENT, BY_TOPIC, BY_GROUP, TIMES],
+    ),
     verb(
         "fill",
         "makes a disk run out of space",

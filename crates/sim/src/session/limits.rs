@@ -7,9 +7,9 @@ use super::save::Save;
 use super::{LoadError, Loading, Session, SessionLoader, SnapshotLadder};
 use crate::base::SimTime;
 use crate::base::reports::Unit;
-use crate::script::{Error, Reply, Turn};
+use crate::script::{Error, Expression, Reply, Turn};
+use crate::sim::World;
 use crate::sim::usage::EVENT;
-use crate::sim::{TraceEvent, World};
 
 /// The most work, in events, for a script that has to finish before anything is shown.
 pub const MAX_OPENING_EVENTS: u64 = 50_000_000;
@@ -63,22 +63,43 @@ pub fn skip_to(session: &mut Session, time: SimTime) {
     }
 }
 
-/// Like [`Session::command`], but a long `run` passes its events to `on_events` as it goes. The last ones stay in the trace.
+/// Like [`Session::command`], but a long `run` may discard the trace.
 ///
 /// # Errors
 /// Fails if the command is invalid or rejected.
-pub fn command(
-    session: &mut Session,
-    text: &str,
-    on_events: &mut dyn FnMut(&Session, Vec<TraceEvent>),
-) -> Result<Reply, Error> {
+pub fn command(session: &mut Session, text: &str) -> Result<Reply, Error> {
     session.command_with(text, &mut |session| {
         if has_large_trace(session) {
-            let events = session.take_trace();
-            on_events(session, events);
+            session.take_trace();
         }
         Ok(())
     })
+}
+
+/// Skips toward `end`, or until a predicate is true, for at most `turns` turns. Returns the result once it's there.
+pub fn skip_some(session: &mut Session, end: SimTime, predicate: Option<&Expression>, mut turns: u64) -> Option<Reply> {
+    let mut has_budget = |session: &Session| {
+        turns -= 1;
+        turns > 0 && !has_large_trace(session)
+    };
+    let reply = match predicate {
+        Some(predicate) => {
+            let within = end.since(session.world().now());
+            session
+                .run_until(predicate, within, &mut |session| has_budget(session).then_some(()).ok_or_else(String::new))
+                .ok()
+        }
+        None => loop {
+            if session.turn(end) == Turn::Rests {
+                break Some(Reply::Done);
+            }
+            if !has_budget(session) {
+                break None;
+            }
+        },
+    };
+    session.runner.settle();
+    reply
 }
 
 /// Like [`Session::command`], but for a caller that keeps the whole trace and can't be interrupted.

@@ -147,6 +147,7 @@ impl World {
                 self.heal(b, a, cause);
             }
             Fault::Heal(None) => {
+                self.request_faults.cancel();
                 let links: Vec<(HostId, HostId)> = self.links.keys().copied().collect();
                 links.into_iter().for_each(|(from, to)| self.heal(from, to, cause));
                 for tp in self.stalled_partitions() {
@@ -188,6 +189,22 @@ impl World {
         let refuse = |message: String| Err(CommandError(message));
         let name = |host: HostId| self.host_name(host);
         match *fault {
+            Fault::Crash(host)
+            | Fault::PowerLoss(host)
+            | Fault::Stop(host)
+            | Fault::Start(host)
+            | Fault::Restart(host)
+            | Fault::Skew(host, _)
+            | Fault::SlowCpu(host, _)
+            | Fault::SlowDisk(host, _)
+            | Fault::Disk(host, ..)
+                if self.is_client_handle(host) =>
+            {
+                refuse(format!(
+                    "{} is a real process: you can only pause, cut, slow, or reset its connections",
+                    name(host)
+                ))
+            }
             Fault::Disk(host, ref path, fault) if self.instance(host).is_some() => {
                 self.check_instance_disk(host, path.as_deref(), fault)
             }
@@ -426,6 +443,10 @@ impl World {
         let busy_until = self.host(to).busy_until;
         if let Some(from) = from.filter(|from| self.is_cut(*from, to)) {
             self.link_mut(from, to).waiting.push((conn, side));
+        } else if let Some((from, to)) = self.client_link(conn, side).filter(|(from, to)| self.is_cut(*from, *to)) {
+            self.link_mut(from, to).waiting.push((conn, side));
+        } else if let Some(client) = self.client_handle(conn).filter(|client| self.is_paused(*client)) {
+            self.host_mut(client).held.push_back(BufferedInput::Arrival(conn, side));
         } else if self.is_paused(to) && !opens {
             // The kernel completes handshakes for a frozen process, and buffers everything else.
             self.host_mut(to).held.push_back(BufferedInput::Arrival(conn, side));
@@ -445,8 +466,10 @@ impl World {
         let between = |client: HostId, server: Option<HostId>| {
             (client, server) == (a, Some(b)) || (client, server) == (b, Some(a))
         };
-        let conns: Vec<ConnId> =
-            self.connections.iter().filter(|(_, c)| between(c.client, c.server)).map(|(conn, _)| conn).collect();
+        let affected = self.connections.iter().filter(|(conn, it)| {
+            between(it.client, it.server) || self.client_handle(*conn).is_some_and(|client| between(client, it.server))
+        });
+        let conns: Vec<ConnId> = affected.map(|(conn, _)| conn).collect();
         for conn in conns {
             let mut connection = self.connections.remove(conn).expect("the connection exists");
             for side in [Side::Client, Side::Server] {

@@ -6,6 +6,7 @@
 
 use super::faults::RETRANSMISSION_TIMEOUT;
 use super::real_clients::RealConnection;
+use super::request_faults::ConnectionFaults;
 use super::spec::NetworkProfile;
 use crate::base::{ConnId, Endpoint, EventId, HostId, Rng, SimDuration, SimTime, Slots};
 use crate::wire::Message;
@@ -73,6 +74,7 @@ pub(super) struct Connection {
     pub(super) listener: Endpoint,
     /// Set if the client is a real one.
     pub(super) real: Option<Box<RealConnection>>,
+    pub(super) faults: Option<Box<ConnectionFaults>>,
     client_open: bool,
     server_open: bool,
     to_client: Lane,
@@ -123,6 +125,7 @@ impl Connection {
             server,
             listener,
             real: None,
+            faults: None,
             client_open: true,
             server_open: false,
             to_client: lane("client"),

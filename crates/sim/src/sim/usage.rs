@@ -64,7 +64,7 @@ pub(crate) struct Usage {
     pub(crate) moved: u64,
     /// The bytes of the commands' output, which is never freed.
     output: u64,
-    /// The memory that real clients' writes may take, on top of the limit. How much they write is up to their user.
+    /// The memory that real clients' writes may take, on top of a script's own limit. The machine's limit includes them.
     external: u64,
     /// The work at the latest estimate.
     estimated_at: u64,
@@ -174,7 +174,8 @@ impl World {
         let parts = self.memory_by_cause();
         self.usage.estimated_at = work;
         self.usage.memory = parts.iter().map(|(bytes, _)| bytes).sum();
-        self.usage.is_exhausted = self.usage.memory > self.usage.memory_limit.saturating_add(self.usage.external);
+        let external = if self.usage.has_own_limit { self.usage.external } else { 0 };
+        self.usage.is_exhausted = self.usage.memory > self.usage.memory_limit.saturating_add(external);
         parts.into_iter().max().filter(|_| self.usage.is_exhausted).map(|(_, cause)| cause)
     }
 

@@ -11,6 +11,7 @@ use super::net::{Connection, Connections, InFlight, LaneItem, Side};
 use super::nodes::node_setups;
 use super::permission::Permission;
 use super::real_clients::RealClients;
+use super::request_faults::RequestFaults;
 use super::requests::Requests;
 use super::scheduler::Scheduler;
 use super::shares::Shares;
@@ -79,6 +80,7 @@ pub struct World {
     /// The conditions under which records may be lost.
     pub(super) permissions: Vector<Arc<dyn Permission>>,
     pub(super) requests: Requests,
+    pub(super) request_faults: RequestFaults,
     /// One per cluster.
     told: [ReportedMetadata; 2],
     /// The hosts on the second cluster's side of the link.
@@ -136,6 +138,7 @@ impl World {
             laws: Some(Box::default()),
             permissions: Vector::new(),
             requests: Requests::default(),
+            request_faults: RequestFaults::default(),
             told: [told.clone(), told],
             in_second: OrdSet::default(),
             mutant: None,
@@ -303,14 +306,20 @@ impl World {
     }
 
     pub(super) fn add_host_because(&mut self, host: Host, cause: Option<EventId>) -> HostId {
-        let id = HostId(self.hosts.len() as u32);
         let name = host.name.clone();
+        let id = self.insert_host(host);
+        self.emit(Some(id), cause, TraceKind::Started { name });
+        id
+    }
+
+    /// Adds a host without starting a process.
+    pub(super) fn insert_host(&mut self, host: Host) -> HostId {
+        let id = HostId(self.hosts.len() as u32);
         if matches!(host.node, Node::Server(_)) {
             self.servers.push_back(id);
         }
         self.usage.add_host(&host);
         self.hosts.push_back(Arc::new(host));
-        self.emit(Some(id), cause, TraceKind::Started { name });
         id
     }
 
@@ -571,18 +580,26 @@ impl World {
         }
     }
 
-    fn send(&mut self, from: HostId, conn: ConnId, message: Message, cause: Option<EventId>) {
+    fn send(&mut self, from: HostId, conn: ConnId, mut message: Message, cause: Option<EventId>) {
         let (conn, side) = self.end_of(from, conn);
         let Some(connection) = self.connections.get(conn) else { return };
         let (true, Some(to)) = (connection.is_open(side), connection.host(side.other())) else { return };
-        let (towards, way) = (side.other(), self.way(from, Some(to)));
+        let may_have_faults = connection.faults.is_some() || self.pending_faults().next().is_some();
+        if side == Side::Client && connection.real.is_some() {
+            self.observe_real_request(conn, &message);
+        }
+        let delay = if may_have_faults { self.intercept(conn, &mut message) } else { None };
+        let towards = side.other();
+        let own_link = self.client_link(conn, towards).filter(|link| self.links.contains_key(link));
+        let link = own_link.unwrap_or((from, to));
+        let way = self.limited(self.way(from, Some(to)), own_link);
         let left_out = self.traffic_scale() - 1;
         // Scaled records use the bandwidth of all the records that they stand for.
         let size = || message.size() + if left_out > 0 { (records_in(&message).1 * left_out) as usize } else { 0 };
-        let leaves = self.transmit(conn, from, to, size);
+        let leaves = self.transmit(conn, from, to, size) + delay.unwrap_or(SimDuration::ZERO);
         let connection = self.connections.get_mut(conn).expect("the connection exists");
         let mut arrives = connection.arrival(towards, leaves, size, &way);
-        if let Some(loss) = self.links.get(&(from, to)).and_then(|link| link.limits.loss_per_million) {
+        if let Some(loss) = self.links.get(&link).and_then(|link| link.limits.loss_per_million) {
             arrives = connection.retransmit(towards, message.size(), loss);
         }
         let packet = describe(&message, conn, from, to, arrives);
@@ -593,9 +610,6 @@ impl World {
         // The connection needs the event's ID before the event is emitted.
         connection
             .put(towards, InFlight { sent: EventId(self.events), arrives, cargo: LaneItem::Message(message.clone()) });
-        if side == Side::Client && connection.real.is_some() {
-            self.observe_real_request(conn, &message);
-        }
         if !self.is_lean {
             self.meter_message(&packet, &message);
         }
@@ -640,6 +654,14 @@ impl World {
             }
             LaneItem::Close => {}
             LaneItem::Message(message) if open => {
+                let delivered = match &mut connection.faults {
+                    Some(faults) => faults.deliver(side, sent, message),
+                    None => Some(message),
+                };
+                let Some(message) = delivered else {
+                    self.emit(host, Some(sent), TraceKind::Lost { sent });
+                    return;
+                };
                 self.messages += 1;
                 let host = host.expect("an open end has a host");
                 let event = self.emit(Some(host), Some(sent), TraceKind::Received { sent });
@@ -722,7 +744,12 @@ impl World {
             Some(second) if to.as_ref().is_some_and(crosses) => second.network,
             _ => self.spec.network,
         };
-        let Some(Link { limits, .. }) = to.and_then(|to| self.links.get(&(from, to))) else { return network };
+        self.limited(network, to.map(|to| (from, to)))
+    }
+
+    /// Applies a link's limits, if it has any.
+    fn limited(&self, network: NetworkProfile, link: Option<(HostId, HostId)>) -> NetworkProfile {
+        let Some(Link { limits, .. }) = link.and_then(|link| self.links.get(&link)) else { return network };
         let bandwidth_bytes_per_s = limits.bandwidth_bytes_per_s.or(network.bandwidth_bytes_per_s);
         NetworkProfile { latency: limits.latency.unwrap_or(network.latency), bandwidth_bytes_per_s, ..network }
     }

@@ -34,7 +34,8 @@ pub(super) fn of(whole: &Session) -> Vec<ExecutedCommand> {
 
 fn take(all: &mut Vec<ExecutedCommand>, event: TraceEvent, session: &Session) {
     match (event.kind, event.host) {
-        (TraceKind::Commanded { line }, _) => match Line::parse(&line).map(|line| line.kind) {
+        // With a cause, it's a request fault that fires.
+        (TraceKind::Commanded { line }, _) if event.cause.is_none() => match Line::parse(&line).map(|line| line.kind) {
             Ok(Statement::Input(ToolInput::Line(typed))) => {
                 let mut tools = all.iter_mut().filter_map(|done| done.tool.as_mut());
                 if let Some((_, tool)) = tools.rfind(|(_, tool)| tool.reads_input()) {

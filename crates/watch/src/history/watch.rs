@@ -207,7 +207,8 @@ impl Watch {
 
     /// Returns the most recent messages and log lines before the current moment.
     pub fn recent(&self) -> Frame {
-        Frame { chapter: Chapter::default(), ..self.observer.recall(&self.events) }
+        let earlier = self.events.front().into_iter().flat_map(|first| self.observer.real_events_before(first.id));
+        Frame { chapter: Chapter::default(), ..self.observer.recall(earlier.chain(&self.events)) }
     }
 
     /// Returns what undo and redo would apply to.

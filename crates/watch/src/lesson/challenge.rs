@@ -129,7 +129,7 @@ impl Trial<'_> {
 /// # Errors
 /// Why the command was rejected.
 pub fn answer(session: &mut Session, line: &str) -> Result<Option<CommandResult>, Error> {
-    let origin = match limits::command(session, line, &mut |_, _| {})? {
+    let origin = match limits::command(session, line)? {
         Reply::Done => return Ok(None),
         Reply::Said(said) => return Ok(Some(said)),
         Reply::Waits(origin) => origin,

@@ -1,6 +1,6 @@
 //! Confirms a command in one sentence, in the style of Kafka's tools: `Created topic orders.`
 
-use crate::script::{Line, LocatedNode, Node, Statement};
+use crate::script::{Line, LocatedNode, Node, Statement, request_fault_of};
 use crate::session::Session;
 use crate::why::{command_words, fault_words};
 use terrarium_model::text::{capital, count};
@@ -18,7 +18,7 @@ pub fn done(line: &str, session: &Session) -> Option<String> {
         Statement::Roll(_) => "started the rolling restart".into(),
         Statement::ResetMetrics => "reset the metric totals".into(),
         Statement::Allow(predicate) => format!("allowed {}", predicate.text),
-        _ => return None,
+        other => format!("waiting for a matching {} request", crate::wire::api_name(request_fault_of(other)?.api)),
     };
     Some(format!("{}.", capital(&words)))
 }

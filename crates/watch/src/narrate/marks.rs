@@ -81,7 +81,7 @@ pub fn mark_event(
     }
     if let (Some(kind), Some(line)) = (kind(event, before), line) {
         let text = match &event.kind {
-            TraceKind::Commanded { line } => line.to_string(),
+            TraceKind::Commanded { line } if event.cause.is_none() => line.to_string(),
             _ => line.text.clone(),
         };
         let about = about(event, broker(event.host));
@@ -139,6 +139,8 @@ pub(crate) fn changed_partition(fact: &Fact) -> Option<PartitionView> {
 
 fn kind(event: &TraceEvent, before: &PreviousPartitions) -> Option<MarkKind> {
     Some(match &event.kind {
+        // A request fault is marked as a fault when it fires.
+        TraceKind::Commanded { line } if event.cause.is_none() && is_request_fault(line) => MarkKind::Command,
         TraceKind::Commanded { line } => command_kind(line),
         TraceKind::Fact(Fact::BrokerFenced { .. }) => MarkKind::Fenced,
         TraceKind::Fact(Fact::BrokerUnfenced { .. }) => MarkKind::Unfenced,
@@ -235,6 +237,10 @@ fn assignment(event: &TraceEvent, fact: &Fact) -> Option<(Arc<str>, Assignment)>
         _ => return None,
     };
     Some((group.clone(), Assignment { id: event.id, at: event.at, assigned }))
+}
+
+fn is_request_fault(line: &str) -> bool {
+    script::Line::parse(line).is_ok_and(|line| script::request_fault_of(&line.kind).is_some())
 }
 
 /// Classifies a command by its verb.

@@ -11,6 +11,7 @@ mod members;
 mod mirroring;
 pub(crate) mod reasons;
 mod registry;
+mod request_faults;
 mod retention;
 mod shares;
 mod streams;
@@ -24,6 +25,7 @@ pub(crate) use groups::{group_text, member_client};
 pub(crate) use marks::{changed_partition, command_kind, mark_breach_in, registration, znode_changes};
 pub use marks::{is_marked, mark_breach, mark_event, write_of};
 pub(crate) use mirroring::command_words as mirror_command_words;
+pub(crate) use request_faults::{fired_fault, fired_text};
 pub(crate) use retention::retention_text;
 pub(crate) use streams::{command_words as streams_command_words, streams_text};
 
@@ -49,13 +51,14 @@ pub fn narrate(event: &TraceEvent, scene: &Scene, before: &PreviousPartitions) -
         TraceKind::Started { name } if name == "outside" => (Notable, "External clients can now connect.".into()),
         TraceKind::Started { name } => (Notable, format!("{} starts.", started(scene, event.host, name))),
         TraceKind::Exited => (Notable, format!("{who} exits.")),
+        TraceKind::Commanded { .. } if let Some(fault) = fired_fault(event) => (Alarm, fired_text(&fault)),
         TraceKind::Commanded { line } => (Notable, format!("› {line}")),
         TraceKind::Connecting { to: Some(to), .. } => (Routine, format!("{who} connects to {}.", lower(scene, *to))),
         TraceKind::Connecting { to: None, .. } => {
             (Routine, format!("{who} tries to connect, but nothing is listening at that address."))
         }
         TraceKind::Sent { packet, .. } => (Routine, asks(scene, &who, packet)?),
-        TraceKind::Lost { .. } => (Alarm, format!("A message to {} is lost along with its connection.", who)),
+        TraceKind::Lost { .. } => (Alarm, format!("A message to {who} is lost.")),
         TraceKind::Delayed { arrives: None, .. } => (Notable, format!("A message to {who} is held up.")),
         TraceKind::Delayed { arrives: Some(_), .. } => (Routine, format!("A message to {who} arrives late.")),
         TraceKind::Fact(fact @ Fact::PartitionChanged { partition, .. }) => {

@@ -5,6 +5,7 @@ use super::Touched;
 use super::clients::ClientHistories;
 use super::held::OpenRequests;
 use super::produced::{ProducedBatches, RetainedBatch};
+use super::real_events::RealEvents;
 use super::shares::ShareHistories;
 use super::traffic::Traffic;
 use crate::base::{EventId, HostId, OrdMap, OrdSet, SimTime, TopicPartition};
@@ -26,6 +27,7 @@ pub struct TraceDigest {
     pub(super) is_sampled: bool,
     /// What real clients have sent and received.
     pub(super) traffic: Traffic,
+    pub(super) real_events: RealEvents,
     /// Each host's display name, in the order the hosts started. A tool is named after the command that started it.
     pub(super) started: OrdMap<HostId, String>,
     /// When each node last became the active controller, and when that ended.
@@ -134,6 +136,7 @@ impl TraceDigest {
             self.rebalances.hear(event);
             self.details.hear(event);
             self.hear_traffic(event);
+            self.real_events.record(event, &self.traffic);
         }
         if let (TraceKind::Exited, Some(host)) = (&event.kind, event.host) {
             self.zookeeper.ended(host, event.at);

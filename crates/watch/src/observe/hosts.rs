@@ -227,10 +227,13 @@ impl Observer {
 
     /// Updates the links that have faults.
     pub(super) fn links(&mut self, world: &World, delta: &mut Delta) {
-        // A fault on `outside` applies to every real client.
+        // A fault applies to every real client if it names `outside`, or else to those with its `client.id`.
+        let scene = &self.scene;
         let ends = |host: HostId| {
-            let real = self.scene.real.keys().filter(move |_| Some(host) == world.external_host());
-            real.copied().chain([host.0])
+            let is_named =
+                move |id: &str| [world.external_host(), crate::sim::real_client_host(world, id)].contains(&Some(host));
+            let real = scene.real.iter().filter(move |(_, client)| is_named(&client.client_id));
+            real.map(|(host, _)| *host).chain(Some(host.0).filter(|host| scene.hosts.contains_key(host)))
         };
         let mut now: SortedMap<(u32, u32), LinkView> = SortedMap::new();
         for link in world.unusual_links() {

@@ -19,6 +19,7 @@ mod produced;
 mod programs;
 mod readouts;
 mod real;
+mod real_events;
 mod records;
 mod registry;
 mod sampler;
@@ -294,7 +295,7 @@ impl Observer {
         }
         let line = narrate(event, &self.scene, before);
         mark_event(&mut frame.chapter, event, line.as_ref(), &self.scene, before);
-        frame.lines.extend(line);
+        frame.lines.extend(self.focused_line(event, line));
     }
 
     /// Returns the messages and log lines for events that happened before the scene.

@@ -1,9 +1,9 @@
 //! Puts real clients on the stage, each as a separate host.
 
 use super::Observer;
-use super::traffic::{Client, PRODUCER, Part, STANDALONE};
-use crate::base::{HostId, SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
-use crate::sim::{TraceEvent, TraceKind, World};
+use super::traffic::{Client, PRODUCER, Part, STANDALONE, is_producer};
+use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
+use crate::sim::{World, real_client_host};
 use crate::wire::api_key_name;
 use std::sync::Arc;
 use terrarium_model::scene::{
@@ -12,6 +12,9 @@ use terrarium_model::scene::{
 
 /// How long a producer or a standalone consumer stays on the stage without a connection. It may be waiting to retry.
 const LINGER: SimDuration = SimDuration::from_secs(20);
+
+/// The same for any client in a recording, which usually ends just after its clients have disconnected.
+const LINGER_IN_RECORDING: SimDuration = SimDuration::from_secs(600);
 
 /// The expected heartbeat interval of a member without connections. It's the default in Java, librdkafka, and KafkaJS.
 const HEARTBEAT: SimDuration = SimDuration::from_secs(3);
@@ -50,7 +53,7 @@ impl Observer {
             delta.producers.remove(&mut self.scene.producers, name);
             delta.consumers.remove(&mut self.scene.consumers, name);
         }
-        cards.into_iter().for_each(|card| self.put_card(world.now(), card, delta));
+        cards.into_iter().for_each(|card| self.put_card(world, card, delta));
         if has_changed {
             self.links(world, delta);
         }
@@ -67,16 +70,22 @@ impl Observer {
         cards: &mut Vec<Card<'a>>,
     ) {
         let connections = || self.annals.traffic.connections.values().filter(|it| it.client == key);
-        let is_around = connections().next().is_some() || world.now() < client.seen + LINGER;
+        let is_connected = connections().next().is_some();
+        let is_remembered = !self.annals.is_sampled && world.now() < client.seen + LINGER_IN_RECORDING;
+        let is_around = is_connected || is_remembered || world.now() < client.seen + LINGER;
         // A member that has lost its connections stays for as long as its coordinator keeps it.
         let is_shown = |(slot, part): &(u32, &Part)| match &part.member {
             Some(_) if connections().any(|it| it.slot == Some(*slot)) => true,
             Some((group, id)) => world.group(group).map_or(is_around, |it| it.members.iter().any(|it| it.id == *id)),
+            None if *slot > STANDALONE && !is_remembered => connections().any(|it| it.slot == Some(*slot)),
             None => is_around,
         };
         let mut parts: Vec<_> =
             client.parts.iter().map(|(slot, part)| (*slot, part)).filter(is_shown).map(Some).collect();
-        if parts.is_empty() && connections().next().is_some() {
+        if is_remembered && parts.iter().flatten().all(|(_, part)| part.member.is_none()) {
+            parts.extend(client.former.as_ref().map(|(slot, part)| Some((*slot, part))));
+        }
+        if parts.is_empty() && (is_connected || is_remembered) {
             parts.push(None);
         }
         for part in parts {
@@ -88,13 +97,13 @@ impl Observer {
         }
     }
 
-    fn put_card(&mut self, now: SimTime, Card { host, name, client, part, brokers }: Card<'_>, delta: &mut Delta) {
+    fn put_card(&mut self, world: &World, Card { host, name, client, part, brokers }: Card<'_>, delta: &mut Delta) {
         let nothing = Part::default();
         let (slot, part) = part.map_or((None, &nothing), |(slot, part)| (Some(slot), part));
         let mut knowledge = ClientKnowledge { leaders: self.wires(part), ..ClientKnowledge::default() };
         let role = match slot {
             None => Role::Tool,
-            Some(PRODUCER) => {
+            Some(slot) if is_producer(slot) => {
                 knowledge.outbox = part.recent.iter().filter_map(|record| self.outgoing(record)).collect();
                 let topic = part.recent.back().map(|it| &it.partition).or(part.flows.keys().next());
                 let (topic, acks, acked) =
@@ -114,7 +123,13 @@ impl Observer {
                 Role::Consumer
             }
         };
-        let (process, since, dirs) = (Process::Running, SimTime::ZERO, Vec::new());
+        let (process, since) = match real_client_host(world, &client.id).filter(|handle| world.is_paused(*handle)) {
+            Some(handle) => (Process::Paused, world.host_since(handle)),
+            // It leaves the stage, but its messages still need its name.
+            None if role == Role::Tool && brokers.is_empty() => (Process::Stopped, client.seen),
+            None => (Process::Running, SimTime::ZERO),
+        };
+        let dirs = Vec::new();
         let view = HostView { name, role, process, since, skew_ms: 0, slow_disk: 1, slow_cpu: 1, dirs, program: None };
         let request = |(api, (version, count)): (&i16, &(i16, u64))| {
             (format!("{} v{version}", api_key_name(*api).unwrap_or_default()).into(), *count)
@@ -123,8 +138,8 @@ impl Observer {
             client_id: client.id.clone(),
             library: client.library.clone(),
             brokers,
-            recent: part.recent_records(now),
-            is_idempotent: part.is_idempotent,
+            recent: part.recent_records(world.now()),
+            is_idempotent: part.producer_id.is_some(),
             is_transactional: part.is_transactional,
             error: part.error.max(client.error).map(|(at, error)| (error.name().into(), at)),
             requests: client.requests.iter().map(request).collect(),
@@ -150,19 +165,6 @@ impl Observer {
         let tail = &self.scene.foremost_replica(&record.partition)?.tail;
         let cell = tail.iter().rfind(|cell| cell.offset == record.offset)?;
         Some(Outgoing { key: cell.key.clone(), acked: Some(record.at) })
-    }
-
-    /// Returns a message event with the real client that it belongs to, in place of the host that they all share.
-    pub(super) fn attributed(&self, event: &TraceEvent) -> Option<TraceEvent> {
-        let (TraceKind::Sent { packet, message }, traffic) = (&event.kind, &self.annals.traffic) else { return None };
-        let connection = traffic.connections.get(&packet.conn)?;
-        let own = connection.slot.map(|slot| connection.client + slot).filter(|it| self.scene.real.contains_key(it));
-        let id = &traffic.clients.get(&connection.client)?.id;
-        let host = own.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
-        let mut packet = packet.clone();
-        *(if packet.response { &mut packet.to } else { &mut packet.from }) = HostId(host);
-        let (host, kind) = (Some(packet.from), TraceKind::Sent { packet, message: message.clone() });
-        Some(TraceEvent { id: event.id, at: event.at, cause: event.cause, host, kind })
     }
 }
 

@@ -1,24 +1,33 @@
 //! Works out who the real clients are from their requests and responses. In the simulation, they are all one host.
 //!
 //! Connections with the same `client.id` belong to one [`Client`]. Libraries have default IDs, so one client can play
-//! several [`Part`]s: a producer, a consumer without a group, and any number of group members.
+//! several [`Part`]s: producers, a consumer without a group, and any number of group members.
 
-use crate::base::{ConnId, HostId, OrdMap, SimDuration, SimTime, SortedMap, TopicPartition};
+use crate::base::{ConnId, EventId, HostId, OrdMap, SimDuration, SimTime, SortedMap, TopicPartition};
 use crate::machine::Fact;
 use crate::sim::{Packet, TraceEvent, TraceKind};
 use crate::wire::consumer_protocol::{Assignment, Subscription};
 use crate::wire::messages::{FetchResponse, ProduceRequest};
-use crate::wire::{ErrorCode, Message, Request, RequestKind, ResponseKind, records};
+use crate::wire::{ErrorCode, Message, Request, RequestKind, Response, ResponseKind, records};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use terrarium_model::scene::{FIRST_REAL_HOST, Handled, OUTSIDE, RATE_SECONDS};
 use uuid::Uuid;
 
-/// The slots of a client's parts. Members take the first free slot from `FIRST_MEMBER` on.
+/// The slots of a client's parts. Members take the first free slot from `FIRST_MEMBER` on, and further producers from
+/// `MORE_PRODUCERS` on.
 pub(super) const PRODUCER: u32 = 0;
 pub(super) const STANDALONE: u32 = 1;
 const FIRST_MEMBER: u32 = 2;
+const MORE_PRODUCERS: u32 = 1_000;
 const SLOTS: u32 = 1_024;
+
+pub(super) fn is_producer(slot: u32) -> bool {
+    slot == PRODUCER || slot >= MORE_PRODUCERS
+}
+
+/// The number of records for each partition in a Produce request.
+type RecordCounts = Vec<(TopicPartition, i64)>;
 
 /// Beyond this many clients, a new one replaces the one that has been disconnected the longest.
 const MAX_CLIENTS: usize = 256;
@@ -34,6 +43,8 @@ pub(super) struct Traffic {
     /// Keyed by the host ID of each client's first slot.
     pub(super) clients: OrdMap<u32, Arc<Client>>,
     topics: OrdMap<Uuid, Arc<str>>,
+    /// The responses in flight. Each one only counts if it arrives.
+    responses: OrdMap<EventId, (ConnId, Arc<Response>, RecordCounts)>,
 }
 
 #[derive(Clone, Debug)]
@@ -45,7 +56,7 @@ pub(super) struct Connection {
     /// The group of its last JoinGroup, ConsumerGroupHeartbeat, or ShareGroupHeartbeat request.
     group: Option<Arc<str>>,
     /// The record counts in the Produce request that is waiting for its response.
-    produced: Vec<(TopicPartition, i64)>,
+    produced: RecordCounts,
     read_committed: bool,
 }
 
@@ -60,6 +71,8 @@ pub(super) struct Client {
     /// The last error on a connection that no part has used.
     pub(super) error: Option<(SimTime, ErrorCode)>,
     pub(super) parts: SortedMap<u32, Part>,
+    /// The last member that left its group, with its slot.
+    pub(super) former: Option<(u32, Part)>,
     has_joined: bool,
 }
 
@@ -82,7 +95,8 @@ pub(super) struct Part {
     /// The records in each of the last few seconds that had any.
     seconds: VecDeque<(u64, u64)>,
     pub(super) acks: i16,
-    pub(super) is_idempotent: bool,
+    /// Set if the producer is idempotent.
+    pub(super) producer_id: Option<i64>,
     pub(super) is_transactional: bool,
     pub(super) read_committed: bool,
     pub(super) error: Option<(SimTime, ErrorCode)>,
@@ -151,7 +165,7 @@ impl Client {
             return None;
         }
         self.slot_of(group, member).or_else(|| {
-            let slot = (FIRST_MEMBER..SLOTS).find(|slot| !self.parts.contains_key(slot))?;
+            let slot = (FIRST_MEMBER..MORE_PRODUCERS).find(|slot| !self.parts.contains_key(slot))?;
             let part = Part { member: Some((group.into(), member.into())), is_joining: true, ..Part::default() };
             self.parts.insert(slot, part);
             Some(slot)
@@ -177,7 +191,15 @@ impl Traffic {
                 return self.request(packet, Request::decode(frame).ok()?, event.at);
             }
             TraceKind::Sent { packet, message: Message::Response(response) } if Some(packet.to) == self.outside => {
-                self.response(packet.conn, &response.body, event.at);
+                let produced = std::mem::take(&mut self.connections.get_mut(&packet.conn)?.produced);
+                self.responses.insert(event.id, (packet.conn, response.clone(), produced));
+            }
+            TraceKind::Received { sent } if event.host == self.outside => {
+                let (conn, response, produced) = self.responses.remove(sent)?;
+                self.response(conn, &response.body, &produced, event.at);
+            }
+            TraceKind::Lost { sent } => {
+                self.responses.remove(sent);
             }
             TraceKind::Disconnected { conn } if event.host == self.outside => {
                 let connection = self.connections.remove(conn)?;
@@ -197,7 +219,10 @@ impl Traffic {
     }
 
     fn remove_member(&mut self, client: u32, slot: u32) {
-        self.clients.get_mut(&client).map(|client| Arc::make_mut(client).parts.remove(&slot));
+        if let Some(client) = self.clients.get_mut(&client).map(Arc::make_mut) {
+            let left = |part| (slot, Part { assigned: Vec::new(), flows: SortedMap::new(), is_joining: false, ..part });
+            client.former = client.parts.remove(&slot).map(left);
+        }
         for (_, connection) in self.connections.iter_mut().filter(|(_, it)| it.client == client) {
             connection.slot.take_if(|own| *own == slot);
         }
@@ -223,6 +248,9 @@ impl Traffic {
                 Connection { client, broker, slot: None, group: None, produced: Vec::new(), read_committed: false };
             self.connections.insert(packet.conn, new);
         }
+        if let RequestKind::Produce(body) = &request.body {
+            self.connections.get_mut(&packet.conn)?.slot = self.writer_of(packet.conn, body);
+        }
         let connection = self.connections.get_mut(&packet.conn)?;
         let client = Arc::make_mut(self.clients.get_mut(&connection.client)?);
         client.seen = at;
@@ -233,15 +261,15 @@ impl Traffic {
                 client.library = format!("{} {}", &*body.client_software_name, &*body.client_software_version);
             }
             RequestKind::Produce(body) => {
-                let part = client.parts.entry(PRODUCER).or_default();
-                (connection.slot, part.acks) = (Some(PRODUCER), body.acks);
+                let part = client.parts.entry(*connection.slot.get_or_insert(PRODUCER)).or_default();
+                part.acks = body.acks;
                 connection.produced.clear();
                 for topic in &body.topic_data {
                     let Some(name) = topic_name(&self.topics, &topic.name, topic.topic_id) else { continue };
                     for it in &topic.partition_data {
                         let Some(Ok(header)) = it.records.as_deref().map(records::header) else { continue };
-                        (part.is_idempotent, part.is_transactional) =
-                            (header.producer_id >= 0, header.is_transactional());
+                        part.producer_id = Some(header.producer_id).filter(|id| *id >= 0);
+                        part.is_transactional = header.is_transactional();
                         connection
                             .produced
                             .push((TopicPartition::new(name.clone(), it.index), header.record_count.into()));
@@ -293,7 +321,7 @@ impl Traffic {
         None
     }
 
-    fn response(&mut self, conn: ConnId, body: &ResponseKind, at: SimTime) -> Option<()> {
+    fn response(&mut self, conn: ConnId, body: &ResponseKind, produced: &RecordCounts, at: SimTime) -> Option<()> {
         if let ResponseKind::Fetch(body) = body {
             self.fetched(conn, body, at);
         }
@@ -302,12 +330,13 @@ impl Traffic {
         let error = first_error(body);
         match (body, error) {
             (ResponseKind::Produce(body), _) => {
-                let part = client.parts.get_mut(&PRODUCER)?;
+                let part =
+                    client.parts.get_mut(&connection.slot.filter(|slot| is_producer(*slot)).unwrap_or(PRODUCER))?;
                 for topic in &body.responses {
                     let name = topic_name(&self.topics, &topic.name, topic.topic_id);
                     for it in topic.partition_responses.iter().filter(|it| it.error_code == 0) {
                         let is_it = |tp: &TopicPartition| tp.partition == it.index && Some(&tp.topic) == name.as_ref();
-                        if let Some((tp, count)) = connection.produced.iter().find(|(tp, _)| is_it(tp)) {
+                        if let Some((tp, count)) = produced.iter().find(|(tp, _)| is_it(tp)) {
                             part.served(tp.clone(), connection.broker, (*count, it.base_offset + count), at);
                         }
                     }
@@ -393,6 +422,29 @@ impl Traffic {
         Some(())
     }
 
+    /// Returns the producer that is writing on a connection. Those with the same `client.id` differ by their producer
+    /// ID. Without one, they only differ by having their own connections to the same broker.
+    fn writer_of(&self, conn: ConnId, request: &ProduceRequest) -> Option<u32> {
+        let own = self.connections.get(&conn)?;
+        if own.slot.is_some_and(is_producer) {
+            return own.slot;
+        }
+        let parts = &self.clients.get(&own.client)?.parts;
+        let batch = request.topic_data.first()?.partition_data.first()?.records.as_deref()?;
+        let producer_id = Some(records::header(batch).ok()?.producer_id).filter(|id| *id >= 0);
+        if let Some((slot, _)) = parts.iter().find(|(_, part)| producer_id.is_some() && part.producer_id == producer_id)
+        {
+            return Some(*slot);
+        }
+        let is_taken = |slot: u32| {
+            let differs = parts.get(&slot).is_some_and(|part| part.producer_id != producer_id);
+            let mut used = self.connections.values().filter(|it| it.client == own.client && it.slot == Some(slot));
+            // A connection that's waiting for a response may be the one that this producer has given up on.
+            used.any(|it| differs || it.broker == own.broker && it.produced.is_empty())
+        };
+        [PRODUCER].into_iter().chain(MORE_PRODUCERS..SLOTS).find(|slot| !is_taken(*slot))
+    }
+
     /// Returns the part that is fetching a partition on a connection. A Fetch request doesn't name its member, so this
     /// goes by the assignments. Members of different groups can own the same partition, but they don't share connections.
     fn reader_of(&self, conn: ConnId, tp: &TopicPartition) -> Option<u32> {
@@ -414,7 +466,7 @@ fn topic_name(topics: &OrdMap<Uuid, Arc<str>>, name: &str, id: Uuid) -> Option<A
 }
 
 /// Returns the first error in a response that producers and consumers get. MEMBER_ID_REQUIRED is a normal part of joining.
-fn first_error(body: &ResponseKind) -> Option<ErrorCode> {
+pub(super) fn first_error(body: &ResponseKind) -> Option<ErrorCode> {
     fn first(mut codes: impl Iterator<Item = i16>) -> i16 {
         codes.find(|code| *code != 0).unwrap_or(0)
     }

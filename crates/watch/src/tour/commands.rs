@@ -5,6 +5,7 @@ use super::roster::Roster;
 use crate::base::HostId;
 use crate::client::{Call, SeekTo};
 use crate::script::{CommandResult, Fault, Line, LocatedNode, Node, Output, Statement};
+use crate::sim::request_faults::{RequestAction, RequestFault};
 use crate::sim::{ClusterCommand, Command, LinkFault, NodesFault};
 use crate::storage::DiskFault;
 use terrarium_model::scene::Tone;
@@ -31,6 +32,17 @@ pub(super) fn of_command(line: &str, roster: &Roster, found: &mut dyn Iterator<I
         Statement::Change(command) => of_change(&command),
         _ => None,
     }
+}
+
+pub(super) fn of_fired_fault(fault: &RequestFault) -> Highlight {
+    let (title, verb) = match fault.action {
+        RequestAction::Drop => ("A lost message", "is lost"),
+        RequestAction::Delay(_) => ("A delay", "is delayed"),
+        RequestAction::Fail(_) => ("An error", "fails"),
+    };
+    let message = if fault.on_response { "response" } else { "request" };
+    let caption = format!("The {} {message} *{verb}*.", crate::wire::api_name(fault.api));
+    Highlight::new(Kind::Fault, title, caption).detail(crate::narrate::fired_text(fault)).tone(Tone::Warn)
 }
 
 /// Returns the highlight for a tool that has finished.

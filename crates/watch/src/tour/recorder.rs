@@ -175,6 +175,7 @@ impl Recorder {
                 return;
             }
             _ if !derives => return,
+            _ if let Some(fault) = crate::narrate::fired_fault(event) => Some(commands::of_fired_fault(&fault)),
             (TraceKind::Commanded { line }, _) => commands::of_command(line, &self.roster, found),
             (TraceKind::Fact(fact), Some(host)) => facts::of_fact(fact, host, &self.roster, world),
             (TraceKind::Exited, Some(host)) => {

@@ -3,6 +3,7 @@
 use super::connect::note;
 use super::{Connection, Live, LiveMsg, button, on, toggle};
 use crate::base::SimTime;
+use crate::widgets::panels::metrics::by_source;
 use crate::widgets::stage::guarantees::law;
 use crate::widgets::text::plain_prose;
 use terrarium_model::live::Health;
@@ -14,13 +15,19 @@ use yew::prelude::*;
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Tab {
     Clients,
+    Metrics,
     Guarantees,
     Terminal,
     Log,
 }
 
-const TABS: [(Tab, &str); 4] =
-    [(Tab::Clients, "Clients"), (Tab::Guarantees, "Guarantees"), (Tab::Terminal, "Terminal"), (Tab::Log, "Event log")];
+const TABS: [(Tab, &str); 5] = [
+    (Tab::Clients, "Clients"),
+    (Tab::Metrics, "Metrics"),
+    (Tab::Guarantees, "Guarantees"),
+    (Tab::Terminal, "Terminal"),
+    (Tab::Log, "Event log"),
+];
 
 const COLUMNS: [&str; 8] =
     ["client.id", "Role", "Library", "Connected to", "Rate", "Committed lag", "Last error response", "Details"];
@@ -34,6 +41,7 @@ impl Live {
         let panel = TABS.iter().find(|(tab, _)| Some(*tab) == self.tab).map(|(tab, name)| {
             let content = match tab {
                 Tab::Clients => self.clients(ctx),
+                Tab::Metrics => by_source(&self.player.metrics, shown.now),
                 Tab::Guarantees => html! { <ul class="laws-list">{ for shown.scene.laws.iter().map(law) }</ul> },
                 Tab::Terminal => self.terminal(ctx),
                 Tab::Log => lines(&shown.log, true),

@@ -7,12 +7,10 @@ use crate::widgets::shell::ViewProps;
 use crate::widgets::stage::caption::sentence;
 use crate::widgets::stage::screen::{Look, text_size};
 use crate::widgets::stage::{self, menu};
-use terrarium_model::caption::{CaptionContext, CaptionWeight, caption};
 use terrarium_model::picture::{Moment, Setup, draw};
-use terrarium_model::scene::{Scene, waits};
+use terrarium_model::scene::Scene;
 use terrarium_model::stage::{Rect, Selection};
 use terrarium_model::text::capital;
-use terrarium_model::timeline::Chronicle;
 use terrarium_model::tour::Cast;
 use yew::prelude::*;
 
@@ -39,13 +37,6 @@ impl Live {
         // A heartbeat isn't late just because the next update is.
         let at = SimTime(self.player.shown().now as u64).min(self.player.span().1);
         let scene = &self.player.shown().scene;
-        let now = caption(&CaptionContext {
-            scene,
-            at,
-            chronicle: &Chronicle::default(),
-            waits: &waits(scene, at),
-            news: &[],
-        });
         let (headline, detail) = match self.connection {
             Connection::None => ("No gateway is connected.", "Run the command to open this view."),
             Connection::Opening => ("Connecting to the gateway…", ""),
@@ -53,7 +44,7 @@ impl Live {
             Connection::Closed if self.player.is_live() => {
                 ("The gateway has *stopped or disconnected*.", "You can still look through the recording.")
             }
-            _ if now.weight > CaptionWeight::Calm => return (now.headline, now.detail, true),
+            _ if let Some((headline, detail)) = self.player.shown().trouble(at) => return (headline, detail, true),
             Connection::Closed => ("You’re looking at *a recording*.", ""),
             Connection::Open if !self.player.is_live() => {
                 ("You’re looking at *the past*.", "Your clients are still running.")

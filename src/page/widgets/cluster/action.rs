@@ -70,6 +70,11 @@ pub(crate) enum Action {
     Ask(Question),
     /// Send the worker a request about saved sessions.
     Saves(ToWorker),
+    /// Add a file to the saved sessions. It gets this title if it has none.
+    Import {
+        bytes: Vec<u8>,
+        title: String,
+    },
     /// Open something in the sandbox.
     Load(Opening),
     /// Open the experiments with this cluster's numbers.

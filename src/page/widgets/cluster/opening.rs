@@ -93,8 +93,8 @@ impl Cluster {
             Opening::SaveFile(file) => {
                 self.come_forward();
                 self.apply(Action::Open(Dialog::Sessions));
-                self.shell
-                    .read_file(file, |shell, bytes| shell.to.sandbox.send(Action::Saves(ToWorker::Import { bytes })));
+                let title = file.name().trim_end_matches(".save").to_owned();
+                self.shell.read_file(file, |shell, bytes| shell.to.sandbox.send(Action::Import { bytes, title }));
             }
             Opening::LessonFile(file) => self.open_lesson(file),
             Opening::Detour(title, bytes) => self.keep_detour(title, bytes),

@@ -70,6 +70,12 @@ impl Cluster {
                 self.choice = Choice::default();
                 self.speech = Speech::default();
                 self.queries = Queries::default();
+                if self.session.with(|player| terrarium_model::scene::is_recording(player.scene())) == Some(true) {
+                    self.choice.messages_filter = terrarium_model::filter::REAL_CLIENTS.into();
+                    if self.route.tab == Tab::default() {
+                        self.open_tab(Tab::Log);
+                    }
+                }
             }
             Action::Crashed => {
                 // A dialog or a comparison would repeat its request, even after a reload.
@@ -152,6 +158,7 @@ impl Cluster {
                 }
                 self.session.about_saves(&request);
             }
+            Action::Import { bytes, title } => self.session.import_file(bytes, title),
             Action::Load(opening) => self.load(opening),
             Action::CompareRuns => {
                 self.shell

@@ -2,7 +2,7 @@
 
 use super::charts::{Charts, Column, Plot};
 use crate::base::SimTime;
-use crate::base::reports::{Measure, OperatorMetric, RunMetrics, Series, Unit};
+use crate::base::reports::{Measure, OperatorMetric, OperatorMetrics, RunMetrics, Series, Unit};
 use crate::browser::download;
 use crate::widgets::cluster::{Action, Cluster};
 use crate::widgets::stage::export::file_name;
@@ -29,7 +29,7 @@ pub(crate) fn metrics(cluster: &Cluster) -> Html {
         <>
             <div>{ cluster.session.metrics().map(|runs| whole_run(&runs, cluster)) }</div>
             <p class="q">{ "As in Kafka, the metrics below count only requests that have completed, so a stuck broker can show “–” or no follower lag. CPU and disk metrics aren’t simulated." }</p>
-            { by_source(cluster) }
+            { by_source(&cluster.session.operator_metrics(), cluster.session.with(Player::now).unwrap_or(0.0)) }
             <p class="q">{ "The JMX metrics below are sampled four times per simulated second during playback, so time that you skip leaves a gap. Rates cover up to the last two seconds. Kafka has many more metrics than these." }</p>
             <table class="grid metrics">
                 <thead><tr><th scope="col">{ marked("MBean") }</th><th scope="col">{ "Source" }</th><th scope="col">{ "Attribute" }</th>
@@ -105,9 +105,8 @@ fn whole_run(runs: &Rc<Vec<RunMetrics>>, cluster: &Cluster) -> Html {
 }
 
 /// Renders a card for each metric that operators watch. Its sources share a scale, so an outlier stands out.
-fn by_source(cluster: &Cluster) -> Html {
-    let all = cluster.session.operator_metrics();
-    let finished = (cluster.session.with(Player::now).unwrap_or(0.0) as u64 / all.step.0.max(1)) as usize;
+pub(crate) fn by_source(all: &OperatorMetrics, now: f64) -> Html {
+    let finished = (now as u64 / all.step.0.max(1)) as usize;
     let card = |metric: &OperatorMetric| {
         let top = metric.sources.iter().flat_map(|(_, values)| values).flatten().fold(1, |top, value| top.max(*value));
         let row = |(source, values): &(String, Vec<Option<u64>>)| {

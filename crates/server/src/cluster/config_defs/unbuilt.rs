@@ -134,7 +134,7 @@ mod tests {
     #[test]
     fn the_docs_list_every_config_that_has_no_effect() {
         let in_code = |names: &[&str]| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
-        let mut table = String::from("| configs | why they change nothing |\n|---|---|\n");
+        let mut table = String::from("| Configs | Why they have no effect |\n|---|---|\n");
         for Unbuilt { reason, names } in UNBUILT {
             table += &format!("| {} | {reason} |\n", in_code(names));
         }

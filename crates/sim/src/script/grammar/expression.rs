@@ -379,6 +379,7 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "isr-shrinks" => Query::Streams(ExtendedQuery::Brokers(BrokerMetric::IsrShrinks)),
         "isr-expansions" => Query::Streams(ExtendedQuery::Brokers(BrokerMetric::IsrExpansions)),
         "follower-lag" => Query::Streams(ExtendedQuery::Brokers(BrokerMetric::FollowerLag)),
+        "pending-faults" => Query::Streams(ExtendedQuery::PendingFaults),
         "refetched" => Query::Streams(ExtendedQuery::Refetched(group(cursor)?)),
         "duplicate-writes" => Query::Streams(ExtendedQuery::DuplicateWrites(argument(cursor, "a topic name")?.0)),
         other => Query::Streams(ExtendedQuery::Streams(streams_query(cursor, other, at)?)),
@@ -458,7 +459,7 @@ fn path(cursor: &mut Cursor<'_>) -> Result<String, Error> {
 }
 
 /// Parses the name of a Kafka API.
-fn api(cursor: &mut Cursor<'_>) -> Result<ApiKey, Error> {
+pub(super) fn api(cursor: &mut Cursor<'_>) -> Result<ApiKey, Error> {
     let (name, at) = argument(cursor, "an API such as `Produce`")?;
     let known: Vec<(String, ApiKey)> = all_apis().map(|api| (api_name(api), api)).collect();
     if let Some((_, api)) = known.iter().find(|(known, _)| *known == name) {
@@ -541,6 +542,8 @@ pub(super) fn node(cursor: &mut Cursor<'_>) -> Result<LocatedNode, Error> {
         "zookeeper" => with_place(node_id(cursor, "ZooKeeper server")?, Node::ZooKeeper),
         "producer" => with_place(argument(cursor, "a producer name")?, Node::Producer),
         "consumer" => with_place(argument(cursor, "a consumer name")?, Node::Consumer),
+        // `Node` is released, so it has no variant for real clients. Their IDs are accepted after `consumer` too.
+        "client" => with_place(argument(cursor, "a real client's client.id")?, Node::Consumer),
         "copier" => with_place(argument(cursor, "a copier name")?, Node::Copier),
         "program" => with_place(argument(cursor, "a program name")?, Node::Program),
         "registry" => (Node::Registry, at),

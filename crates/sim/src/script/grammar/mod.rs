@@ -16,6 +16,7 @@ mod parameters;
 mod partitions;
 mod programs;
 mod registry;
+mod request_faults;
 mod roll;
 mod scaling;
 mod setup;
@@ -221,6 +222,7 @@ fn ordinary(verb: &Word, cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
         "reset" if cursor.take_word("metrics").is_some() => {
             cursor.end("the `reset metrics` command").map(|()| Statement::ResetMetrics)
         }
+        "drop" | "delay" | "fail" if cursor.take_word("next").is_some() => request_faults::command(&verb.text, cursor),
         "partition" => partitions::set_state(verb, cursor),
         "heal" if cursor.take_word("partition").is_some() => partitions::heal(cursor),
         "producer" => clients::producer(verb, cursor),
@@ -323,6 +325,10 @@ fn cancel(cursor: &mut Cursor<'_>) -> Result<Statement, Error> {
 }
 
 fn unknown(verb: &Word) -> Error {
+    if verb.text == "wait" {
+        return verb
+            .error("cannot use `wait` here: only a running gateway has `wait until`, so use `run until` instead");
+    }
     if let Some(why) = pasted::not_here(&verb.text) {
         return verb.error(format!("cannot run `{}`: {why}", verb.text));
     }

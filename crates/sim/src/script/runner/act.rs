@@ -223,6 +223,11 @@ impl Runner {
                 }
                 Ok(())
             }
+            ScriptCommand::RequestFault(fault) => {
+                self.world.add_request_fault(&by.text, (**fault).clone());
+                self.before(by.origin).failure = None;
+                Ok(())
+            }
             ScriptCommand::ScaleGroup(group, size) => self.scale_group(group, *size, &by),
             ScriptCommand::ForceRestart(name) => {
                 self.world.force_restart(&by.text, name).or_else(|error| self.refused(error.0, &by))

@@ -69,6 +69,9 @@ impl Runner {
             Origin::Script | Origin::At => None,
         };
         for LocatedNode { node, at } in named(&mut fault) {
+            if let Node::Producer(id) | Node::Consumer(id) = node {
+                self.world.add_client_handle(id);
+            }
             let Node::Found(expression) = node else { continue };
             let (line, column) = (at.line, at.column);
             let before = self.choices.get(&(typed, line, column)).map(|id| Value::Number(i64::from(*id)));

@@ -86,6 +86,9 @@ impl Runner {
         if let Some(loss) = world.first_loss() {
             push(&mut text, format_args!("loss · {}", loss.what));
         }
+        for fault in world.pending_faults() {
+            push(&mut text, format_args!("pending fault · {fault}"));
+        }
         for note in coverage_notes(world) {
             push(&mut text, format_args!("note · {note}"));
         }

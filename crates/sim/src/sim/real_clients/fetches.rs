@@ -9,12 +9,9 @@ use crate::check::Offsets;
 use crate::machine::qualified;
 use crate::sim::World;
 use crate::wire::messages::{FetchRequest, FetchResponse};
-use crate::wire::{RequestKind, records};
+use crate::wire::{RequestKind, records, subjects};
 use std::sync::Arc;
 use uuid::Uuid;
-
-/// FindCoordinator's key type for a group.
-const GROUP_KEY: i8 = 0;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct RealGroup {
@@ -70,21 +67,11 @@ impl World {
     }
 
     pub(super) fn observe_group_request(&mut self, peers: &Peers, request: &RequestKind) {
-        let (names, joins): (Vec<&str>, bool) = match request {
-            RequestKind::JoinGroup(body) => (vec![body.group_id.as_str()], true),
-            RequestKind::ConsumerGroupHeartbeat(body) => (vec![body.group_id.as_str()], true),
-            RequestKind::ShareGroupHeartbeat(body) => (vec![body.group_id.as_str()], true),
-            RequestKind::OffsetCommit(body) => (vec![body.group_id.as_str()], false),
-            RequestKind::TxnOffsetCommit(body) => (vec![body.group_id.as_str()], false),
-            RequestKind::OffsetFetch(body) => {
-                (body.groups.iter().map(|it| it.group_id.as_str()).chain([body.group_id.as_str()]).collect(), false)
-            }
-            RequestKind::FindCoordinator(body) if body.key_type == GROUP_KEY => {
-                (body.coordinator_keys.iter().chain([&body.key]).map(|key| key.as_str()).collect(), false)
-            }
-            _ => return,
-        };
-        for name in names.into_iter().filter(|name| !name.is_empty()) {
+        let joins = matches!(
+            request,
+            RequestKind::JoinGroup(_) | RequestKind::ConsumerGroupHeartbeat(_) | RequestKind::ShareGroupHeartbeat(_)
+        );
+        for name in subjects::groups(request).into_iter().flatten() {
             let group = qualified(self.prefix(self.cluster_of(peers.broker)), name);
             let real = &mut self.real_clients;
             let client = real.clients.entry(peers.client.clone()).or_default();

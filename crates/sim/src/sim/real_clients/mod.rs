@@ -3,13 +3,16 @@
 //! They report no facts, so everything here comes from their requests and the responses that reach them. Nothing here
 //! reaches the trace. This runs for every request at the gateway, so it reads batch headers but never records.
 
+mod by_id;
 mod fetches;
 mod writes;
+
+pub use by_id::{has_external_consumers, real_client_host};
 
 use super::World;
 use crate::base::{ConnId, EventId, HostId, OrdMap, OrdSet, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::machine::qualified;
-use crate::wire::{ApiKey, Message, Request, RequestKind, ResponseKind, request_head};
+use crate::wire::{ApiKey, Message, Request, RequestKind, ResponseKind, request_head, subjects};
 use fetches::{FetchState, RealGroup};
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -38,6 +41,8 @@ type ClientKey = (HostId, Arc<str>);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RealClients {
     clients: OrdMap<ClientKey, Client>,
+    /// The hosts that stand for single clients in faults, by `client.id`.
+    handles: OrdMap<Arc<str>, HostId>,
     /// The groups that have had a real consumer.
     groups: OrdMap<Arc<str>, RealGroup>,
     /// The partitions that real consumers have fetched from.
@@ -51,7 +56,13 @@ pub(crate) struct RealClients {
 }
 
 #[derive(Clone, Debug, Default)]
-struct Client {
+pub(crate) struct Client {
+    /// The number of requests by API key.
+    pub(crate) requests: SortedMap<i16, u64>,
+    /// The number of records whose acknowledgment reached it.
+    pub(crate) acked: u64,
+    /// The producer ID and epoch of its last acknowledged batch, if that was idempotent.
+    pub(crate) producer: Option<(i64, i16)>,
     /// The groups that its requests have named, and whether it asked to join each one.
     groups: OrdMap<Arc<str>, bool>,
     /// Whether it fetched records that no group could be found for.
@@ -112,13 +123,15 @@ impl RealClients {
 }
 
 impl World {
-    /// Observes a message that a real client has just sent.
+    /// Observes a message that a real client is sending.
     pub(super) fn observe_real_request(&mut self, conn: ConnId, message: &Message) {
-        let Some(request) = observed_request(message) else { return };
+        let Some((api, client_id)) = subjects::api_and_client(message) else { return };
         let Some(state) = self.connections.get_mut(conn).and_then(|it| it.real.as_mut()) else { return };
-        state.client_id.get_or_insert_with(|| request.client_id.as_str().into());
+        state.client_id.get_or_insert_with(|| client_id.into());
         self.with_real_connection(conn, |world, state, peers| {
             world.remember_client(&peers.client);
+            *world.real_clients.clients.entry(peers.client.clone()).or_default().requests.entry(api).or_default() += 1;
+            let Some(request) = observed_request(message) else { return };
             if request.api == ApiKey::Produce {
                 world.real_clients.producers.insert(peers.client.0);
             }
@@ -175,7 +188,7 @@ impl World {
     }
 
     /// Returns the trace name and the ID of a topic that a message identifies by one or the other, if it exists.
-    fn resolve_topic(&self, broker: HostId, name: &str, id: Uuid) -> Option<(Arc<str>, Uuid)> {
+    pub(super) fn resolve_topic(&self, broker: HostId, name: &str, id: Uuid) -> Option<(Arc<str>, Uuid)> {
         if name.is_empty() {
             return Some((self.law_state().topic_name(id)?, id));
         }

@@ -59,6 +59,9 @@ impl World {
                 self.law_state_mut().written_by_real_producer(&partition);
                 self.check_fact(event, peers.client.0, &fact);
                 *self.real_clients.acknowledged.entry(topic.clone()).or_default() += header.record_count as u64;
+                let client = self.real_clients.clients.entry(peers.client.clone()).or_default();
+                client.acked += header.record_count as u64;
+                client.producer = (header.producer_id >= 0).then_some((header.producer_id, header.producer_epoch));
                 // The leader discards an idempotent producer's retries.
                 if is_late && header.producer_id < 0 {
                     self.law_state_mut().acknowledged_late(&partition, result.base_offset, crc);

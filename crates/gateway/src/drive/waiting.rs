@@ -1,0 +1,141 @@
+//! The commands that take a while: `run` skips simulated time, and `wait until` lets real time pass.
+//!
+//! A skip runs a slice at a time, so that it can be canceled. For clients it's still one jump: their connections and other
+//! commands wait until it ends.
+
+use super::commands::ReplyTarget;
+use super::{Driver, TURNS};
+use crate::System;
+use crate::answer::{Refusal, answer};
+use crate::base::{SimDuration, SimTime};
+use crate::script::{CommandResult, Expression, Line, Reply, Statement, Value};
+use crate::session::limits;
+use crate::sim::has_external_consumers;
+use std::time::Duration;
+
+const SKIP_ADVICE: &str = ". `run until` skips time, so real clients can't act during it. To wait for them, use \
+    `wait until` (`waitUntil` or `wait_until` in the packages)";
+
+/// A `run` or `run until` in progress.
+pub(super) struct Skip {
+    end: SimTime,
+    predicate: Option<Expression>,
+    asker: ReplyTarget,
+}
+
+/// Something that arrived during a skip.
+pub(super) enum Deferred<T> {
+    Accept { port: usize, token: usize, stream: T },
+    Ready { token: usize, readable: bool },
+    Command(String, ReplyTarget),
+    Request(String, usize),
+}
+
+/// A `wait until` in progress.
+pub(super) struct Wait {
+    predicate: Expression,
+    within: SimDuration,
+    /// On the wall clock.
+    pub(super) deadline: Duration,
+    asker: ReplyTarget,
+}
+
+impl<S: System> Driver<S> {
+    pub(super) fn start_skip(&mut self, span: SimDuration, predicate: Option<Expression>, asker: ReplyTarget) {
+        let world = self.session.world();
+        // Waiting for something that can't be measured would only make the clients' sessions expire.
+        if let Some(unknown) = predicate.as_ref().filter(|it| it.evaluate(world).value == Value::None) {
+            return self.run(&format!("expect {}", unknown.text), asker);
+        }
+        self.skip = Some(Skip { end: world.now() + span, predicate, asker });
+        self.continue_skip();
+    }
+
+    pub(super) fn continue_skip(&mut self) {
+        let Some(skip) = self.skip.take() else { return };
+        let Some(mut reply) = limits::skip_some(&mut self.session, skip.end, skip.predicate.as_ref(), TURNS) else {
+            self.skip = Some(skip);
+            return self.tell();
+        };
+        if let (Reply::Said(CommandResult::Failed(message)), Some(predicate)) = (&mut reply, &skip.predicate) {
+            // A session doesn't log skips. As an `expect`, the failure counts in the summary and in a replay.
+            let _ = self.session.command(&format!("expect {}", predicate.text));
+            message.extend(has_external_consumers(self.session.world()).then_some(SKIP_ADVICE));
+        }
+        let response = match (limits::exhausted(&self.session), &reply) {
+            (Some(error), _) => Err(Refusal::new(&error.message)),
+            (None, Reply::Said(result)) => self.response(result, skip.predicate.as_ref()),
+            (None, _) => answer(self.session.world().now(), None),
+        };
+        self.after_command();
+        self.reply(skip.asker, response);
+    }
+
+    /// Ends the current skip where it is, and rejects those that are waiting for it.
+    pub(super) fn cancel_skips(&mut self) {
+        let canceled = Refusal::new(format!("the skip was canceled at {}", self.session.world().now()));
+        if let Some(skip) = self.skip.take() {
+            self.after_command();
+            self.reply(skip.asker, Err(canceled.clone()));
+        }
+        let skips = |line: Line| matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. });
+        for deferred in std::mem::take(&mut self.deferred) {
+            match deferred {
+                Deferred::Command(text, asker) if Line::parse(&text).is_ok_and(skips) => {
+                    self.reply(asker, Err(canceled.clone()));
+                }
+                other => self.deferred.push_back(other),
+            }
+        }
+    }
+
+    /// Handles what arrived during a skip, unless another one starts.
+    pub(super) fn resume_deferred(&mut self) {
+        while self.skip.is_none()
+            && let Some(deferred) = self.deferred.pop_front()
+        {
+            match deferred {
+                Deferred::Accept { port, token, stream } => self.accept(port, token, stream),
+                Deferred::Ready { token, readable } => self.ready(token, readable),
+                Deferred::Command(text, asker) => self.run(&text, asker),
+                Deferred::Request(text, token) => self.request(&text, token),
+            }
+        }
+    }
+
+    /// Starts `wait until CONDITION [within 30s]`.
+    pub(super) fn start_wait(&mut self, text: &str, asker: ReplyTarget) {
+        // The rest has the syntax of `run until`. The padding keeps an error's column right.
+        match Line::parse(&text.replacen("wait", "run ", 1)).map(|line| line.kind) {
+            Ok(Statement::RunUntil { predicate, within }) => {
+                let deadline = self.system.elapsed() + Duration::from_micros(within.0);
+                self.waits.push(Wait { predicate, within, deadline, asker });
+                self.check_waits();
+            }
+            Ok(_) => self.reply(asker, Err(Refusal::new("expected `until` and a condition after `wait`"))),
+            Err(error) => self.reply(asker, Err(error.into())),
+        }
+    }
+
+    /// Ends the waits whose condition is true, or whose time is up.
+    pub(super) fn check_waits(&mut self) {
+        for wait in std::mem::take(&mut self.waits) {
+            let (world, predicate) = (self.session.world(), &wait.predicate);
+            let found = predicate.evaluate(world);
+            // A condition about a group or a client that doesn't exist yet isn't true, even with `!=`.
+            let result = if found.value == Value::Truth(true) && found.missing.is_empty() {
+                CommandResult::Met
+            } else if self.stopping {
+                CommandResult::Refused("the gateway has stopped".into())
+            } else if self.system.elapsed() >= wait.deadline {
+                let findings = predicate.findings(world);
+                CommandResult::Failed(format!("waited {} for {}, but {findings}", wait.within, predicate.text))
+            } else {
+                self.waits.push(wait);
+                continue;
+            };
+            let response = self.response(&result, Some(predicate));
+            self.reply(wait.asker, response);
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! Describes `drop next`, `delay next`, and `fail next`.
+
+use crate::script::{Line, request_fault_of};
+use crate::sim::request_faults::{RequestAction, RequestFault};
+use crate::sim::{TraceEvent, TraceKind};
+use crate::wire::api_name;
+use terrarium_model::text::long;
+
+/// Returns the fault that fires in an event. It names the client that it hits.
+pub(crate) fn fired_fault(event: &TraceEvent) -> Option<RequestFault> {
+    let (TraceKind::Commanded { line }, Some(_)) = (&event.kind, event.cause) else { return None };
+    request_fault_of(&Line::parse(line).ok()?.kind).cloned()
+}
+
+/// Returns the sentence for a fault that has fired.
+pub(crate) fn fired_text(fault: &RequestFault) -> String {
+    let (verb, rest) = match fault.action {
+        RequestAction::Drop => ("drops", String::new()),
+        RequestAction::Delay(span) => ("delays", format!(" by {}", long(span))),
+        RequestAction::Fail(error) => ("fails", format!(" with {error}")),
+    };
+    let message = if fault.on_response { "response to" } else { "request from" };
+    let (api, client) = (api_name(fault.api), fault.client.as_deref().unwrap_or("a client"));
+    format!("A fault {verb} the {api} {message} {client}{rest}.")
+}

@@ -1,0 +1,121 @@
+//! Keeps real clients' messages in view. A cluster's own traffic would soon push them out of the page's lists.
+
+use super::traffic::{Traffic, first_error};
+use super::{Observer, Touched, api_word, touch};
+use crate::base::{EventId, HostId, Vector};
+use crate::machine::Fact;
+use crate::sim::{Packet, TraceEvent, TraceKind};
+use crate::wire::{ApiKey, Message};
+use terrarium_model::scene::{is_real, is_system_topic};
+use terrarium_model::timeline::{Line, Weight};
+
+const RETAINED: usize = 300;
+
+/// The recent events that concern real clients, oldest first. A message also has its client's key and slot.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RealEvents(Vector<(TraceEvent, Option<Owner>)>);
+
+type Owner = (u32, Option<u32>);
+
+impl RealEvents {
+    /// Takes in an event that `traffic` has already seen.
+    pub(super) fn record(&mut self, event: &TraceEvent, traffic: &Traffic) {
+        let owner = match &event.kind {
+            _ if traffic.outside.is_none() => return,
+            TraceKind::Sent { packet, .. } if let Some(it) = traffic.connections.get(&packet.conn) => {
+                Some((it.client, it.slot))
+            }
+            TraceKind::Lost { sent } | TraceKind::Delayed { sent, .. } if self.get(*sent).is_some() => None,
+            TraceKind::Commanded { .. }
+            | TraceKind::Fact(Fact::MemberRemoved { .. } | Fact::MemberFenced { .. } | Fact::GroupAssigned { .. }) => {
+                None
+            }
+            _ => return,
+        };
+        if self.0.len() == RETAINED {
+            self.0.pop_front();
+        }
+        self.0.push_back((event.clone(), owner));
+    }
+
+    fn get(&self, id: EventId) -> Option<&(TraceEvent, Option<Owner>)> {
+        self.0.get(self.0.binary_search_by(|(event, _)| event.id.cmp(&id)).ok()?)
+    }
+}
+
+impl Observer {
+    /// Returns the retained events about real clients from before an event.
+    pub(crate) fn real_events_before(&self, id: EventId) -> impl Iterator<Item = &TraceEvent> {
+        self.annals.real_events.0.iter().map(|(event, _)| event).take_while(move |event| event.id < id)
+    }
+
+    /// Returns a message event with the real client that it belongs to, in place of the host that they all share.
+    pub(super) fn attributed(&self, event: &TraceEvent) -> Option<TraceEvent> {
+        let (TraceKind::Sent { packet, message }, traffic) = (&event.kind, &self.annals.traffic) else { return None };
+        let open = traffic.connections.get(&packet.conn).map(|it| (it.client, it.slot));
+        let (client, slot) = open.or_else(|| self.annals.real_events.get(event.id)?.1)?;
+        let own = slot.map(|slot| client + slot).filter(|host| self.scene.real.contains_key(host));
+        let id = &traffic.clients.get(&client)?.id;
+        let host = own.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
+        let mut packet = packet.clone();
+        *(if packet.response { &mut packet.to } else { &mut packet.from }) = HostId(host);
+        let (host, kind) = (Some(packet.from), TraceKind::Sent { packet, message: message.clone() });
+        Some(TraceEvent { id: event.id, at: event.at, cause: event.cause, host, kind })
+    }
+
+    /// Returns an event's line for the event log. In a gateway's run, the log names the real clients and their
+    /// requests, and leaves out the cluster's routine work.
+    pub(super) fn focused_line(&self, event: &TraceEvent, usual: Option<Line>) -> Option<Line> {
+        if self.annals.traffic.outside.is_none() {
+            return usual;
+        }
+        let (weight, text) = match &event.kind {
+            TraceKind::Lost { sent } if let Some(what) = self.real_message(*sent) => {
+                (Weight::Alarm, format!("{what} is lost."))
+            }
+            TraceKind::Delayed { sent, arrives: None } if let Some(what) = self.real_message(*sent) => {
+                (Weight::Notable, format!("{what} is held up."))
+            }
+            TraceKind::Sent { packet, message: Message::Response(response) } if is_real(packet.to.0) => {
+                (Weight::Notable, format!("{} has the error {}.", self.describe(packet)?, first_error(&response.body)?))
+            }
+            TraceKind::Sent { packet, .. } if is_real(packet.from.0) && packet.api == ApiKey::Produce as i16 => {
+                let [client, broker] = [packet.from, packet.to].map(|host| self.scene.host_name(host.0));
+                (Weight::Routine, format!("{client} sends records to {broker} (Produce)."))
+            }
+            TraceKind::Sent { packet, .. } if is_real(packet.from.0) => return usual,
+            TraceKind::Fact(fact) if is_about_system_topic(fact) => return None,
+            TraceKind::Fact(Fact::Appended { .. } | Fact::OffsetsCommitted { .. }) => return usual,
+            _ => return usual.filter(|line| line.weight > Weight::Routine),
+        };
+        Some(Line { at: event.at, weight, text })
+    }
+
+    fn real_message(&self, sent: EventId) -> Option<String> {
+        match self.attributed(&self.annals.real_events.get(sent)?.0)?.kind {
+            TraceKind::Sent { packet, .. } => self.describe(&packet),
+            _ => None,
+        }
+    }
+
+    /// Returns words such as `The Produce response from broker 1 to shop`.
+    fn describe(&self, packet: &Packet) -> Option<String> {
+        let [from, to] = [packet.from, packet.to].map(|host| self.scene.host_name(host.0));
+        let kind = if packet.response { "response" } else { "request" };
+        Some(format!("The {} {kind} from {from} to {to}", api_word(packet.api)?))
+    }
+}
+
+/// Returns whether a fact is about one partition of a topic such as `__consumer_offsets`, which has dozens.
+fn is_about_system_topic(fact: &Fact) -> bool {
+    let mut touched = Touched::default();
+    touch(fact, &mut touched);
+    touched.partitions.iter().any(|tp| is_system_topic(&tp.topic))
+        || matches!(
+            fact,
+            Fact::CoordinatorLoaded { .. }
+                | Fact::CoordinatorUnloaded { .. }
+                | Fact::TransactionsLoaded { .. }
+                | Fact::ShareStateLoaded { .. }
+        )
+}
