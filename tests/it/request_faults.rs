@@ -53,7 +53,7 @@ fn a_drop_or_a_delay_also_affects_later_messages_on_the_connection() {
         ("delay next Produce 5s --response", 2, 5),
     ] {
         run(&format!(
-            "producer shop --topic orders\nrun 1s\n{fault}\nsend shop value=a\nrun 1s\nsend shop value=b\nrun 1s
+            "producer shop --topic orders\nrun 1s\n{fault}\nsend shop value=a\nrun 100ms\nsend shop value=b\nrun 1s
             expect leo(orders-0) = {written} and acked(shop) = 0 and requests(Produce, shop) = 2
             run until acked(shop) = 2 within 40s
             expect slowest-ack(shop) > {wait}s and slowest-ack(shop) < {wait}s + 1s and leo(orders-0) = 2"

@@ -267,7 +267,11 @@ impl Teach {
         let (send, shell) = (self.send.clone(), self.shell.clone());
         wasm_bindgen_futures::spawn_local(async move {
             match clipboard::copy(&text).await {
-                true => send.emit(Msg::Copied(text)),
+                true => {
+                    send.emit(Msg::Copied(text));
+                    gloo::timers::future::TimeoutFuture::new(4_000).await;
+                    send.emit(Msg::Copied(String::new()));
+                }
                 false => shell.error("This browser blocked copying. Select the text and copy it yourself.".into()),
             }
         });

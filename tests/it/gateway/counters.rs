@@ -206,7 +206,7 @@ fn what_brokers_cannot_see_is_an_error_in_any_expression() {
     let metrics = ["duplicates", "skipped", "peak-lag", "unowned-max", "produce-p99", "failed"];
     let calls =
         [of_group.map(|name| format!("{name}(billing)")), metrics.map(|name| format!("metric({name})"))].concat();
-    for call in calls.iter().map(String::as_str).chain(["unread(orders-0)", "acked(test)"]) {
+    for call in calls.iter().map(String::as_str).chain(["unread(orders-0)", "failed(test)"]) {
         for line in ["show @", "expect @ = none", "expect not @ != none", "run until not @ != none"] {
             let message = error(&gateway, &line.replace('@', call));
             assert!(message.contains(&format!("{call} is unknown: ")), "{message}");

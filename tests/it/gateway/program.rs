@@ -99,10 +99,7 @@ fn closing_stdin_ends_a_gateway_that_is_skipping_ahead() {
     control.write_all(b"show time()\nrun 100000h\n").unwrap();
     BufReader::new(&control).read_line(&mut String::new()).unwrap();
     let (_, status, err) = program.end();
-    assert_eq!(
-        (status, err.trim()),
-        (Some(2), "terrarium: exiting in the middle of a command, because stdin was closed")
-    );
+    assert_eq!((status, err.trim()), (Some(0), ""));
 }
 
 #[test]

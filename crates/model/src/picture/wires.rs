@@ -403,7 +403,9 @@ impl Wires<'_> {
         let (v, l) = (self.v, self.l);
         let mut breaks = Vec::new();
         for shelf in &l.shelves {
-            let is_alive = v.broker_host(shelf.broker).is_some_and(|host| v.process(host) == Process::Running);
+            let is_running = v.broker_host(shelf.broker).is_some_and(|host| v.process(host) == Process::Running);
+            let is_alive = is_running
+                && (v.scene.ensemble.is_some() || v.scene.quorum_of(shelf.broker).leaderless_since.is_none());
             self.heartbeat(shelf.broker).into_iter().for_each(|points| self.control(s, points, is_alive));
         }
         for tube in l.tubes.iter().filter(|tube| v.is_broker_up(tube.broker) && !v.cast.from_outside) {

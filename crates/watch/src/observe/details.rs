@@ -69,6 +69,8 @@ pub(crate) struct DetailNotes {
     pub(super) errors: Vec<(HostId, Operation, String)>,
     /// When each client last reported an error.
     pub(super) failed_at: SortedMap<HostId, SimTime>,
+    /// Each client's last quota violation: the quota, and when its wait ends.
+    pub(super) throttled: SortedMap<Arc<str>, (Arc<str>, SimTime)>,
     /// Why each host couldn't reach an address. The trace says so only once, so this outlives the process.
     pub(super) unreachable: SortedMap<HostId, String>,
     /// The ID of the member that joined last, until one leaves.
@@ -108,6 +110,9 @@ impl DetailNotes {
                 let (last, changes) = self.leaders.entry(partition.clone()).or_insert_with(|| (*leader, 0));
                 *changes += i64::from(last != leader);
                 *last = *leader;
+            }
+            (TraceKind::Fact(Fact::Throttled { client_id, quota, wait, .. }), _) if wanted.has("impact") => {
+                self.throttled.insert(client_id.clone(), (quota.clone(), event.at + *wait));
             }
             (TraceKind::Fact(fact), Some(host)) => {
                 if matches!(fact, Fact::SendFailed { .. } | Fact::ClientError { .. }) {

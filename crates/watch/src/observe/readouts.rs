@@ -67,6 +67,11 @@ impl Observer {
 
     fn impact(&self, world: &World) -> Vec<Readout> {
         let mut all = Vec::new();
+        for (client, (quota, until)) in &self.annals.details.throttled {
+            if world.now() < *until + RECENT_ERROR {
+                all.push(about(std::slice::from_ref(client), &format!("throttled ({quota})"), Tone::Warn));
+            }
+        }
         for (host, producer) in world.producers() {
             if producer.pending() > 1 && monitoring::writes(world, host).latency > Some(SimDuration::from_secs(1)) {
                 all.push(about(

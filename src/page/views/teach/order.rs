@@ -66,6 +66,9 @@ impl Teach {
                 Schedule::MARGIN,
                 pause.unwrap_or_default()
             );
+            if !self.class.has("challenges") {
+                plan += " The lessons’ times include their challenges, so you may finish early.";
+            }
             total = format!("{} · {} min", count(items.len() as i64, "item"), schedule.total);
             list = self.list(&schedule);
         }

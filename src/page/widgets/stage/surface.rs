@@ -225,7 +225,9 @@ fn trace(ctx: &CanvasRenderingContext2d, shape: &Shape) -> Result<(), JsValue> {
     ctx.begin_path();
     match shape {
         Shape::Box(area, radii) => {
-            let most = (area.w.min(area.h) / 2.0).max(0.0);
+            // A box that's only rounded on its left, such as a partition's cap, can use its whole width for that.
+            let across = if radii[1] + radii[2] == 0.0 { area.w } else { area.w / 2.0 };
+            let most = across.min(area.h / 2.0).max(0.0);
             let [a, b, c, d] = radii.map(|radius| radius.clamp(0.0, most));
             if [a, a, a] == [b, c, d] {
                 return ctx.round_rect_with_f64(area.x, area.y, area.w, area.h, a);

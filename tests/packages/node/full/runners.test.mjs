@@ -31,6 +31,7 @@ describe("each", () => {
   afterEach(() => kafka.stop());
   test("wrong value", () => expect(1).toBe(2));
   test("times out", () => kafka.waitForGroup("billing").catch(() => {}), 200);
+  test("skips too far", () => kafka.advance("365d").catch(() => {}), 200);
 });`;
 
 const PASSING = `
@@ -45,38 +46,42 @@ test("fake timers", async () => {
 const tests = (header) => ({ "failing.test.js": header + FAILING, "passing.test.js": header + PASSING });
 
 function assertRecordings(name, { status, output }) {
-  assert.match(output, /Tests:? +4 failed.*2 passed/);
+  assert.match(output, /Tests:? +5 failed.*2 passed/);
   assert.match(output, /npx kafka-terrarium serve --open/);
   const paths = [...new Set(output.match(/(?<=Kafka recording: )\S+/g))];
   assert.deepEqual(
     paths.map((path) => basename(path)),
-    ["bad-command.save", "wrong-value.save", "times-out.save"],
+    ["bad-command.save", "wrong-value.save", "times-out.save", "skips-too-far.save"],
     output,
   );
   assert.ok(paths.every((path) => statSync(path).size > 100));
-  assert.equal(readdirSync(`${name}/recordings`).length, 3);
+  assert.equal(readdirSync(`${name}/recordings`).length, 4);
   assert.doesNotMatch(output, /did not exit|failed to exit|unhandled/i);
   assert.equal(status, 1);
 }
 
-for (const pool of ["forks", "threads"]) {
-  test(`Vitest prints the recordings of failed tests, with parallel ${pool}`, () => {
-    const config = { globals: true, setupFiles: ["kafka-terrarium/vitest"], testTimeout: 60_000, pool, maxWorkers: 2 };
+for (const [pool, setupFiles] of [["forks", ["kafka-terrarium/vitest"]], ["threads", ["kafka-terrarium/vitest"]], ["forks", []]]) {
+  const name = `${pool}-${setupFiles.length > 0 ? "with" : "without"}-setup`;
+  test(`Vitest prints the recordings of failed tests, in parallel (${name})`, () => {
+    const config = { globals: true, setupFiles, testTimeout: 60_000, pool, maxWorkers: 2 };
     const files = tests('import { startKafka } from "kafka-terrarium"; const runner = vi;');
     files["vitest.config.mjs"] = `export default ${JSON.stringify({ test: { ...config, hookTimeout: 60_000 } })}`;
-    assertRecordings(pool, run(pool, files, "vitest", "run"));
+    assertRecordings(name, run(name, files, "vitest", "run"));
   });
 }
 
-test("Jest prints the recordings of failed tests, with parallel workers", () => {
-  const files = tests('const { startKafka } = require("kafka-terrarium"); const runner = jest;');
-  files["package.json"] = JSON.stringify({ jest: { testEnvironment: "kafka-terrarium/jest", testTimeout: 60_000 } });
-  assertRecordings("jest", run("jest", files, "jest", "--maxWorkers=2"));
-});
+for (const [name, testEnvironment] of [["jest", "node"], ["jest-with-setup", "kafka-terrarium/jest"]]) {
+  test(`Jest prints the recordings of failed tests, in parallel (${name})`, () => {
+    const files = tests('const { startKafka } = require("kafka-terrarium"); const runner = jest;');
+    files["package.json"] = JSON.stringify({ jest: { testEnvironment, testTimeout: 60_000 } });
+    assertRecordings(name, run(name, files, "jest", "--maxWorkers=2"));
+  });
+}
 
 test("the types work in ES modules and CommonJS", () => {
   const program = `
     import { type KafkaCluster, startKafka, TerrariumError } from "kafka-terrarium";
+    export { default as KafkaEnvironment } from "kafka-terrarium/jest";
     export async function main(): Promise<unknown> {
       await using kafka: KafkaCluster = await startKafka({ topics: { orders: { partitions: 3 } } });
       const text: string | null = (await kafka.records("orders"))[0].value;

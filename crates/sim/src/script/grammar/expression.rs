@@ -503,8 +503,8 @@ fn replica(cursor: &mut Cursor<'_>) -> Result<Option<i32>, Error> {
 fn state(cursor: &mut Cursor<'_>) -> Result<Query, Error> {
     let mut ahead = *cursor;
     if let (Token::Word(word), _) = ahead.token()? {
-        let is_kind =
-            ["broker", "controller", "zookeeper", "producer", "consumer", "copier", "program"].contains(&word.as_str());
+        let is_kind = ["broker", "controller", "zookeeper", "producer", "consumer", "client", "copier", "program"]
+            .contains(&word.as_str());
         let is_kind = is_kind || ApplicationKind::of_process_word(&word).is_some();
         let follows = ahead.peek_token()?.0;
         if word == REGISTRY
