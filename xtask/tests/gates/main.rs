@@ -6,6 +6,7 @@
 mod imports;
 mod manifest;
 mod page;
+mod recipes;
 mod safari;
 mod tidy;
 
