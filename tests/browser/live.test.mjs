@@ -159,8 +159,9 @@ test("a test's recording opens paused, under its name, and shows what its client
     assert.doesNotMatch(await page.locator(".log").innerText(), /outside (asks|connects)|message to outside/i);
     await shown(page);
     assert.equal((await state(page)).playing, false);
-    assert.match(await page.title(), /^lost-ack/);
+    await page.getByText(/Last fault, at .* reset outside/).first().waitFor();
+    await page.getByText("lost-ack").filter({ visible: true }).first().waitFor();
     await page.getByRole("tab", { name: "Messages" }).click();
     await page.getByRole("button", { name: /^Produce/ }).first().waitFor();
-    assert.doesNotMatch(await page.locator("#panel table").innerText(), /Fetch|BrokerHeartbeat|outside/);
+    assert.doesNotMatch(await page.locator("#panel table").innerText(), /broker \d to broker|controller|outside/);
   }));

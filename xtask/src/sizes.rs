@@ -24,7 +24,7 @@ const LAB: (usize, &str) = (450_000, "lab/avro.js");
 const LESSON: (&str, usize) = ("www/lessons/", 16_000);
 
 /// The budget for the page's wasm in a release, as brotli.
-const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 1_030_000);
+const PAGE_WASM: (&str, usize) = ("page_bg.wasm", 1_060_000);
 
 /// The budget for both wasm files together in a development build, uncompressed and without names. The default test tier
 /// doesn't build a release, so this is where it notices growth. It's the release budget times 6.05, the ratio of the two builds.

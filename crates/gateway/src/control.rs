@@ -17,6 +17,8 @@ pub(crate) struct Control<T> {
     pub(crate) waits: bool,
     /// The client has used `stream`. From then on, `input` and `interrupt` get no response.
     pub(crate) streams: bool,
+    /// Its skip was canceled, which also cancels the commands that were sent along with it.
+    pub(crate) is_canceled: bool,
     /// The connection is in the driver's queue.
     pub(crate) queued: bool,
 }
@@ -46,6 +48,7 @@ impl<T: Read + Write> Control<T> {
             readable: true,
             waits: false,
             streams: false,
+            is_canceled: false,
             queued: false,
         }
     }
@@ -93,7 +96,12 @@ impl<T: Read + Write> Control<T> {
             if self.read.is_at_first_line() && looks_like_http(self.read.pending()) {
                 return ControlInput::Http;
             }
-            if let Some(command) = self.read.take() {
+            let command = self.read.take();
+            self.is_canceled &= command.is_some();
+            if self.is_canceled {
+                return ControlInput::Refused(Refusal::new("the skip before this command was canceled"));
+            }
+            if let Some(command) = command {
                 return command.map_or_else(ControlInput::Refused, ControlInput::Command);
             }
             if self.read.pending().len() > MAX_SCRIPT_BYTES {

@@ -1,4 +1,6 @@
-//! HTTP/1.1 for the registry's and Connect's ports. The simulated servers only get complete requests in a plain form.
+//! HTTP/1.1 for the registry's and Connect's ports.
+//!
+//! The simulated servers only get complete requests in a plain form.
 
 use crate::wire::http::{HttpRequest, HttpResponse, Url};
 use bytes::{Buf, Bytes, BytesMut};

@@ -98,7 +98,7 @@ class KafkaCluster {
   readonly isRecording: boolean;
   private readonly registryUrl?: string;
   private readonly thread: Thread;
-  private readonly reported = new Set<string>();
+  private reported: string[] = [];
 
   /** @internal */
   constructor(thread: Thread, ready: Ready, isRecording: boolean) {
@@ -165,10 +165,13 @@ class KafkaCluster {
 
   /** @internal Warns about the faults that haven't fired, once each. */
   async reportUnfired(known?: string[]): Promise<void> {
-    const commands = known ?? ((await this.request({ unfired: {} }).catch(() => [])) as string[]);
-    for (const command of commands.filter((it) => !this.reported.has(it))) {
-      this.reported.add(command);
-      console.warn(`kafka-terrarium: \`${command}\` never fired, because no request matched it`);
+    const commands = known ?? ((await this.request({ unfired: {} }).catch(() => [...this.reported])) as string[]);
+    const earlier = this.reported;
+    this.reported = [...commands];
+    for (const command of commands) {
+      // Tests that share a cluster may have used the same command.
+      if (earlier.includes(command)) earlier.splice(earlier.indexOf(command), 1);
+      else console.warn(`kafka-terrarium: \`${command}\` never fired, because no request matched it`);
     }
   }
 

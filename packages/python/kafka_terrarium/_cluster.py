@@ -7,6 +7,7 @@ import json
 import os
 import warnings
 from base64 import b64decode
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -54,7 +55,7 @@ class Summary:
 
 
 class UnfiredFaultWarning(UserWarning):
-    """No request matched a `drop next`, `delay next`, or `fail next` command, so the test never met that fault."""
+    """No request matched a `drop next`, `delay next`, or `fail next` command, so the fault never fired."""
 
 
 def start_kafka(
@@ -113,7 +114,7 @@ class KafkaCluster:
         self._gateway = gateway
         self._is_recording = is_recording
         self._final_recording: bytes | None = None
-        self._reported: set[str] = set()
+        self._reported: Counter[str] = Counter()
         self.bootstrap_servers = gateway.ready["bootstrap"]
         self.brokers = self.bootstrap_servers.split(",")
         self.connect_urls = gateway.ready.get("connect", [])
@@ -125,7 +126,8 @@ class KafkaCluster:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.stop()
+        if not self._gateway.is_inherited:
+            self.stop()
 
     @property
     def schema_registry_url(self) -> str:
@@ -247,11 +249,11 @@ class KafkaCluster:
         return Summary(result["ok"], result["expectations"]["failed"], result["laws_broken"], unfired)
 
     def _report_unfired(self, commands: list[str]) -> None:
-        for command in commands:
-            if command not in self._reported:
-                self._reported.add(command)
-                message = f"`{command}` never fired, because no request matched it"
-                warnings.warn(message, UnfiredFaultWarning, stacklevel=3)
+        # Tests that share a cluster may have used the same command.
+        new = Counter(commands) - self._reported
+        self._reported = Counter(commands)
+        for command in new:
+            warnings.warn(f"`{command}` never fired, because no request matched it", UnfiredFaultWarning, stacklevel=3)
 
     def _recording(self) -> bytes:
         return self._final_recording or b64decode(self._request({"save": {}}))

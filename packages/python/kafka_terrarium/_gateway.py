@@ -106,9 +106,14 @@ class Gateway:
         self._stopped: dict[str, Any] | None = None
 
     @property
+    def is_inherited(self) -> bool:
+        """Whether this process is a fork of the one that started the gateway."""
+        return os.getpid() != self._owner
+
+    @property
     def is_running(self) -> bool:
         # A forked child can't poll its parent's process, so it finds out by connecting.
-        return os.getpid() != self._owner or self._process.poll() is None
+        return self.is_inherited or self._process.poll() is None
 
     def send(self, text: str) -> list[dict[str, Any]]:
         """Sends commands on a new connection, so that threads don't delay each other. Returns every response."""
@@ -134,7 +139,7 @@ class Gateway:
 
     def stop(self) -> dict[str, Any]:
         """Stops the gateway, and returns the object in its `stopped` line."""
-        if os.getpid() != self._owner:
+        if self.is_inherited:
             raise TerrariumError("cannot stop the cluster in a forked process: stop it in the process that started it")
         if self._stopped is None:
             last = _shut_down(self._process).splitlines()[-1:]

@@ -3,9 +3,9 @@
 use super::client::{Client, all_topics, fetch, produce};
 use super::counters::{error, run, start, stop};
 use super::{ORDERS, connect};
-use kafka_terrarium::gateway::Gateway;
+use kafka_terrarium::gateway::{Gateway, GatewaySpec};
 use kafka_terrarium::wire::{ApiKey, ErrorCode, Response, ResponseKind};
-use std::io::Write as _;
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::thread::{JoinHandle, spawn};
 
 fn named(gateway: &Gateway, id: &'static str) -> Client {
@@ -67,6 +67,7 @@ fn a_fault_on_a_client_id_covers_its_old_and_new_connections_only() {
     for (fault, repair) in [
         ("pause consumer shop", "resume consumer shop"),
         ("cut producer shop broker 1", "heal client shop broker 1"),
+        ("cut client shop broker 1", "heal outside broker 1"),
         ("slow link client shop broker 1 --latency 2m", "run 5m"),
     ] {
         let gateway = start(ORDERS);
@@ -85,7 +86,7 @@ fn a_fault_on_a_client_id_covers_its_old_and_new_connections_only() {
         run(&gateway, &["reset client shop broker 1"]);
         assert!(both.iter_mut().all(|client| client.receive().is_none()));
         assert_eq!(other.produce("last"), 3);
-        assert!(error(&gateway, "crash consumer shop").contains("client shop is a real process"));
+        assert!(error(&gateway, "crash consumer shop").contains("client shop, which is a real process"));
         let unknown = error(&gateway, "pause consumer shpo");
         assert!(unknown.contains("known clients: shop, test") && unknown.contains("`outside`"), "{unknown}");
         stop(gateway);
@@ -120,4 +121,18 @@ fn a_canceled_skip_leaves_a_cluster_that_works_and_replays() {
     }
     run(&gateway, &["expect hw(orders-0) = 2 and time() < 1d"]);
     assert!(stop(gateway).0.is_good());
+}
+
+#[test]
+fn canceling_a_skip_rejects_the_commands_that_were_sent_with_it() {
+    let spec = GatewaySpec { control: Some(([127, 0, 0, 1], 0).into()), ..GatewaySpec::new(ORDERS) };
+    let gateway = Gateway::start(spec).unwrap();
+    let control = Client::connect(&gateway.ready().control.unwrap().to_string()).stream;
+    let mut responses = BufReader::new(&control).lines().map(Result::unwrap);
+    (&control).write_all(b"run 300d\nrun 300d\n").unwrap();
+    while gateway.command("interrupt").is_err() {}
+    assert!(responses.next().unwrap().contains("the skip was canceled"));
+    assert!(responses.next().unwrap().contains("the skip before this command was canceled"));
+    (&control).write_all(b"run 1s\n").unwrap();
+    assert!(responses.next().unwrap().starts_with(r#"{"ok""#));
 }

@@ -17,7 +17,9 @@ def run(program):
     """Returns a program's output, once every process that inherited its stdout has exited."""
     header = "import os, signal, subprocess, sys, time; from kafka_terrarium import *\n"
     command = [sys.executable, "-u", "-c", header + program]
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, timeout=120, start_new_session=True, check=False).stdout
+    return subprocess.run(
+        command, stdout=subprocess.PIPE, text=True, timeout=120, start_new_session=True, check=False
+    ).stdout
 
 
 def test_wait_until_lets_a_real_producer_work(kafka):

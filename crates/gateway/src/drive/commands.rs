@@ -12,7 +12,7 @@ use crate::setup::{NO_PORT, joins};
 use terrarium_watch::queries::vocabulary;
 
 /// The prefix that streams a command's output while it runs.
-const STREAM: &str = "stream ";
+pub(super) const STREAM: &str = "stream ";
 
 /// Follows the script language's own help.
 const HELP: &str = "
@@ -278,7 +278,7 @@ fn is_input(text: &str) -> bool {
 fn help(text: &str) -> Option<String> {
     match text.split_whitespace().collect::<Vec<_>>()[..] {
         ["help"] | ["help", "commands"] => Some(vocabulary().help_for(text)? + HELP),
-        ["help", "wait" | "quit"] => Some(HELP.trim_start().into()),
+        ["help", "wait" | "quit", ..] => Some(HELP.trim_start().into()),
         _ => vocabulary().help_for(text),
     }
 }

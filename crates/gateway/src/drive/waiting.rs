@@ -3,7 +3,7 @@
 //! A skip runs a slice at a time, so that it can be canceled. For clients it's still one jump: their connections and other
 //! commands wait until it ends.
 
-use super::commands::ReplyTarget;
+use super::commands::{ReplyTarget, STREAM};
 use super::{Driver, TURNS};
 use crate::System;
 use crate::answer::{Refusal, answer};
@@ -73,20 +73,28 @@ impl<S: System> Driver<S> {
 
     /// Ends the current skip where it is, and rejects those that are waiting for it.
     pub(super) fn cancel_skips(&mut self) {
-        let canceled = Refusal::new(format!("the skip was canceled at {}", self.session.world().now()));
         if let Some(skip) = self.skip.take() {
             self.after_command();
-            self.reply(skip.asker, Err(canceled.clone()));
+            self.reply_canceled(skip.asker);
         }
         let skips = |line: Line| matches!(line.kind, Statement::Run(_) | Statement::RunUntil { .. });
         for deferred in std::mem::take(&mut self.deferred) {
             match deferred {
-                Deferred::Command(text, asker) if Line::parse(&text).is_ok_and(skips) => {
-                    self.reply(asker, Err(canceled.clone()));
+                Deferred::Command(text, asker) if Line::parse(text.trim_start_matches(STREAM)).is_ok_and(skips) => {
+                    self.reply_canceled(asker);
                 }
                 other => self.deferred.push_back(other),
             }
         }
+    }
+
+    fn reply_canceled(&mut self, asker: ReplyTarget) {
+        if let ReplyTarget::Control(token) = &asker
+            && let Some(control) = self.controls.get_mut(token)
+        {
+            control.is_canceled = true;
+        }
+        self.reply(asker, Err(Refusal::new(format!("the skip was canceled at {}", self.session.world().now()))));
     }
 
     /// Handles what arrived during a skip, unless another one starts.
@@ -112,8 +120,8 @@ impl<S: System> Driver<S> {
                 self.waits.push(Wait { predicate, within, deadline, asker });
                 self.check_waits();
             }
-            Ok(_) => self.reply(asker, Err(Refusal::new("expected `until` and a condition after `wait`"))),
-            Err(error) => self.reply(asker, Err(error.into())),
+            Err(error) if text.split_whitespace().nth(1) == Some("until") => self.reply(asker, Err(error.into())),
+            _ => self.reply(asker, Err(Refusal::new("expected `until` and a condition after `wait`"))),
         }
     }
 

@@ -4,9 +4,10 @@ use super::news::refuses;
 use super::words::{brokers, brokers_are, is_internal, name, number, seen_at, shares_again};
 use super::{Caption, CaptionContext, CaptionWeight, zookeeper};
 use crate::base::TopicPartition;
-use crate::scene::{BrokerView, PartitionView, Process, Scene};
+use crate::scene::{BrokerView, PartitionView, Process, Scene, is_recording};
 use crate::stage::Selection;
 use crate::text::capital;
+use crate::timeline::MarkKind;
 use std::sync::Arc;
 
 /// The detail line for a reassignment in progress.
@@ -110,6 +111,12 @@ fn copies_left(scene: &Scene, down: &[i32]) -> String {
 pub(super) fn calm(now: &CaptionContext<'_>) -> Caption {
     let scene = now.scene;
     let told = |headline: String, detail: String| Caption::new(CaptionWeight::Calm, headline, detail);
+    if is_recording(scene) {
+        let mut so_far = now.chronicle.marks().iter().filter(|mark| mark.at <= now.at);
+        let fault = so_far.rfind(|mark| matches!(mark.kind, MarkKind::Fault | MarkKind::Crash));
+        let detail = fault.map(|mark| format!("Last fault, at {}: {}", mark.at, mark.text));
+        return told("This is *a recording* of real clients.".into(), detail.unwrap_or_default());
+    }
     let mut topics: Vec<&Arc<str>> =
         scene.topics.keys().filter(|topic| !crate::scene::is_system_topic(topic)).collect();
     // Leave out topics that no producer writes to. An application, such as a mirror, may be writing to those.

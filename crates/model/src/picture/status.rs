@@ -53,6 +53,7 @@ pub(super) fn status(v: &View, client: &Client) -> (String, Color) {
             _ if real.brokers.is_empty() => ("Disconnected", "warn"),
             Some(it) if it.rebalances => ("Joining", "warn"),
             Some(it) if it.assigned.is_empty() => ("Idle", "ink-2"),
+            None if v.consumer(client).is_some_and(|it| it.generation > 0) => ("No longer a member", "ink-2"),
             _ if client.role == Role::Tool => ("Connected", "ink-2"),
             _ => return (real.rate(), "ink-2"),
         };

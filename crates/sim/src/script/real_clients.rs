@@ -37,6 +37,9 @@ pub(super) fn no_such_client(world: &World, kind: &str, name: &str, simulated: &
     if world.external_host().is_none() {
         return no_such(kind, name, simulated);
     }
+    if world.producers().any(|(_, producer)| producer.name() == name) {
+        return format!("there is no {kind} {name}: it's a simulated producer, so use `producer {name}`");
+    }
     let real = world.external_clients().map(|(id, _)| id).take(MAX_LISTED);
     let known: Vec<&str> = simulated.iter().map(String::as_str).chain(real).collect();
     let known = if known.is_empty() { "none".into() } else { known.join(", ") };

@@ -21,11 +21,12 @@ const fn verb(
     Verb { name, about, examples, flags }
 }
 
-const RESPONSE: (&str, &str) = ("--response", "lets the broker handle the request, and hits its response");
+const RESPONSE: (&str, &str) =
+    ("--response", "lets the broker handle the request, and applies the fault to its response");
 const BY_CLIENT: (&str, &str) = ("--client", "the client.id that the request must have");
 const BY_TOPIC: (&str, &str) = ("--topic", "a topic that the request must include");
 const BY_GROUP: (&str, &str) = ("--group", "the group that the request must be for");
-const TIMES: (&str, &str) = ("--times", "the number of requests to hit");
+const TIMES: (&str, &str) = ("--times", "the number of requests to affect");
 const ONE_DIR: (&str, &str) = ("--dir", "the one log directory to affect");
 
 /// Every command except Kafka's tools and shell utilities such as `grep`. The parser rejects any other first word.

@@ -143,8 +143,12 @@ impl World {
                 }
             }
             Fault::Heal(Some((a, b))) => {
-                self.heal(a, b, cause);
-                self.heal(b, a, cause);
+                for a in self.with_handles(a) {
+                    for b in self.with_handles(b) {
+                        self.heal(a, b, cause);
+                        self.heal(b, a, cause);
+                    }
+                }
             }
             Fault::Heal(None) => {
                 self.request_faults.cancel();
@@ -201,7 +205,7 @@ impl World {
                 if self.is_client_handle(host) =>
             {
                 refuse(format!(
-                    "{} is a real process: you can only pause, cut, slow, or reset its connections",
+                    "cannot apply this fault to {}, which is a real process: you can only pause, cut, slow, or reset its connections",
                     name(host)
                 ))
             }

@@ -174,8 +174,9 @@ impl World {
         let parts = self.memory_by_cause();
         self.usage.estimated_at = work;
         self.usage.memory = parts.iter().map(|(bytes, _)| bytes).sum();
-        let external = if self.usage.has_own_limit { self.usage.external } else { 0 };
-        self.usage.is_exhausted = self.usage.memory > self.usage.memory_limit.saturating_add(external);
+        let Usage { memory, memory_limit, external, .. } = self.usage;
+        self.usage.is_exhausted =
+            memory > memory_limit.saturating_add(external).min(memory_limit.max(default_memory_limit()));
         parts.into_iter().max().filter(|_| self.usage.is_exhausted).map(|(_, cause)| cause)
     }
 

@@ -9,51 +9,69 @@ use crate::wire::{ApiKey, Message};
 use terrarium_model::scene::{is_real, is_system_topic};
 use terrarium_model::timeline::{Line, Weight};
 
-const RETAINED: usize = 300;
+/// How many of the latest events are always kept.
+const RETAINED: usize = 150;
 
-/// The recent events that concern real clients, oldest first. A message also has its client's key and slot.
+/// The recent events that concern real clients, oldest first.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RealEvents(Vector<(TraceEvent, Option<Owner>)>);
+pub(super) struct RealEvents(Vector<Entry>);
 
-type Owner = (u32, Option<u32>);
+#[derive(Clone, Debug)]
+struct Entry {
+    event: TraceEvent,
+    /// For a message, its client's key and slot.
+    owner: Option<(u32, Option<u32>)>,
+    /// Whether it's a message that nothing went wrong with. Those make room first.
+    is_routine: bool,
+}
 
 impl RealEvents {
     /// Takes in an event that `traffic` has already seen.
     pub(super) fn record(&mut self, event: &TraceEvent, traffic: &Traffic) {
-        let owner = match &event.kind {
+        let (owner, is_routine) = match &event.kind {
             _ if traffic.outside.is_none() => return,
-            TraceKind::Sent { packet, .. } if let Some(it) = traffic.connections.get(&packet.conn) => {
-                Some((it.client, it.slot))
+            TraceKind::Sent { packet, message } if let Some(it) = traffic.connections.get(&packet.conn) => {
+                let has_error = matches!(message, Message::Response(response) if first_error(&response.body).is_some());
+                (Some((it.client, it.slot)), !has_error)
             }
-            TraceKind::Lost { sent } | TraceKind::Delayed { sent, .. } if self.get(*sent).is_some() => None,
+            TraceKind::Lost { sent } | TraceKind::Delayed { sent, .. } if let Some(index) = self.index_of(*sent) => {
+                self.0[index].is_routine = false;
+                (None, false)
+            }
             TraceKind::Commanded { .. }
             | TraceKind::Fact(Fact::MemberRemoved { .. } | Fact::MemberFenced { .. } | Fact::GroupAssigned { .. }) => {
-                None
+                (None, false)
             }
             _ => return,
         };
-        if self.0.len() == RETAINED {
-            self.0.pop_front();
+        if self.0.len() == 2 * RETAINED {
+            let notable: Vec<&Entry> = self.0.iter().take(RETAINED).filter(|entry| !entry.is_routine).collect();
+            let older = notable[notable.len().saturating_sub(RETAINED / 2)..].iter().copied();
+            self.0 = older.chain(self.0.iter().skip(RETAINED)).cloned().collect();
         }
-        self.0.push_back((event.clone(), owner));
+        self.0.push_back(Entry { event: event.clone(), owner, is_routine });
     }
 
-    fn get(&self, id: EventId) -> Option<&(TraceEvent, Option<Owner>)> {
-        self.0.get(self.0.binary_search_by(|(event, _)| event.id.cmp(&id)).ok()?)
+    fn index_of(&self, id: EventId) -> Option<usize> {
+        self.0.binary_search_by(|entry| entry.event.id.cmp(&id)).ok()
+    }
+
+    fn get(&self, id: EventId) -> Option<&Entry> {
+        self.0.get(self.index_of(id)?)
     }
 }
 
 impl Observer {
     /// Returns the retained events about real clients from before an event.
     pub(crate) fn real_events_before(&self, id: EventId) -> impl Iterator<Item = &TraceEvent> {
-        self.annals.real_events.0.iter().map(|(event, _)| event).take_while(move |event| event.id < id)
+        self.annals.real_events.0.iter().map(|entry| &entry.event).take_while(move |event| event.id < id)
     }
 
     /// Returns a message event with the real client that it belongs to, in place of the host that they all share.
     pub(super) fn attributed(&self, event: &TraceEvent) -> Option<TraceEvent> {
         let (TraceKind::Sent { packet, message }, traffic) = (&event.kind, &self.annals.traffic) else { return None };
         let open = traffic.connections.get(&packet.conn).map(|it| (it.client, it.slot));
-        let (client, slot) = open.or_else(|| self.annals.real_events.get(event.id)?.1)?;
+        let (client, slot) = open.or_else(|| self.annals.real_events.get(event.id)?.owner)?;
         let own = slot.map(|slot| client + slot).filter(|host| self.scene.real.contains_key(host));
         let id = &traffic.clients.get(&client)?.id;
         let host = own.or_else(|| self.scene.real.iter().find(|(_, it)| it.client_id == *id).map(|(host, _)| *host))?;
@@ -74,7 +92,7 @@ impl Observer {
                 (Weight::Alarm, format!("{what} is lost."))
             }
             TraceKind::Delayed { sent, arrives: None } if let Some(what) = self.real_message(*sent) => {
-                (Weight::Notable, format!("{what} is held up."))
+                (Weight::Notable, format!("{what} is stalled."))
             }
             TraceKind::Sent { packet, message: Message::Response(response) } if is_real(packet.to.0) => {
                 (Weight::Notable, format!("{} has the error {}.", self.describe(packet)?, first_error(&response.body)?))
@@ -92,7 +110,7 @@ impl Observer {
     }
 
     fn real_message(&self, sent: EventId) -> Option<String> {
-        match self.attributed(&self.annals.real_events.get(sent)?.0)?.kind {
+        match self.attributed(&self.annals.real_events.get(sent)?.event)?.kind {
             TraceKind::Sent { packet, .. } => self.describe(&packet),
             _ => None,
         }

@@ -220,7 +220,9 @@ impl Traffic {
 
     fn remove_member(&mut self, client: u32, slot: u32) {
         if let Some(client) = self.clients.get_mut(&client).map(Arc::make_mut) {
-            let left = |part| (slot, Part { assigned: Vec::new(), flows: SortedMap::new(), is_joining: false, ..part });
+            let left = |part| {
+                (slot, Part { member: None, assigned: Vec::new(), flows: SortedMap::new(), is_joining: false, ..part })
+            };
             client.former = client.parts.remove(&slot).map(left);
         }
         for (_, connection) in self.connections.iter_mut().filter(|(_, it)| it.client == client) {

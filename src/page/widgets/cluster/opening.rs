@@ -6,7 +6,7 @@ use crate::store::own;
 use crate::widgets::dialog::{self, script::Source};
 use crate::widgets::shell::Shell;
 use gloo::file::File;
-use terrarium_model::link::{Parse, Parsed, SaveStatus, ToWorker};
+use terrarium_model::link::{Parse, Parsed, SaveStatus};
 use terrarium_model::route::{Dialog, Route, View};
 use terrarium_model::scenarios::Scenario;
 use yew::prelude::*;

@@ -63,6 +63,11 @@ impl World {
         self.real_clients.handles.values().any(|handle| *handle == host)
     }
 
+    /// Returns a host, and every client's handle too if it's `outside`.
+    pub(in crate::sim) fn with_handles(&self, host: HostId) -> Vec<HostId> {
+        self.real_clients.handles.values().copied().filter(|_| Some(host) == self.outside).chain([host]).collect()
+    }
+
     /// Returns the handle of a connection's client.
     pub(in crate::sim) fn client_handle(&self, conn: ConnId) -> Option<HostId> {
         if self.real_clients.handles.is_empty() {
