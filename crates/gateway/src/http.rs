@@ -1,6 +1,7 @@
 //! HTTP/1.1 for the registry's and Connect's ports.
 //!
-//! The simulated servers only get complete requests in a plain form.
+//! The simulated servers only get complete requests in a plain form, which is also what a recording contains. So
+//! chunks, `HEAD`, `Expect`, and closing the connection are all handled here, on top of `httparse`.
 
 use crate::wire::http::{HttpRequest, HttpResponse, Url};
 use bytes::{Buf, Bytes, BytesMut};

@@ -336,7 +336,7 @@ mod tests {
         let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/clients/bench.py");
         let program = fs::read_to_string(program).expect("cannot read bench.py");
         let document = document();
-        let head = document.lines().find(|line| line.starts_with("| cluster | records/s written"));
+        let head = document.lines().find(|line| line.starts_with("| Cluster | Records written/s"));
         assert!(program.contains(head.expect("the benchmark's table")), "the table's header must match bench.py");
         let row = |name: &str| -> Vec<f64> {
             let line = document.lines().find(|line| line.starts_with(&format!("| {name} |")));
