@@ -16,7 +16,7 @@ pub(super) const CAUSES: [&[&str]; 4] = [
         "A network link is down",
         "Maintenance left a data topic below its minimum ISR",
         "A partition's only in-sync replica is down",
-        "Leadership is stuck on one broker",
+        "One broker leads most of the partitions",
         "The controllers have no quorum",
     ],
     &[
