@@ -111,6 +111,7 @@ impl Component for App {
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
+        crate::browser::dom::finish_rendering();
         let (route, screen) = (self.router.route(), self.router.screen());
         // The other views are mostly names and numbers that keep changing.
         let is_prose = matches!(

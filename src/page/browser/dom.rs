@@ -33,17 +33,21 @@ pub(crate) fn on_key(order: KeyOrder, handle: impl Fn(&KeyboardEvent) -> bool + 
     })
 }
 
-/// Renders the effect of each key and click before the next one can arrive.
+/// Finishes pending renders, and the focus changes that follow them, before the next key or click can arrive.
 ///
 /// Yew postpones slow work with a timer, and browsers deliver input before timers. So on a busy machine, the letters of a
 /// command could arrive before the prompt appeared, and act as shortcuts.
-pub(crate) fn render_after_input() {
+pub(crate) fn finish_rendering() {
     // One poll does all the work. Awaiting would hang, because two pending flushes wake each other forever.
-    let flush = || async {
+    wasm_bindgen_futures::spawn_local(async {
         let _ = pin!(yew::scheduler::flush()).poll(&mut Context::from_waker(Waker::noop()));
-    };
+    });
+}
+
+/// Calls [`finish_rendering`] after each key and click.
+pub(crate) fn render_after_input() {
     for event in ["keydown", "keyup", "pointerdown", "click", "input", "change"] {
-        EventListener::new(&window(), event, move |_| wasm_bindgen_futures::spawn_local(flush())).forget();
+        EventListener::new(&window(), event, |_| finish_rendering()).forget();
     }
 }
 

@@ -170,6 +170,8 @@ impl Cluster {
 
     /// Renders a view's `layout`, with the menus, dialogs, and cards that cover it.
     pub(crate) fn view(&self, layout: impl FnOnce() -> Html) -> Html {
+        // The focus must move as soon as new controls appear, or it would be taken from one that's in use.
+        crate::browser::dom::finish_rendering();
         if !self.is_shown {
             return Html::default();
         }
