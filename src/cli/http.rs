@@ -25,10 +25,12 @@ pub(crate) struct Reply {
 }
 
 impl Reply {
-    /// Returns an uncacheable response with the content type that the file name implies.
+    /// Returns a response that a later visit won't reuse, with the content type that the file name implies.
     pub(crate) fn file(name: &str, body: Vec<u8>) -> Self {
         let kind = media_type(name);
-        Self { status: "200 OK", headers: format!("Content-Type: {kind}\r\nCache-Control: no-store\r\n"), body }
+        // With `no-store`, Chromium downloads the icon sprite again for each icon on the page.
+        let caching = if kind == "image/svg+xml" { "no-cache" } else { "no-store" };
+        Self { status: "200 OK", headers: format!("Content-Type: {kind}\r\nCache-Control: {caching}\r\n"), body }
     }
 
     pub(crate) fn not_found() -> Self {
