@@ -12,7 +12,7 @@ import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { brotliCompress, brotliCompressSync } from "node:zlib";
-import { withPage } from "./harness.mjs";
+import { withPageToMeasure as withPage } from "./harness.mjs";
 import { opened, paused, state } from "./terrarium.mjs";
 
 const wide = { viewport: { width: 1440, height: 900 }, detail: process.env.TERRARIUM_DETAIL ?? "Simple" };

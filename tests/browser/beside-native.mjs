@@ -8,7 +8,7 @@
 
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { withPage } from "./harness.mjs";
+import { withPageToMeasure as withPage } from "./harness.mjs";
 
 const SCENARIOS = ["benches/load.terra", "benches/hundred.terra"];
 const ROUNDS = 7;

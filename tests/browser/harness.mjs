@@ -1,5 +1,5 @@
-// Shared harness for the browser tests. Opens the served page in a fresh Chromium profile and fails on any unexpected
-// error.
+// Shared harness for the browser tests. Opens the served page in Chromium, with empty storage, and fails on any
+// unexpected error.
 //
 // `cargo xtask test --only browser` sets the two environment variables. To run one file against `cargo xtask serve`:
 //
@@ -47,8 +47,8 @@ const args = [
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
-  // Validate each wasm function when it first runs. Most never do.
-  "--js-flags=--wasm-lazy-validation",
+  // Pages in one process share their compiled wasm. See `keepCompiled`.
+  "--process-per-site",
   `--host-resolver-rules=MAP ${INSECURE_HOST} 127.0.0.1`,
   `--disable-features=${DISABLED_FEATURES}`,
 ];
@@ -60,6 +60,9 @@ const args = [
 let browser;
 let closing;
 const BETWEEN_TESTS_MS = 500;
+
+/** The tab that stays open in the shared profile. */
+let wasmTab;
 
 /** Runs in the page. A level that the user has chosen is stored under a different key, and takes precedence. */
 function startAt(detail) {
@@ -76,7 +79,65 @@ function startAt(detail) {
 }
 
 /**
- * Opens the page in a fresh browser profile and passes it to `check`. An uncaught exception, a console error, or a
+ * Runs in the page. Rests after each frame that draws on a canvas. Without a GPU, 60 of those per second take a whole
+ * core, and every command from the test has to wait for one.
+ */
+function limitFrameRate() {
+  const [request, pending, canvas] = [requestAnimationFrame, new Set(), CanvasRenderingContext2D.prototype];
+  let [lastId, restsUntil] = [0, 0];
+  const { fillText } = canvas;
+  canvas.fillText = function (...all) {
+    restsUntil = performance.now() + 40;
+    fillText.apply(this, all);
+  };
+  window.requestAnimationFrame = (callback) => {
+    const id = ++lastId;
+    pending.add(id);
+    const frame = (time) => pending.delete(id) && callback(time);
+    const rest = restsUntil - performance.now();
+    if (rest > 0) setTimeout(request, rest, frame);
+    else request(frame);
+    return id;
+  };
+  window.cancelAnimationFrame = (id) => pending.delete(id);
+}
+
+/**
+ * Opens a tab that holds both wasm modules, and returns it. While it's open, other tabs of its profile reuse the code
+ * that has been compiled so far, which halves the cost of a page load.
+ */
+export async function keepCompiled(profile) {
+  const tab = await profile.newPage();
+  await tab.goto(new URL("www/icon.svg", url).href);
+  await tab.evaluate(async () => {
+    window.modules = await Promise.all(["page", "engine"].map((name) => WebAssembly.compileStreaming(fetch(`../${name}_bg.wasm`))));
+  });
+  return tab;
+}
+
+/** The options that Playwright can set for one page. The others apply to a whole profile. */
+const PAGE_OPTIONS = ["viewport", "reducedMotion", "colorScheme"];
+
+/** Opens a page in the profile that tests share, after erasing everything that earlier tests stored. */
+async function inSharedProfile({ viewport, ...media }) {
+  wasmTab ??= await keepCompiled(await browser.newContext());
+  const devtools = await wasmTab.context().newCDPSession(wasmTab);
+  await devtools.send("Storage.clearDataForOrigin", { origin: new URL(url).origin, storageTypes: "all" });
+  await devtools.detach();
+  const page = await wasmTab.context().newPage();
+  if (viewport) await page.setViewportSize(viewport);
+  await page.emulateMedia(media);
+  return page;
+}
+
+/** Closes every page and profile that a test has opened. */
+async function closePages() {
+  const opened = browser.contexts().flatMap((profile) => (profile === wasmTab?.context() ? profile.pages() : profile));
+  for (const it of opened) if (it !== wasmTab) await it.close();
+}
+
+/**
+ * Opens the page with empty storage and passes it to `check`. An uncaught exception, a console error, or a
  * missing file fails the test even if `check` passes.
  *
  * Options:
@@ -84,25 +145,29 @@ function startAt(detail) {
  * - `front`: opens the home page instead of the sandbox.
  * - `detail`: the initial level of detail. The default, Expert, opens every panel. `null` is a real first visit.
  * - `allow`: errors that the test expects.
+ * - `ownProfile`: uses a new browser profile. Set it if the test changes more of the profile than its storage.
+ * - `everyFrame`: doesn't limit the frame rate.
  * - Everything else is passed to Playwright (`viewport`, `reducedMotion`, `colorScheme`, and so on).
  *
  * @param {(page: import("playwright-core").Page) => Promise<void>} check
- * @param {{ path?: string, front?: boolean, allow?: RegExp[], detail?: string | null } &
+ * @param {{ path?: string, front?: boolean, allow?: RegExp[], detail?: string | null, ownProfile?: boolean, everyFrame?: boolean } &
  * import("playwright-core").BrowserContextOptions} [options]
  */
-export async function withPage(check, { path = "", front = false, allow = [], detail = "Expert", ...context } = {}) {
+export async function withPage(check, { path = "", front = false, allow = [], detail = "Expert", ownProfile = false, everyFrame = false, ...context } = {}) {
   clearTimeout(closing);
   if (!browser?.isConnected()) browser = await chromium.launch({ executablePath, args });
-  const visit = await browser.newContext(context);
+  const address = new URL(path, url);
+  const isOurPage = address.origin + address.pathname === url;
+  const canShare = isOurPage && !ownProfile && Object.keys(context).every((it) => PAGE_OPTIONS.includes(it));
+  const page = canShare ? await inSharedProfile(context) : await (await browser.newContext(context)).newPage();
+  const setsDetail = detail && (await page.context().addInitScript(startAt, detail));
   try {
-    if (detail) await visit.addInitScript(startAt, detail);
-    const page = await visit.newPage();
+    if (!everyFrame) await page.addInitScript(limitFrameRate);
     const complaints = [];
     const complain = (text) => allow.some((pattern) => pattern.test(text)) || complaints.push(text);
     page.on("pageerror", (error) => complain(`uncaught: ${error.message}`));
     page.on("console", (message) => message.type() === "error" && complain(`console: ${message.text()} (${message.location().url})`));
     page.on("response", (answer) => answer.status() >= 400 && complain(`${answer.status()}: ${answer.url()}`));
-    const address = new URL(path, url);
     if (!address.search && !front) address.search = "?sandbox";
     await page.goto(address.href);
     // Until the app has replaced the static HTML, nothing listens for clicks, keys, or drops.
@@ -110,13 +175,21 @@ export async function withPage(check, { path = "", front = false, allow = [], de
     await check(page);
     assert.deepEqual(complaints, [], "the page complained");
   } finally {
-    await visit.close();
+    await setsDetail?.dispose();
+    await closePages();
     closing = setTimeout(() => {
       browser.close();
-      browser = undefined;
+      browser = wasmTab = undefined;
     }, BETWEEN_TESTS_MS);
   }
 }
+
+/**
+ * Like `withPage`, without the shortcuts that would distort a benchmark.
+ *
+ * @type {typeof withPage}
+ */
+export const withPageToMeasure = (check, options) => withPage(check, { ...options, ownProfile: true, everyFrame: true });
 
 /**
  * Waits until `read` returns `expected`. The page may need another turn of the event loop to show the effect of a key

@@ -282,7 +282,7 @@ fullTier("every lesson works on small phones, and its solution solves its challe
         });
       }
     },
-    { path: "?class", detail: null, reducedMotion: "reduce" },
+    { path: "?class", detail: null, everyFrame: true, reducedMotion: "reduce" },
   ));
 
 fullTier("at any width, “In real Kafka” keeps flags whole, and punctuation with its word", () =>

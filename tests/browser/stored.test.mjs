@@ -48,7 +48,7 @@ fullTier("a full disk is reported, the session continues, stored data survives, 
     await page.getByText("Saving works again").waitFor({ timeout: 120_000 });
     await page.getByText("Saving failed").waitFor({ state: "detached" });
     assert.equal(await save(page), true);
-  }));
+  }, { ownProfile: true }));
 
 fullTier("on a full disk, no session replaces another", () =>
   withPage(async (page) => {
@@ -73,7 +73,7 @@ fullTier("on a full disk, no session replaces another", () =>
     await (await sessions(page)).getByRole("button", { name: "Open A copy" }).click();
     await page.waitForFunction(() => !window.terrarium.state()?.scene.producers.some((p) => p.name === "later"));
     await (await sessions(page)).getByText("1 session saved").waitFor();
-  }));
+  }, { ownProfile: true }));
 
 for (const [how, leave] of [
   [

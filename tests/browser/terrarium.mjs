@@ -139,9 +139,13 @@ export async function pointOf(page, id) {
 export async function skipRun(lesson) {
   await lesson.locator(".lesson[data-state=run]").waitFor();
   // The number of clicks varies, and the run can end between a check and a click unless both happen in the page.
-  const next = (body) => body.querySelector(".lesson[data-state=run] .next-step")?.dispatchEvent(new MouseEvent("click", { bubbles: true }));
-  const deadline = Date.now() + 30_000;
-  while (Date.now() < deadline && (await lesson.locator(".lesson[data-state=run]").count()) > 0) await lesson.locator("body").evaluate(next);
+  await lesson.locator("body").evaluate(async (body) => {
+    const deadline = performance.now() + 30_000;
+    while (performance.now() < deadline && body.querySelector(".lesson[data-state=run]")) {
+      body.querySelector(".lesson[data-state=run] .next-step")?.dispatchEvent(new MouseEvent("click", { bubbles: true }));
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+  });
   await lesson.locator(".lesson:not([data-state=run])").waitFor();
 }
 

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { becomes, withPage } from "./harness.mjs";
+import { becomes, keepCompiled, withPage } from "./harness.mjs";
 import { opened, paused, shown } from "./terrarium.mjs";
 
 const SEED = Number(process.env.WALK_SEED ?? 1);
@@ -24,8 +24,8 @@ run 2s
 `;
 
 // Every move is looked up after every click, and lookups by role are too slow for that.
-const css = (selector, hasText) => (page) => page.locator(selector, { hasText });
-const button = (name) => (page) => page.locator(`button[aria-label="${name}"], button:text-is("${name}"), button:has(> :is(span, b):text-is("${name}"))`);
+const css = (selector, hasText) => Object.assign((page) => page.locator(selector, { hasText }), { selector });
+const button = (name) => css(`button[aria-label="${name}"], button:text-is("${name}"), button:has(> :is(span, b):text-is("${name}"))`);
 const view = (name) => css(`.views b:text-is("${name}")`);
 const tool = (name, within = "*") => css(`${within} ~ .rail .item:has(> b:text-is("${name}"))`);
 const tab = (name) => css(`[role=tab]:text-is("${name}")`);
@@ -343,6 +343,16 @@ function inTime(work) {
   return Promise.race([work(), once(signal, "abort").then(() => assert.fail("the click or the fresh load never finished"))]);
 }
 
+/** Runs in the page. Rules out most selectors in one call, because asking Playwright about each one takes seconds. */
+function mightMatch(selectors) {
+  const scope = document.querySelector(".dialog, .menu") ?? document;
+  return selectors.map((selector) => {
+    const text = selector.match(/:text-is\("(.*?)"\)/)?.[1] ?? "";
+    const hasText = (it) => `${it.ariaLabel} ${it.textContent}`.replaceAll(/\s+/g, " ").includes(text);
+    return [...scope.querySelectorAll(selector.replaceAll(/:text-is\(".*?"\)/g, ""))].some(hasText);
+  });
+}
+
 /** The moves that a user can make now, each with its targets. */
 async function available(page) {
   const look = async (move) => {
@@ -352,7 +362,9 @@ async function available(page) {
     // Going back from the course could leave the page, and a menu isn't in the browser's history.
     return { move, targets, count: (await page.locator(".hero, .menu").count()) > 0 ? 0 : 1 };
   };
-  return (await Promise.all(MOVES.map(look))).filter(({ count }) => count > 0);
+  const isPossible = await page.evaluate(mightMatch, MOVES.map((move) => move.find.selector));
+  const possible = MOVES.filter((move, n) => isPossible[n] || move.name === "back");
+  return (await Promise.all(possible.map(look))).filter(({ count }) => count > 0);
 }
 
 /** Usually picks a move that is new, or that leads to a new one, so that the walk reaches everything soon. */
@@ -396,8 +408,9 @@ test(`a random walk by clicking always shows what a fresh load shows (seed ${SEE
     async (page) => {
       page.on("dialog", (dialog) => dialog.accept("A copy"));
       await opened(page);
-      const fresh = await page.context().browser().newPage(options);
-      t.after(() => fresh.close());
+      const otherProfile = await page.context().browser().newContext(options);
+      await keepCompiled(otherProfile);
+      const fresh = await otherProfile.newPage();
       const draw = generator(SEED);
       const missing = new Set(MOVES.map(({ name }) => name));
       const [path, known, left] = [[], new Map(), new Set()];

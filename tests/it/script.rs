@@ -201,17 +201,21 @@ fn a_response_that_depends_on_uncommitted_metadata_waits() {
     assert!(said.iter().any(|text| text.contains("Created topic orders.")), "{said:?}");
 }
 
+fn read_damaged_scripts(times: usize, rng: &mut Rng) {
+    for text in golden() {
+        for _ in 0..times {
+            read(&damaged(&text, rng));
+        }
+    }
+}
+
 #[test]
 fn any_text_parses_or_is_rejected() {
     let mut rng = Rng::stream(1, "texts");
     for _ in 0..20_000 {
         read(&random_text(&mut rng));
     }
-    for text in golden() {
-        for _ in 0..300 {
-            read(&damaged(&text, &mut rng));
-        }
-    }
+    read_damaged_scripts(40, &mut rng);
     for deep in ["(", "not ", "state(", "{", "<<", "\\\n", "'", "at 1s "] {
         read(&format!("expect {}", deep.repeat(50_000)));
         read(&deep.repeat(50_000));
@@ -405,4 +409,13 @@ fn notes_are_kept_and_the_first_heading_is_the_title() {
         _ => None,
     });
     assert_eq!(notes.collect::<Vec<_>>(), [(1, 1, "Before"), (2, 1, "# The title"), (3, 1, ""), (4, 3, "## Not this")]);
+}
+
+mod full_tier {
+    use super::*;
+
+    #[test]
+    fn more_damaged_scripts_parse_or_are_rejected() {
+        read_damaged_scripts(300, &mut Rng::stream(2, "texts"));
+    }
 }

@@ -27,8 +27,8 @@ const BROWSERS: [&str; 6] =
 
 pub const NO_BROWSER: &str = "install the Debian package chromium, or set CHROME_PATH to a Chrome executable";
 
-/// How many test files run at a time.
-const CONCURRENCY: usize = 2;
+/// How many test files run at a time. Tests often wait for playback, so it takes three to keep two cores busy.
+const CONCURRENCY: usize = 3;
 
 /// The files that take the longest, which start first.
 const LONGEST: [&str; 2] = ["lessons.test.mjs", "walk.test.mjs"];
