@@ -19,7 +19,9 @@ const MAX_HEAD: u64 = 64 << 10;
 pub(crate) struct Reply {
     /// A status such as `200 OK`.
     pub(crate) status: &'static str,
-    /// All headers except `Content-Length` and `Connection`, each ending in CRLF.
+    /// The value of `Cache-Control`.
+    pub(crate) caching: &'static str,
+    /// All other headers except `Content-Length` and `Connection`, each ending in CRLF.
     pub(crate) headers: String,
     pub(crate) body: Vec<u8>,
 }
@@ -30,7 +32,7 @@ impl Reply {
         let kind = media_type(name);
         // With `no-store`, Chromium downloads the icon sprite again for each icon on the page.
         let caching = if kind == "image/svg+xml" { "no-cache" } else { "no-store" };
-        Self { status: "200 OK", headers: format!("Content-Type: {kind}\r\nCache-Control: {caching}\r\n"), body }
+        Self { status: "200 OK", caching, headers: format!("Content-Type: {kind}\r\n"), body }
     }
 
     pub(crate) fn not_found() -> Self {
@@ -121,13 +123,14 @@ pub(crate) fn respond_with(mut stream: &TcpStream, answer: &dyn Fn(&str, bool) -
             line.strip_prefix("accept-encoding:").is_some_and(|all| all.split(',').any(|it| it.trim() == "gzip"));
         line.clear();
     }
-    let Reply { status, headers, body } = match request.split(' ').collect::<Vec<_>>()[..] {
+    let Reply { status, caching, headers, body } = match request.split(' ').collect::<Vec<_>>()[..] {
         ["GET", url, _] => answer(url, accepts_gzip),
         _ => {
             Reply { status: "405 Method Not Allowed", ..Reply::file("error.txt", b"only GET is supported\n".to_vec()) }
         }
     };
-    write!(stream, "HTTP/1.1 {status}\r\n{headers}Content-Length: {}\r\nConnection: close\r\n\r\n", body.len())?;
+    write!(stream, "HTTP/1.1 {status}\r\nCache-Control: {caching}\r\n{headers}")?;
+    write!(stream, "Content-Length: {}\r\nConnection: close\r\n\r\n", body.len())?;
     stream.write_all(&body)
 }
 

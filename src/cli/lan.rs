@@ -78,9 +78,8 @@ impl CompressedFiles {
         let Some(name) = http::file_name(url).filter(|_| reply.status == "200 OK") else { return reply };
         // Without HTTPS, there's no service worker to keep the files.
         if url.contains("?v=") {
-            let for_a_day = "max-age=86400";
-            reply.headers = reply.headers.replace("no-store", for_a_day).replace("no-cache", for_a_day)
-                + "Vary: Accept-Encoding\r\n";
+            reply.caching = "max-age=86400";
+            reply.headers += "Vary: Accept-Encoding\r\n";
         }
         if accepts_gzip {
             let entry = self.cache.lock().unwrap_or_else(PoisonError::into_inner).entry(name).or_default().clone();

@@ -28,6 +28,12 @@ async function fromAStick(query, check) {
   }
 }
 
+test("the ordinary site, opened from disk, asks for a web server", () =>
+  withPage(async (page) => {
+    await page.goto(pathToFileURL(join(built, "index.html")).href);
+    await page.getByText("This page needs a web server").filter({ visible: true }).waitFor();
+  }, { path: "about:blank", front: true, allow: [/file:|Failed to fetch/] }));
+
 test("an experiment opens with its default results", () =>
   fromAStick("?experiments=zone-outage", (page) => page.getByText("These results are for 6 brokers").waitFor()));
 

@@ -40,12 +40,12 @@ such as \`crash broker 1\` to stdin or to the control port. To stop it, use \`qu
   --until-eof             Exit when stdin closes, so that the gateway doesn't outlive its parent process
   --quiet                 Don't log events to stderr
 
-For Compose files and the other commands, use the native \`terrarium\` command, which the Python wheel includes.
+For Compose files, \`serve --lan\`, and the other commands, use the native \`terrarium\` command from the Python wheel.
 `;
 
 const NATIVE = "use the native `terrarium` command, from the Python wheel or the binary archive";
-const NATIVE_COMMANDS = ["run", "check", "sh", "lesson", "experiment", "compare", "explore", "sick", "export", "tool"];
-const NATIVE_FLAGS = ["wire", "tools", "client"];
+const NATIVE_COMMANDS = "run check sh lesson experiment risk explain incident compare explore sick export tool".split(" ");
+const NATIVE_FLAGS: Record<string, string[]> = { gateway: ["wire", "tools", "client"], serve: ["lan"] };
 
 const STATUS = { good: 0, failed: 1, usage: 2, internal: 3 };
 
@@ -61,7 +61,7 @@ function parse(command: string, args: string[], known: Record<string, "string" |
   for (const token of tokens) {
     if (token.kind !== "option") continue;
     const { name, rawName, value } = token;
-    if (command === "gateway" && NATIVE_FLAGS.includes(name)) {
+    if (NATIVE_FLAGS[command].includes(name)) {
       throw new TerrariumError(`the npm package doesn't support \`${rawName}\`: ${NATIVE}`);
     }
     if (!Object.hasOwn(known, name)) {

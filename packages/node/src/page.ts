@@ -20,6 +20,7 @@ const MEDIA_TYPES: Record<string, string> = {
   ".json": "application/json",
   ".webmanifest": "application/manifest+json",
   ".svg": "image/svg+xml",
+  ".xml": "application/xml",
   ".png": "image/png",
   ".ico": "image/x-icon",
   ".woff2": "font/woff2",
@@ -48,7 +49,9 @@ export async function servePage(port: number): Promise<{ server: Server; port: n
   const server = createServer(({ method, url = "" }, response) => {
     const send = (status: number, name: string, body: Buffer | string): void => {
       const type = MEDIA_TYPES[extname(name)] ?? "application/octet-stream";
-      const headers = { "Content-Type": type, "Content-Length": Buffer.byteLength(body), "Cache-Control": "no-store" };
+      // With `no-store`, Chromium downloads the icon sprite again for each icon on the page.
+      const caching = type === "image/svg+xml" ? "no-cache" : "no-store";
+      const headers = { "Content-Type": type, "Content-Length": Buffer.byteLength(body), "Cache-Control": caching };
       response.writeHead(status, headers).end(body);
     };
     const path = url.split("?")[0].replace(/\/$/, "/index.html");

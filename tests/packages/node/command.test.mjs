@@ -14,6 +14,7 @@ test("serve serves the page", async (t) => {
     assert.equal(response.headers.get("content-type"), "application/wasm");
     assert.ok(WebAssembly.validate(await response.arrayBuffer()), name);
   }
+  assert.equal((await fetch(`${url}www/icons.svg`)).headers.get("cache-control"), "no-cache");
   assert.equal((await fetch(`${url}cli.cjs`)).status, 404);
   assert.equal((await fetch(url, { method: "POST" })).status, 405);
   const second = await start(t, COMMAND, ["serve", "--port", new URL(url).port]).exited();
@@ -84,6 +85,8 @@ test("an invalid command line gets a clear message", async (t) => {
     ["run wrong.terra", /doesn't have `run`: use the native `terrarium` command/],
     ["gateway docker-compose.yml", /can't read Compose .* Python wheel/],
     ["gateway --wire out.jsonl", /doesn't support `--wire`/],
+    ["serve --lan", /doesn't support `--lan`: use the native `terrarium` command/],
+    ["risk prod.txt", /doesn't have `risk`/],
     ["gateway --lsiten x", /unknown flag `--lsiten`: `gateway` takes --open/],
     ["gateway --listen 9092", /invalid address `9092`/],
     ["gateway --seed", /missing value for `--seed`/],
