@@ -118,12 +118,27 @@ export async function keepCompiled(profile) {
 /** The options that Playwright can set for one page. The others apply to a whole profile. */
 const PAGE_OPTIONS = ["viewport", "reducedMotion", "colorScheme"];
 
+/** Runs in the page. Returns whether nothing is stored, and no tab or worker has a session open. */
+async function isEmpty() {
+  const [databases, { held }] = await Promise.all([indexedDB.databases(), navigator.locks.query()]);
+  return databases.length + held.length + localStorage.length === 0;
+}
+
+/** Erases the shared profile's storage. A closed page's worker can still be saving, so this repeats until it has stopped. */
+async function eraseStorage() {
+  const devtools = await wasmTab.context().newCDPSession(wasmTab);
+  const until = Date.now() + 20_000;
+  do {
+    assert.ok(Date.now() < until, "an earlier test's page is still using the storage");
+    await devtools.send("Storage.clearDataForOrigin", { origin: new URL(url).origin, storageTypes: "all" });
+  } while (!(await wasmTab.evaluate(isEmpty)));
+  await devtools.detach();
+}
+
 /** Opens a page in the profile that tests share, after erasing everything that earlier tests stored. */
 async function inSharedProfile({ viewport, ...media }) {
   wasmTab ??= await keepCompiled(await browser.newContext());
-  const devtools = await wasmTab.context().newCDPSession(wasmTab);
-  await devtools.send("Storage.clearDataForOrigin", { origin: new URL(url).origin, storageTypes: "all" });
-  await devtools.detach();
+  await eraseStorage();
   const page = await wasmTab.context().newPage();
   if (viewport) await page.setViewportSize(viewport);
   await page.emulateMedia(media);
