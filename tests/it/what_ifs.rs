@@ -114,8 +114,11 @@ fn a_setting_that_never_took_effect_is_not_a_tie() {
 fn a_blocked_producer_is_named_even_if_another_one_keeps_writing() {
     let branches = scenario("first", "crash broker 2\nrun 14s");
     let what = WhatIf::setting(branches.open().end(), Owner::Topic("orders".into()), "min.insync.replicas", "3");
+    let comparison = compare(branches, &what).expect("it runs");
+    let rows = Vec::from_iter(comparison.contrasts.iter().map(|row| row.sides.join(" / ")));
+    assert!(!rows.iter().any(|row| row.contains("Still no writes") && row.contains(" stop")), "{rows:?}");
     assert_says(
-        &compare(branches, &what).expect("it runs"),
+        &comparison,
         "after 14..25 s, `checkout` never stalled with `min.insync.replicas=2` and stalled for at least 18..20 s with \
          `min.insync.replicas=3`.",
         "With `min.insync.replicas=3`, `orders` had 2 in-sync replicas but needed 3",
@@ -422,8 +425,25 @@ fn records_that_a_dead_consumer_polled_are_still_waiting() {
 #[test]
 fn a_setting_that_protects_ordering_is_not_called_a_tie() {
     let name = "max.in.flight.requests.per.connection";
-    let comparison = start_with(scenario("retry-reorders", ""), producer("plain"), name, "1");
-    assert!(comparison.sentence.contains("may differ in the ordering"), "{}", comparison.sentence);
+    assert_says(
+        &start_with(scenario("retry-reorders", ""), producer("plain"), name, "1"),
+        &format!("retries reordered 1 record with `{name}=5` and none with it set to `1`."),
+        "retried a batch after sending a later one",
+    );
+    assert_says(
+        &start_with(scenario("retry-reorders", ""), producer("safe"), "enable.idempotence", "false"),
+        "retries reordered 1 record with `enable.idempotence=true` and 2 with `enable.idempotence=false`.",
+        "Both counts include another producer’s records.",
+    );
+}
+
+#[test]
+fn a_run_without_reordering_does_not_make_a_plain_producer_look_safe() {
+    assert_says(
+        &start_with(scenario("leader-crash", ""), producer("shop"), "enable.idempotence", "false"),
+        "clients got about the same results with `enable.idempotence=true` as with `enable.idempotence=false`.",
+        "reorder them if several requests are in flight",
+    );
 }
 
 #[test]

@@ -440,6 +440,25 @@ impl History {
     }
 }
 
+/// Counts the acknowledged records that were stored after a batch that their producer sent later.
+pub fn reordered_records(history: &History) -> u64 {
+    // For each producer and partition: of the batches acknowledged so far, when the newest was first sent, and its offset.
+    let mut newest: SortedMap<(i64, &str), (usize, i64)> = SortedMap::new();
+    let mut reordered = 0;
+    for op in &history.ops {
+        let (Kind::Work(sends), Some(began)) = (&op.kind, op.began) else { continue };
+        let Some(Action::Send { key, offset: Some(offset), .. }) = sends.first() else { continue };
+        let (newest_sent, newest_offset) = newest.entry((op.process, key.as_str())).or_default();
+        if began.index >= *newest_sent {
+            *newest_sent = began.index;
+            *newest_offset = *offset;
+        } else if *offset > *newest_offset {
+            reordered += sends.len() as u64;
+        }
+    }
+    reordered
+}
+
 /// Returns `true` if any replica of a partition has been compacted.
 fn is_compacted(world: &World, tp: &TopicPartition) -> bool {
     let replicas = world.partition(tp).map(|info| info.replicas).unwrap_or_default();

@@ -60,7 +60,7 @@ pub use connect::ConnectCommand;
 pub use docker::{Container, GATEWAY_LISTENER, NetworkLocation, Route, Unreachable, is_loopback};
 pub use faults::{Fault, LinkLimits};
 pub use groups::{GroupInfo, MemberInfo};
-pub use history::History;
+pub use history::{History, reordered_records};
 pub use host::client_of;
 pub use looking::{ControllerInfo, Impairments, LinkInfo, PartitionInfo, TopicInfo};
 pub use meter::{BrokerMetric, last_send_time, monitoring, operator_metrics};

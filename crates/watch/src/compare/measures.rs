@@ -125,6 +125,7 @@ pub(super) enum Measure<'a> {
     BrokenGuarantees,
     Failed,
     WrittenTwice,
+    Reordered,
     /// The total time without writes, in the partition that did worst.
     Outage,
     /// How long this producer was blocked.
@@ -185,7 +186,7 @@ impl<'a> Measure<'a> {
         // Incremental protocols rebalance in more steps on purpose, so they're compared on what they revoke.
         let changes_protocol = sets("group.protocol") || sets("partition.assignment.strategy");
         all.extend(changes_protocol.then_some(Self::Revoked));
-        all.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Readable, Self::Lag]);
+        all.extend([Self::Offline, Self::Reprocessed, Self::WrittenTwice, Self::Reordered, Self::Readable, Self::Lag]);
         all.extend([
             Self::UnderReplicated,
             Self::WriteLatency,
@@ -220,6 +221,7 @@ impl<'a> Measure<'a> {
             Self::BrokenGuarantees => scene.laws.iter().filter(|law| !law.holds).count() as u64,
             Self::Failed => run.survey.failed,
             Self::WrittenTwice => run.duplicate_writes(),
+            Self::Reordered => run.survey.reordered,
             Self::Outage => run.longest_outage().map_or(0, |(_, total, _)| total),
             Self::Blocked(_) | Self::Stalled(_) => self.stalls(run).into_iter().map(Stall::total).sum(),
             Self::Offline => partitions(scene).filter_map(|tp| causes::of_missing_leader(scene, tp)).count() as u64,
@@ -304,6 +306,7 @@ impl<'a> Measure<'a> {
             Self::BrokenGuarantees => counted("Kafka broke", "guarantee", " broken"),
             Self::Failed => counted("producers failed to send", noun, " failed"),
             Self::WrittenTwice => counted("retries duplicated", noun, " duplicated"),
+            Self::Reordered => counted("retries reordered", noun, " reordered"),
             Self::Offline => counted("the cluster ended up with", "offline partition", ""),
             Self::UnderReplicated => counted("the cluster ended up with", "under-replicated partition", ""),
             Self::Readable => counted("consumers could read", &format!("new {noun}"), ""),
@@ -371,6 +374,7 @@ impl<'a> Measure<'a> {
                 Some(format!("“{}” no longer held", broken.title))
             }
             Self::WrittenTwice => Some("a producer without idempotence resent a batch that was already stored".into()),
+            Self::Reordered => Some("a producer without idempotence retried a batch after sending a later one".into()),
             Self::Offline => partitions(scene).find_map(|tp| causes::of_missing_leader(scene, tp)),
             Self::UnderReplicated => run.out_of_sync().find_map(|(tp, id)| causes::of_lagging_replica(scene, tp, id)),
             Self::Readable => {

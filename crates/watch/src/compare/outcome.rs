@@ -6,7 +6,6 @@ use super::causes;
 use super::measures::{Measure, Run};
 use super::reruns::{RERUNS, is_timing};
 use super::survey::partitions;
-use crate::base::reports;
 use crate::branches::Track;
 use crate::client::Producer;
 use crate::session::External;
@@ -97,11 +96,6 @@ pub(super) fn summarize(runs: [Run<'_>; 2], names: &[String; 2], comparison: &mu
                 Some("Add a producer and a consumer, and try again.".into()),
             )
         }
-        (None, None) if summary.may_differ_in_ordering() => (
-            format!("the sides may differ in the ordering of {}s, which this comparison doesn’t check.", summary.noun),
-            Some("Without idempotence, a later batch can overtake one that’s being retried.".into()),
-            Some("Compare the two logs on the stage.".into()),
-        ),
         (None, None) => {
             let headline = format!("clients got about the same results {} as {}.", names[0], names[1]);
             (headline, summary.shared_problem(), warning)
@@ -144,9 +138,9 @@ fn tone(measure: Measure<'_>, runs: [Run<'_>; 2], side: usize) -> Tone {
 
 /// Picks the difference to report after the first: a cost of the better side, or else more damage to the records.
 fn second_difference<'a>(differences: &[Measure<'a>], runs: [Run<'_>; 2]) -> Option<Measure<'a>> {
-    use Measure::{Blocked, Failed, Outage, Reprocessed, Skipped, Stalled, WrittenTwice};
+    use Measure::{Blocked, Failed, Outage, Reordered, Reprocessed, Skipped, Stalled, WrittenTwice};
     let (first, rest) = differences.split_first()?;
-    let is_damage = |it: &&Measure<'_>| matches!(it, Skipped | Failed | Reprocessed | WrittenTwice);
+    let is_damage = |it: &&Measure<'_>| matches!(it, Skipped | Failed | Reprocessed | WrittenTwice | Reordered);
     let is_cost = |it: &&Measure<'_>| {
         it.worse(runs) != first.worse(runs) && (is_damage(it) || matches!(it, Outage | Blocked(_) | Stalled(_)))
     };
@@ -200,7 +194,7 @@ impl<'a> Summary<'a> {
                 measure.worse(self.runs) == 1 && self.was_set_by(&["restart consumer ", "restart group "])
             }
             // A new producer has no metadata, so a fault can stop it before it has sent anything.
-            Measure::WrittenTwice | Measure::Readable => self.was_set_by(&["restart producer "]),
+            Measure::WrittenTwice | Measure::Reordered | Measure::Readable => self.was_set_by(&["restart producer "]),
             _ => false,
         }
     }
@@ -244,9 +238,9 @@ impl<'a> Summary<'a> {
 
     /// Describes what went wrong on both sides, so that "the same" doesn't read as "fine".
     fn shared_problem(&self) -> Option<String> {
-        use Measure::{Blocked, Failed, Offline, Outage, Reprocessed, Skipped, Stalled};
+        use Measure::{Blocked, Failed, Offline, Outage, Reordered, Reprocessed, Skipped, Stalled};
         let is_shared = |measure: &Measure<'_>| {
-            matches!(measure, Skipped | Failed | Outage | Blocked(_) | Stalled(_) | Offline | Reprocessed)
+            matches!(measure, Skipped | Failed | Outage | Blocked(_) | Stalled(_) | Offline | Reprocessed | Reordered)
                 && self.runs.iter().all(|run| measure.of(*run) > 0)
         };
         Measure::all(self.runs).into_iter().find(is_shared).map(|measure| {
@@ -272,8 +266,7 @@ impl<'a> Summary<'a> {
         let keeps_ordering = |it: &Producer| it.config().is_idempotent() || it.config().max_in_flight == 1;
         let differs =
             |own: &Producer| right.producer(own.name()).is_some_and(|it| keeps_ordering(it) != keeps_ordering(own));
-        [left, right].iter().any(|world| world.measure(reports::Measure::Retries) > 0)
-            && left.producers().any(|(_, own)| differs(own))
+        left.producers().any(|(_, own)| differs(own))
     }
 
     /// Says what the comparison can't show.
@@ -282,14 +275,17 @@ impl<'a> Summary<'a> {
         let idempotence_differs = left.producers().any(|(_, own)| {
             right.producer(own.name()).is_some_and(|it| it.config().is_idempotent() != own.config().is_idempotent())
         });
+        let is_on_both_sides = |measure: Measure<'_>| self.runs.iter().all(|run| measure.of(*run) > 0);
         if self.runs.iter().any(|run| terrarium_model::scene::has_real_clients(run.scene())) {
             "This comparison can’t see how long real clients waited, or what they processed."
         } else if self.was_set_by(&["restart "]) {
             FROM_START
-        } else if idempotence_differs && self.runs.iter().all(|run| Measure::WrittenTwice.of(*run) > 0) {
+        } else if idempotence_differs && is_on_both_sides(Measure::WrittenTwice) {
             "Both counts include another producer’s duplicates."
-        } else if idempotence_differs {
-            "Without idempotence, retries can also reorder records, which this comparison doesn’t check."
+        } else if idempotence_differs && is_on_both_sides(Measure::Reordered) {
+            "Both counts include another producer’s records."
+        } else if self.may_differ_in_ordering() {
+            "Without idempotence, retries can duplicate records, and reorder them if several requests are in flight."
         } else {
             "Different faults or timing can change the result."
         }

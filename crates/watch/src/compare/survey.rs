@@ -88,8 +88,10 @@ pub(super) struct Survey {
     pub(super) reads: SortedMap<Arc<str>, Stall>,
     /// How long each partition couldn't acknowledge writes, or kept a producer waiting.
     pub(super) outages: SortedMap<TopicPartition, Stall>,
-    /// The history check. It runs only if a retry may have duplicated records.
+    /// The history check. It runs only if a retry may have duplicated or reordered records.
     pub(super) history: Option<Judgement>,
+    /// The number of records that retries reordered. The history check counts them.
+    pub(super) reordered: u64,
     /// `None` unless timing could explain a difference.
     pub(super) reruns: Option<Vec<Rerun>>,
 }
@@ -117,6 +119,7 @@ impl Survey {
             reads: SortedMap::new(),
             outages: SortedMap::new(),
             history: None,
+            reordered: 0,
             reruns: None,
             track,
         }
@@ -133,8 +136,11 @@ impl Survey {
             if now >= end && self.may_duplicate && watch.whole().world().measure(Measure::Retries) > 0 {
                 self.judging = Some(watch.judging());
             }
-        } else if let Some(history) = self.judging.as_mut().and_then(|judging| judging.go_on(CHECK_TURNS)) {
+        } else if let Some(judging) = &mut self.judging
+            && let Some(history) = judging.go_on(CHECK_TURNS)
+        {
             self.history = Some(history);
+            self.reordered = judging.reordered;
             self.judging = None;
         }
         self.next.is_none() && self.judging.is_none() && self.reruns.iter_mut().flatten().all(Rerun::advance)

@@ -5,7 +5,7 @@
 use super::watch::Watch;
 use crate::check::jepsen::Judgement;
 use crate::session::Session;
-use crate::sim::History;
+use crate::sim::{History, reordered_records};
 
 /// A session that's being replayed for the checks.
 #[derive(Debug)]
@@ -14,6 +14,8 @@ pub struct Judging {
     whole: Session,
     again: Session,
     history: Option<History>,
+    /// The number of records that retries reordered, once the replay is complete.
+    pub(crate) reordered: u64,
 }
 
 impl Watch {
@@ -23,7 +25,7 @@ impl Watch {
         let mut again =
             Session::start(whole.source(), whole.seed()).expect("the script already started successfully once");
         again.follow(&whole);
-        Judging { whole, again, history: Some(History::default()) }
+        Judging { whole, again, history: Some(History::default()), reordered: 0 }
     }
 }
 
@@ -36,6 +38,7 @@ impl Judging {
             let history = self.history.as_mut()?;
             events.iter().for_each(|event| history.read(event));
             if rests || !self.again.is_before(&self.whole) {
+                self.reordered = reordered_records(history);
                 return self.history.take().map(|history| history.judge(self.again.world()));
             }
         }
