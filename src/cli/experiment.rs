@@ -1,7 +1,7 @@
 //! `terrarium experiment`: runs every variant of an experiment on all cores, and reports the results.
 
 use super::arguments::ExperimentArguments;
-use super::run::{name_of, read_bytes, text_of};
+use super::run::{name_of, nonempty_text_of, read_bytes, text_of};
 use super::run_queue::RunQueue;
 use super::{Console, Status};
 use crate::base::link::{part_of, unpacked};
@@ -57,7 +57,7 @@ fn configured(arguments: &ExperimentArguments, console: &mut Console<'_>) -> Res
     let mut text = match (question(&what), part_of(&what, "#experiment")) {
         (Some(script), _) => script.to_owned(),
         (_, Some(link)) => text_of(file, unpacked(link).map_err(|error| format!("terrarium: {error}"))?)?,
-        _ => text_of(
+        _ => nonempty_text_of(
             file,
             read_bytes(file).map_err(|error| format!("{error}. The built-in experiments are {}", names()))?,
         )?,

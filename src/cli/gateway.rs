@@ -5,7 +5,7 @@ mod stdin;
 use super::arguments::{GatewayArguments, LISTEN};
 use super::import::Reports;
 use super::lines::JsonLines;
-use super::run::{name_of, read};
+use super::run::{name_of, read_setup};
 use super::wire::WireLog;
 use super::{Console, Status, http, keyboard, live, serve, tool};
 use crate::gateway::{Gateway, GatewayError, GatewaySpec, Service, Stopped, Watcher};
@@ -33,7 +33,7 @@ fn attempt(arguments: &GatewayArguments, console: &mut Console<'_>) -> Result<St
     let name = arguments.file.as_deref().map_or("script".into(), name_of);
     let mut reports = Reports::default();
     let on_host = arguments.listen == LISTEN && arguments.advertised_host.is_none();
-    let script = arguments.file.as_deref().map(|file| reports.script_of(file, read(file)?, on_host));
+    let script = arguments.file.as_deref().map(|file| reports.script_of(file, read_setup(file, console)?, on_host));
     let script = script.transpose()?.unwrap_or_else(|| if arguments.live { DEFAULT_LIVE_SCRIPT } else { "" }.into());
     let page = arguments.live.then(serve::page).transpose().map_err(|message| format!("terrarium: {message}"))?;
     reports.check_clients(&arguments.clients, &script)?;

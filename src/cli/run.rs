@@ -62,7 +62,11 @@ fn attempt(arguments: &RunArguments, console: &mut Console<'_>) -> Result<Status
     let (session, saved) = match is_save(&bytes) {
         true => open(&bytes, arguments, console).map_err(|error| format!("terrarium: {name}: {error}"))?,
         false => {
-            let script = reports.script_of(&arguments.file, nonempty_text_of(&arguments.file, bytes)?, false)?;
+            // `run -` accepts empty input, because it gives no verdict.
+            let may_be_empty = arguments.file == Path::new("-") && !arguments.judged;
+            let text =
+                if may_be_empty { text_of(&arguments.file, bytes)? } else { nonempty_text_of(&arguments.file, bytes)? };
+            let script = reports.script_of(&arguments.file, text, false)?;
             let seed = arguments.seed.unwrap_or(DEFAULT_SEED);
             (Session::start(&script, seed).map_err(|error| error.in_file(&name))?, None)
         }
@@ -319,13 +323,26 @@ pub(super) fn text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
     text.ok_or_else(|| format!("terrarium: {} is not a script: it is not UTF-8 text", name_of(file)))
 }
 
-/// Like [`text_of`], but rejects an empty file, which usually means that the command that wrote it failed.
-fn nonempty_text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
-    let text = text_of(file, bytes)?;
-    match file != Path::new("-") && text.trim_start_matches('\u{feff}').trim().is_empty() {
-        true => Err(format!("{}:1:1: the file is empty", name_of(file))),
-        false => Ok(text),
+/// Reads the script that an interactive cluster starts with, and says so if it's empty.
+pub(super) fn read_setup(file: &Path, console: &mut Console<'_>) -> Result<String, String> {
+    let text = read(file)?;
+    if is_blank(&text) {
+        console.err(&format!("{} is empty: starting the default cluster\n", name_of(file)));
     }
+    Ok(text)
+}
+
+/// Like [`text_of`], but rejects an empty file, which usually means that the command that wrote it failed.
+pub(super) fn nonempty_text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
+    let text = text_of(file, bytes)?;
+    if is_blank(&text) {
+        return Err(format!("{}:1:1: the file is empty", name_of(file)));
+    }
+    Ok(text)
+}
+
+fn is_blank(text: &str) -> bool {
+    text.trim_start_matches('\u{feff}').trim().is_empty()
 }
 
 /// Opens a save at its saved position, or a script at its start. The flag is `true` for a script.

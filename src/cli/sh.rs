@@ -7,7 +7,7 @@
 
 use super::arguments::{DEFAULT_SEED, ShArguments};
 use super::keyboard::{self, Key};
-use super::run::{name_of, read};
+use super::run::{name_of, read_setup};
 use super::{Console, Status};
 use crate::base::{SimDuration, SimTime};
 use crate::script::{
@@ -60,7 +60,8 @@ pub(super) fn sh(arguments: &ShArguments, console: &mut Console<'_>) -> Status {
 /// Runs the script, if there is one, and starts reading input.
 fn open<'a, 'b>(arguments: &ShArguments, console: &'a mut Console<'b>) -> Result<Shell<'a, 'b>, String> {
     let name = arguments.file.as_deref().map_or("script".into(), name_of);
-    let script = arguments.file.as_deref().map(|file| super::import::script_of(file, read(file)?, console));
+    let script =
+        arguments.file.as_deref().map(|file| super::import::script_of(file, read_setup(file, console)?, console));
     let script = script.transpose()?.unwrap_or_default();
     let session = Session::start(&script, arguments.seed.unwrap_or(DEFAULT_SEED)).map_err(|e| e.in_file(&name))?;
     let mut shell = Shell::new(session, console)?;

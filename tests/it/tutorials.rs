@@ -451,3 +451,12 @@ fn random_tutorials_keep_their_line_numbers() {
         assert!(numbers.is_sorted_by(|a, b| a < b) && numbers.iter().all(|line| lines.contains(line)), "{text:?}");
     }
 }
+
+#[test]
+fn prose_without_code_fences_is_named_as_the_problem() {
+    for prose in ["Next, you'll create a topic:", "Now create a topic."] {
+        let error = Script::parse(&format!("kafka-topics.sh --list\n{prose}\n")).unwrap_err();
+        assert!(error.line == 2 && error.message.starts_with("expected a command, found a sentence"), "{error}");
+    }
+    assert!(Script::parse("Crash broker 1").unwrap_err().message.starts_with("unknown command"));
+}

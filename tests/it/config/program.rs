@@ -106,8 +106,20 @@ fn the_exported_test_passes_and_can_fail() {
 
 #[test]
 fn an_empty_file_is_an_error() {
-    let output = terrarium(&folder("empty", &[("prod.txt", "\u{feff}\n")]), "check prod.txt", "");
-    assert_eq!((output.status.code(), &output.stderr[..]), (Some(2), &b"prod.txt:1:1: the file is empty\n"[..]));
+    let folder = folder("empty", &[("prod.txt", "\u{feff}\n")]);
+    for command in ["run", "check", "experiment"] {
+        let output = terrarium(&folder, &format!("{command} prod.txt"), "");
+        assert_eq!((output.status.code(), &output.stderr[..]), (Some(2), &b"prod.txt:1:1: the file is empty\n"[..]));
+    }
+    for command in ["check -", "experiment -"] {
+        let output = terrarium(&folder, command, "");
+        assert_eq!((output.status.code(), &output.stderr[..]), (Some(2), &b"stdin:1:1: the file is empty\n"[..]));
+    }
+    for command in ["sh prod.txt", "gateway prod.txt --listen 127.0.0.1:0 --until-eof --quiet"] {
+        let output = terrarium(&folder, command, "");
+        assert!(output.status.success(), "{output:?}");
+        assert!(output.stderr.starts_with(b"prod.txt is empty: starting the default cluster\n"), "{output:?}");
+    }
 }
 
 #[test]

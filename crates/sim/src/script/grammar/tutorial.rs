@@ -280,8 +280,18 @@ pub(super) fn explain(text: &str, error: Error) -> Error {
         "expected a command, found the output of `--describe`: to import that cluster, open the output as a .txt file"
     } else if line.contains("\u{1b}[") {
         "cannot read a line with a terminal's color codes: remove them, or copy the text without colors"
+    } else if is_sentence(line.trim()) {
+        "expected a command, found a sentence: paste only the tutorial's commands, or its Markdown source"
     } else {
         return error;
     };
     Error::new(Position { line: error.line, column: 1 }, message)
+}
+
+/// Returns `true` for a line of prose, such as in a tutorial that was copied from a web page.
+fn is_sentence(text: &str) -> bool {
+    text.starts_with(char::is_uppercase)
+        && text.ends_with(['.', ':'])
+        && text.split_whitespace().count() >= 4
+        && !is_command(text)
 }
