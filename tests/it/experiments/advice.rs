@@ -188,9 +188,6 @@ known! {
     two_replicas_with_a_min_isr_of_two_block_writes_in_a_zone_outage:
         "zone-outage" "rate=5 brokers=3 partitions=6 replication=2 request.timeout.ms=30000,5000"
         => [], ["The variants tie", "two replicas with min.insync.replicas=2"];
-    two_replicas_with_a_min_isr_of_two_block_writes_in_every_restart:
-        "broker-roll" "rate=5 replication=2 wait=isr"
-        => [], ["Slowest write: 3", "two replicas with min.insync.replicas=2"];
     two_zones_cannot_keep_a_quorum:
         "zone-outage" "zones=2 brokers=4 replication=4 partitions=1 rate=5 outage=130 failure=crash min.insync.replicas=3,2"
         => [], ["The variants tie", "some failed", "the controller quorum was lost"];
@@ -227,12 +224,23 @@ known! {
     consumers_beyond_the_partition_count_do_not_help:
         "scale-out" "rate=25 work=140 max.poll.records=12 partitions=6 added=3,9"
         => [], ["The variants tie"];
+    share_consumers_beyond_the_partition_count_still_help:
+        "share-scale-out" "rate=25 work=160 max.poll.records=12 partitions=3 group=share added=2,9"
+        => ["9"], ["shortest catch-up time"];
     a_session_timeout_needs_a_heartbeat_of_headroom_over_the_longest_pause:
         "consumer-timeouts" "rate=5 gc-pause=19 session.timeout.ms=10000,20000,30000"
         => ["30000"], ["The lowest setting with no avoidable rebalances is session.timeout.ms = 30 s"];
     heartbeats_do_not_keep_a_slow_consumer_in_its_group:
         "consumer-timeouts" "rate=5 max.poll.interval.ms=30000 session.timeout.ms=30000,60000"
         => [], ["The variants tie on avoidable rebalances, at 1"];
+}
+
+#[test]
+fn two_replicas_with_a_min_isr_of_two_block_writes_in_every_restart() {
+    let results = ask(question("broker-roll").unwrap(), "rate=5 replication=2 wait=isr");
+    check(&results, &[], &["Slowest write: 3", "two replicas with min.insync.replicas=2"]);
+    let slowest = results.spread(0, Measure::ProduceMax).unwrap();
+    assert!(slowest.min > 25_000_000 && slowest.max < 40_000_000, "{slowest:?}");
 }
 
 #[test]
