@@ -124,21 +124,21 @@ async function isEmpty() {
   return databases.length + held.length + localStorage.length === 0;
 }
 
-/** Erases the shared profile's storage. A closed page's worker can still be saving, so this repeats until it has stopped. */
+/** Erases the shared profile's storage. Returns `false` if that didn't work, because a closed page can still be saving. */
 async function eraseStorage() {
   const devtools = await wasmTab.context().newCDPSession(wasmTab);
-  const until = Date.now() + 20_000;
-  do {
-    assert.ok(Date.now() < until, "an earlier test's page is still using the storage");
-    await devtools.send("Storage.clearDataForOrigin", { origin: new URL(url).origin, storageTypes: "all" });
-  } while (!(await wasmTab.evaluate(isEmpty)));
+  await devtools.send("Storage.clearDataForOrigin", { origin: new URL(url).origin, storageTypes: "all" });
   await devtools.detach();
+  return wasmTab.evaluate(isEmpty);
 }
 
-/** Opens a page in the profile that tests share, after erasing everything that earlier tests stored. */
+/** Opens a page in the profile that tests share, after erasing its storage or else replacing the profile. */
 async function inSharedProfile({ viewport, ...media }) {
+  if (wasmTab && !(await eraseStorage())) {
+    await wasmTab.context().close();
+    wasmTab = undefined;
+  }
   wasmTab ??= await keepCompiled(await browser.newContext());
-  await eraseStorage();
   const page = await wasmTab.context().newPage();
   if (viewport) await page.setViewportSize(viewport);
   await page.emulateMedia(media);
