@@ -267,7 +267,8 @@ test("a teacher adds a consumer, crashes a leader, and asks what if acks=1", () 
 
 test("when acks=1 happens to lose nothing, the comparison says so and offers a run that loses records", () =>
   withPage(async (page) => {
-    await button(page, "Lose a record").waitFor();
+    await button(page, "Try it here").waitFor();
+    assert.ok(await button(page, "Lose a record").isVisible());
     await button(page, "What if acks=1?").click();
     await page.getByText("acks=1 can lose orders if the leader fails before its followers fetch them.").waitFor();
     assert.equal(await page.locator(".ending.better").count(), 0);

@@ -219,7 +219,7 @@ pub(crate) fn for_teacher(cluster: &Cluster) -> Html {
             <button class="btn line" onclick={click(&cluster.sender, Suggestion::CrashLeader)}>{ "Crash a leader" }</button>
             if cluster.route.detour {
                 <button class="btn line" onclick={cluster.sender.callback(|_| bottom::open(Tab::Terminal))}>{ "Terminal" }</button>
-            } else if !cluster.offers_detour() {
+            } else {
                 <button class="btn line" onclick={click(&cluster.sender, Suggestion::LoseRecord)}>{ "Lose a record" }</button>
             }
             if let Some((question, label)) = question.flatten() {
