@@ -3,17 +3,47 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fullTier, withPage } from "./harness.mjs";
-import { begun, opened, pausedAfter, state, useTool } from "./terrarium.mjs";
+import { begun, opened, paused, pausedAfter, state, useTool, workerWith } from "./terrarium.mjs";
 
 const SCRIPT = "> # Two orders\ncluster --brokers 1 --controllers 1\nkafka-topics.sh --create --topic orders\nproducer shop --topic orders --rate 5/s\nrun 5s";
 
 /** Opens the Share dialog and returns its link. */
 async function shared(page) {
   await page.keyboard.press("u");
-  const field = page.getByRole("dialog", { name: "Share" }).getByLabel("Link", { exact: true });
-  await page.waitForFunction(() => document.querySelector(".share input")?.value.includes("#session="));
-  return field.inputValue();
+  return page.getByRole("dialog", { name: "Share" }).getByLabel("Link", { exact: true }).inputValue();
 }
+
+/** Runs in a worker. Between `hold()` and `release()`, requests wait as if the worker were busy. */
+function canHoldRequests() {
+  let held;
+  self.hold = () => (held = []);
+  self.release = () => {
+    const waiting = held;
+    held = undefined;
+    for (const data of waiting) dispatchEvent(new MessageEvent("message", { data }));
+  };
+  addEventListener("message", (event) => {
+    if (held?.push(event.data)) event.stopImmediatePropagation();
+  });
+}
+
+test("there is nothing to copy until the link is ready", () =>
+  withPage(async (page) => {
+    await workerWith(page, `(${canHoldRequests})()`);
+    await page.reload();
+    await opened(page);
+    await paused(page);
+    const inWorkers = (work) => Promise.all(page.workers().map((worker) => worker.evaluate(work)));
+    await inWorkers(() => self.hold());
+    await page.keyboard.press("u");
+    const dialog = page.getByRole("dialog", { name: "Share" });
+    await dialog.getByText("Creating the link…").waitFor();
+    assert.equal(await dialog.getByRole("textbox").count(), 0);
+    assert.ok(await dialog.getByRole("button", { name: "Copy link" }).isDisabled());
+    await inWorkers(() => self.release());
+    assert.match(await dialog.getByRole("textbox").inputValue(), /#session=./);
+    assert.ok(await dialog.getByRole("button", { name: "Copy link" }).isEnabled());
+  }));
 
 test("a link opens the same session at the same moment, in the past too", () =>
   withPage(

@@ -120,11 +120,14 @@ pub(crate) fn link(props: &Props) -> Html {
     let field = use_node_ref();
     let address = props.address.clone().unwrap_or_default();
     let length = address.chars().count();
-    let is_long = length > LONGEST_LINK;
+    let (is_ready, is_long) = (props.address.is_some(), length > LONGEST_LINK);
     let act = {
         let (copied, field, save) = (copied.clone(), field.clone(), props.save.clone());
         Callback::from(move |_: MouseEvent| {
-            let Some(input) = field.cast::<HtmlInputElement>() else { return save.emit(()) };
+            if is_long {
+                return save.emit(());
+            }
+            let Some(input) = field.cast::<HtmlInputElement>() else { return };
             input.select();
             let (copied, text) = (copied.clone(), input.value());
             wasm_bindgen_futures::spawn_local(async move { copied.set(Some(clipboard::copy(&text).await)) });
@@ -152,10 +155,13 @@ pub(crate) fn link(props: &Props) -> Html {
                 <p>{ format!("This {} is too long for a link. It would need {length} characters, and email and chat apps \
                  cut off links longer than {LONGEST_LINK}.", props.what) }</p>
                 <p>{ format!("Send it as a file instead. To open it, use {opener}.") }</p>
-            } else {
+            } else if is_ready {
                 <input ref={field} type="text" readonly=true value={address} aria-label="Link" onfocus={select} />
+            } else {
+                <span class="q">{ "Creating the link…" }</span>
             }
-            <button class="btn line first" onclick={act}>{ label }</button>
+            // Use `aria-disabled`, because a `disabled` button can't take the dialog's initial focus.
+            <button class="btn line first" aria-disabled={(!is_ready).then_some("true")} onclick={act}>{ label }</button>
             if !is_long { <p>{ props.opens.clone() }</p> }
             <p class="q" role="status">{ said }</p>
         </div>
