@@ -232,7 +232,19 @@ known! {
         => ["30000"], ["The lowest setting with no avoidable rebalances is session.timeout.ms = 30 s"];
     heartbeats_do_not_keep_a_slow_consumer_in_its_group:
         "consumer-timeouts" "rate=5 max.poll.interval.ms=30000 session.timeout.ms=30000,60000"
-        => [], ["The variants tie on avoidable rebalances, at 1"];
+        => [], ["The variants tie on avoidable rebalances, at 1. None of these settings prevents them."];
+    a_batch_that_outlasts_the_poll_interval_evicts_its_consumer:
+        "scale-out" "rate=10 work=400 partitions=3 added=1,3 lag=600 delay=0 max.poll.records=100 max.poll.interval.ms=20000"
+        => [], ["overloaded", "Consumers were evicted from the group", "max.poll.interval.ms"];
+    a_batch_that_outlasts_its_locks_is_delivered_again:
+        "share-scale-out" "consumers=1 partitions=1 rate=4 work=900 group=share added=1,2 delay=60"
+        => [], ["overloaded", "Record locks expired", "group.share.record.lock.duration.ms"];
+    a_request_still_hangs_after_a_short_power_loss:
+        "zone-outage" "rate=20 brokers=3 partitions=6 outage=5 request.timeout.ms=30000,29000"
+        => [], ["The variants tie", "requests to a failed broker hung"];
+    a_leader_waits_for_a_follower_that_is_rejoining_the_isr:
+        "broker-roll" "min.insync.replicas=1 restart=90"
+        => ["isr"], ["the leader was waiting for a follower"];
 }
 
 #[test]

@@ -141,6 +141,43 @@ fn a_note_does_not_repeat_the_cost_of_a_narrow_leader() {
 }
 
 #[test]
+fn a_wait_that_other_variants_share_does_not_explain_the_highest_lag() {
+    let notes = |waits: [u64; 3]| {
+        let mut results = results("--vary c=x,y,z", &[[9_000; 3], [500; 3], [10; 3]]);
+        for (nth, (_, diagnosis)) in results.runs.iter_mut().flatten().enumerate() {
+            diagnosis.reads = Some((Blocker::AbsentMember, SimDuration::from_secs(waits[nth % 3])));
+        }
+        results.notes()
+    };
+    assert!(notes([45, 3, 3])[0].starts_with("Eager has by far the highest peak lag"));
+    assert_eq!(notes([45, 40, 3]), [""; 0]);
+}
+
+#[test]
+fn without_a_winner_the_worst_variant_matters_more_than_a_harmless_cost() {
+    let lags = [100, 120, 140, 900, 90, 10].map(|lag| [lag; 3]);
+    let results = results("--vary c=x,y,z --vary a=1,2 --report peak-lag,rebalances", &lags);
+    let mut results = with(results, Measure::Rebalances, &[4, 4, 0, 0, 0, 0].map(|count| [count; 3]));
+    results.runs[0].as_mut().unwrap().1.has_acks_zero = true;
+    assert_eq!(
+        results.plain_finding()[0],
+        "Size = 1: There’s no clear winner, but static has a higher peak lag: 140 records, compared with 100 for eager."
+    );
+}
+
+#[test]
+fn traffic_that_was_measured_just_below_a_round_number_is_rounded() {
+    for (traffic, text) in [(499_200, "gets 500."), (1_999_000, "gets 2,000."), (1_234_000, "gets 1,234.")] {
+        let mut results = results("", &[[1; 3]]);
+        let overload = Overload { limit: Bottleneck::Consumers, capacity: 5_000, traffic, has_lost_consumer: false };
+        for (_, diagnosis) in results.runs.iter_mut().flatten() {
+            diagnosis.problem = Some(Problem::Overloaded(overload));
+        }
+        assert!(results.plain_finding()[0].ends_with(text), "{:?}", results.finding());
+    }
+}
+
+#[test]
 fn a_fourth_claim_becomes_a_note() {
     let mut results = results("--vary c=x,y,z --vary a=1,2", &[900, 90, 10, 900, 90, 10].map(|lag| [lag; 3]));
     let diagnosis = &mut results.runs[0].as_mut().unwrap().1;

@@ -49,7 +49,10 @@ pub enum Bottleneck {
     BusiestConsumer,
 }
 
-/// What keeps records from being written or read.
+/// The entry of `RunMetrics::errors` that counts the records whose acquisition lock expired in a share group.
+pub const EXPIRED_LOCKS: &str = "Expired record locks";
+
+/// What keeps records from being written or read. Stored results use these positions, so add new variants at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Blocker {
     /// A broker failed, and too few controllers were left to react.
@@ -81,6 +84,8 @@ pub enum Blocker {
     /// An in-sync replica had a slow disk.
     SlowDisk,
     Unknown,
+    /// An in-sync follower was catching up on the same leader's other partitions.
+    BusyFollower,
 }
 
 impl Blocker {

@@ -7,7 +7,7 @@
 use super::Results;
 use super::verdict::{Cost, HARMS, MIN_SEEDS, Verdict, is_data_loss, matters};
 use super::wording::{self, Form, amount, because, listed, more, noun, sentence};
-use crate::base::reports::{Blocker, Diagnosis, Measure, NEVER, Overload, Problem};
+use crate::base::reports::{Blocker, Diagnosis, EXPIRED_LOCKS, Measure, NEVER, Overload, Problem, RunMetrics};
 use crate::base::{SimDuration, Sort};
 
 const MAX_BULLETS: usize = 3;
@@ -96,9 +96,12 @@ impl Results {
         let (measure, mut others) = (Measure::PeakLag, self.healthy(&case.variants));
         others.order_by_key(|variant| self.range(*variant, measure).median);
         let (worst, next) = (others.pop()?, *others.last()?);
-        let (blocker, _) = self.diagnoses_of(worst).filter_map(|run| run.reads).max_by_key(|(_, span)| *span)?;
+        let (blocker, span) = self.diagnoses_of(worst).filter_map(|run| run.reads).max_by_key(|(_, span)| *span)?;
         let is_far = others.iter().all(|other| self.range(*other, measure).max * 5 < self.range(worst, measure).min);
-        (self.experiment.report[0] == measure && others.len() > 1 && is_far).then(|| {
+        // A wait that the next variant has too doesn't explain the difference.
+        let mut next_waits = self.diagnoses_of(next).filter_map(|run| run.reads);
+        let is_shared = next_waits.any(|(other, wait)| other == blocker && wait.0 * 2 >= span.0);
+        (self.experiment.report[0] == measure && others.len() > 1 && is_far && !is_shared).then(|| {
             let (name, numbers) =
                 (self.describe(&[worst], &case.variants), self.contrast(worst, next, &case.variants, measure));
             case.bullet(&format!("{name} has by far the highest peak lag ({numbers}){}", because(blocker)))
@@ -136,8 +139,8 @@ impl Results {
         let problem = self.problem_bullet(&all);
         let mut cause = self.cause_bullet(&all, problem.as_ref().map(|(problem, _)| *problem));
         let mut bullets: Vec<String> = problem.into_iter().map(|(_, bullet)| bullet).collect();
-        let mut explanations: Vec<String> =
-            self.loss_bullet(&all, &cases).into_iter().chain(self.acks_zero_bullet(&all)).collect();
+        let losses = self.loss_bullet(&all, &cases).into_iter().chain(self.acks_zero_bullet(&all));
+        let mut explanations: Vec<String> = losses.chain(self.timeout_bullets(&all)).collect();
         let required = bullets.len() + cases.len().max(1);
         // A wait that ends on its own gets a bullet if one is free. The pause in a rebalance is expected, so it's last.
         let is_free = required + explanations.len() < MAX_BULLETS;
@@ -152,7 +155,9 @@ impl Results {
         for (index, case) in cases.iter().enumerate() {
             let (claim, numbers) = self.verdict_parts(&case.verdict, &case.variants, self.experiment.report[0]);
             let note = if index + 1 == cases.len() { self.omission_note(case, &omitted) } else { String::new() };
-            match case.cost {
+            // Without a winner, the variant to avoid matters more than a harmless cost.
+            let is_gradual = matches!(case.verdict, Verdict::Gradual { .. });
+            match case.cost.filter(|cost| room > 0 || !is_gradual || HARMS.contains(&cost.measure)) {
                 Some(cost) if room == 0 => bullets.push(case.bullet(&self.trade_off(&claim, case, cost)) + &note),
                 cost => {
                     bullets.push(case.bullet(&(claim + &numbers)) + &note);
@@ -273,6 +278,29 @@ impl Results {
         all.iter().any(|variant| self.has_acks_zero(*variant)).then(|| text.into())
     }
 
+    /// In a question about lag, reports evicted consumers and expired record locks. Both cause records to be processed
+    /// again.
+    fn timeout_bullets(&self, all: &[usize]) -> Vec<String> {
+        let report = &self.experiment.report;
+        if !(wording::is_lag(report[0]) || report[0] == Measure::CatchUp) || report.contains(&Measure::Evictions) {
+            return Vec::new();
+        }
+        let bullet = |applies: fn(&RunMetrics) -> bool, text: &str| {
+            let variants: Vec<usize> =
+                all.iter().copied().filter(|variant| self.metrics(*variant).into_iter().any(applies)).collect();
+            (!variants.is_empty()).then(|| self.scoped(&variants, all, text))
+        };
+        let evictions = bullet(
+            |run| run.total(Measure::Evictions) > 0,
+            "*consumers were evicted from the group*, because they exceeded max.poll.interval.ms or their session timeout",
+        );
+        let locks = bullet(
+            |run| run.errors.iter().any(|(kind, _)| kind == EXPIRED_LOCKS),
+            "*record locks expired* before the consumers acknowledged the records (group.share.record.lock.duration.ms)",
+        );
+        evictions.into_iter().chain(locks).collect()
+    }
+
     /// Reports lost or skipped records that no other bullet mentions.
     fn loss_bullet(&self, all: &[usize], cases: &[Case]) -> Option<String> {
         let losses =
@@ -361,6 +389,9 @@ impl Results {
             Verdict::Tie if is_data_loss(measure) => ". That doesn’t prove that they’re safe".into(),
             Verdict::Tie if self.range(healthy[0], measure).median == NEVER => {
                 ", because none caught up by the end".into()
+            }
+            Verdict::Tie if measure == Measure::Evictions && self.range(healthy[0], measure).min > 0 => {
+                format!(", at {}. *None of these settings prevents them*", self.medians(&healthy, measure))
             }
             Verdict::Tie => format!(", at {}", self.medians(&healthy, measure)),
             Verdict::Safe(safe) if !safe.is_empty() && healthy.len() > safe.len() + 1 => {

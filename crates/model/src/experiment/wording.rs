@@ -71,7 +71,7 @@ pub(super) fn number(measure: Measure, value: u64) -> String {
 pub(super) fn problem(problem: Problem) -> String {
     match problem {
         Problem::Overloaded(Overload { limit, capacity, traffic, has_lost_consumer }) => {
-            let (capacity, traffic) = (Unit::Rate.format(capacity), Unit::Rate.format(traffic));
+            let (capacity, traffic) = (Unit::Rate.format(capacity), Unit::Rate.format(nominal(traffic)));
             let claim = match (limit, has_lost_consumer) {
                 (Bottleneck::Consumers, false) => "*the group is overloaded*",
                 (Bottleneck::Consumers, true) => "*the group is overloaded once it loses a consumer*",
@@ -92,6 +92,13 @@ pub(super) fn problem(problem: Problem) -> String {
     }
 }
 
+/// Rounds a measured rate such as 499 up to 500. The measurement is slightly low, because the last records are still in
+/// the producer.
+fn nominal(rate: u64) -> u64 {
+    let round = rate.next_multiple_of(10_u64.pow(rate.max(10).ilog10() - 1));
+    if round - rate <= rate / 400 { round } else { rate }
+}
+
 /// Returns a clause that explains a blocker, starting with a space.
 pub(super) fn because(blocker: Blocker) -> String {
     let cause = match blocker {
@@ -110,6 +117,7 @@ pub(super) fn because(blocker: Blocker) -> String {
         Blocker::SlowFollower => {
             "*a follower stopped replicating*, and the leader had to wait for it while it was in the ISR"
         }
+        Blocker::BusyFollower => "*the leader was waiting for a follower* that was catching up and rejoining the ISR",
         Blocker::NoCoordinator => "*the group coordinator was unavailable*",
         Blocker::AbsentMember => {
             "the group was *waiting for a missing consumer* to return or time out (session.timeout.ms)"

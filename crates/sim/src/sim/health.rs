@@ -8,6 +8,7 @@ use crate::base::{HostId, SimDuration, SortedMap, TopicPartition};
 use crate::broker::group::coordinator_partition;
 use crate::client::{Producer, WaitingWrites};
 use crate::machine::{qualified, qualified_partition};
+use crate::script::partitions;
 
 /// A record that has waited this long, on top of `linger.ms`, isn't just in transit.
 const STUCK: SimDuration = SimDuration::from_secs(1);
@@ -32,8 +33,12 @@ impl World {
             return Some(self.topic_blocker(host, producer).unwrap_or(Blocker::Unknown));
         };
         let tp = qualified_partition(self.prefix(self.cluster_of(host)), partition);
-        let blocker = self.partition_blocker(&tp, producer.config().acks == -1);
-        Some(blocker.or_else(|| self.client_blocker(host, &tp)).unwrap_or_else(|| {
+        let needs_replication = producer.config().acks == -1;
+        let blocker = self.partition_blocker(&tp, needs_replication).or_else(|| self.client_blocker(host, &tp));
+        Some(blocker.unwrap_or_else(|| {
+            if needs_replication && self.has_busy_follower(&tp) {
+                return Blocker::BusyFollower;
+            }
             // A long queue that is still moving points to the bandwidth or a quota.
             let queue = producer.queues().get(partition).copied().unwrap_or_default();
             if queue.queued > 0 && queue.in_flight > 0 { Blocker::Throughput } else { Blocker::Unknown }
@@ -135,6 +140,22 @@ impl World {
         Some(if self.has_quorum(self.cluster_of(leader)) { blocker } else { Blocker::NoQuorum })
     }
 
+    /// Returns whether a follower is catching up on this partition, or on another one that shares its fetch requests.
+    /// The high watermark already waits for a follower that's about to rejoin the ISR.
+    fn has_busy_follower(&self, tp: &TopicPartition) -> bool {
+        let Some(stuck) = self.known_partition(tp) else { return false };
+        let is_working = |id: &&i32| self.host_of_node(**id).is_some_and(|host| self.is_working(host));
+        let all = partitions(self);
+        let mut siblings = all.iter().filter_map(|tp| self.known_partition(tp)).filter(|it| it.leader == stuck.leader);
+        siblings.any(|sibling| {
+            stuck
+                .replicas
+                .iter()
+                .filter(is_working)
+                .any(|id| sibling.replicas.contains(id) && !sibling.isr.contains(id))
+        })
+    }
+
     /// Returns what keeps a client from using a healthy partition.
     fn client_blocker(&self, client: HostId, tp: &TopicPartition) -> Option<Blocker> {
         let leader = self.host_of_node(self.known_partition(tp)?.leader)?;
@@ -143,7 +164,11 @@ impl World {
         }
         let is_silent =
             |broker: HostId| self.host(broker).powered_off || self.is_paused(broker) || self.is_blocked(client, broker);
-        self.brokers().any(|(broker, _)| is_silent(broker)).then_some(Blocker::HungRequest)
+        // A request that was sent before a power loss still hangs after the broker is back.
+        let mut connections = self.connections.iter().map(|(_, connection)| connection);
+        let is_hung = self.brokers().any(|(broker, _)| is_silent(broker))
+            || connections.any(|connection| connection.client == client && connection.is_half_open());
+        is_hung.then_some(Blocker::HungRequest)
     }
 
     /// Returns whether a majority of the controllers, or of the ZooKeeper servers, can talk to each other.

@@ -48,7 +48,8 @@ impl Interruptions {
         self.current = blocker.map(|blocker| match self.current {
             // The queue that an outage leaves behind is part of that outage.
             Some((cause, span))
-                if cause != Blocker::Unknown && matches!(blocker, Blocker::Throughput | Blocker::Unknown) =>
+                if cause != Blocker::Unknown
+                    && matches!(blocker, Blocker::Throughput | Blocker::BusyFollower | Blocker::Unknown) =>
             {
                 (cause, span + INTERVAL)
             }

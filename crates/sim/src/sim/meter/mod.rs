@@ -12,10 +12,10 @@ mod waiting;
 pub use operators::{BrokerMetric, last_send_time, operator_metrics};
 
 use super::World;
-use crate::base::reports::{Measure, NEVER, RunMetrics, Sample, Series, Unit};
+use crate::base::reports::{EXPIRED_LOCKS, Measure, NEVER, RunMetrics, Sample, Series, Unit};
 use crate::base::{HostId, OrdMap, SimDuration, SimTime, TopicPartition, Vector};
 use crate::client::Reads;
-use crate::machine::{Fact, Measurement, RegistryFact, qualified};
+use crate::machine::{Fact, Measurement, RegistryFact, SharePartitionEvent, ShareRecordEvent, qualified};
 use histogram::Histogram;
 use markers::Markers;
 
@@ -344,6 +344,16 @@ impl World {
             }
             Fact::CommitFailed { .. } => meter.error("Failed offset commits".into(), 1),
             Fact::ClientError { .. } => meter.error("Exceptions in applications".into(), 1),
+            Fact::SharePartition {
+                event:
+                    SharePartitionEvent::Records {
+                        first_offset,
+                        last_offset,
+                        event: ShareRecordEvent::LockExpired { .. },
+                        ..
+                    },
+                ..
+            } => meter.error(EXPIRED_LOCKS.into(), (last_offset - first_offset + 1) as u64 * meter.scale.unwrap_or(1)),
             Fact::GroupAssigned { .. } | Fact::GroupTargeted { .. } => meter.totals.count(Measure::Rebalances, 1),
             _ if is_evicted => meter.totals.count(Measure::Evictions, 1),
             _ => {}
