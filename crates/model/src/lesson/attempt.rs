@@ -1,6 +1,6 @@
 //! Judges one attempt at a challenge. The page and `lesson check` both use this, so they agree on what counts as solved.
 
-use super::told::ResolvedTask;
+use super::resolved::ResolvedTask;
 use crate::base::SimTime;
 
 /// How an attempt is going.

@@ -1,7 +1,7 @@
 //! The speaker notes for a lesson, which the presenter sees and the audience doesn't.
 
 use super::learner::Step;
-use super::told::ResolvedLesson;
+use super::resolved::ResolvedLesson;
 use crate::inspector::Cause;
 use serde::{Deserialize, Serialize};
 

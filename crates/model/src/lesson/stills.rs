@@ -1,6 +1,6 @@
 //! Reduces a run to a few still frames, for users who prefer reduced motion.
 
-use super::told::Moments;
+use super::resolved::Moments;
 use crate::base::{SimDuration, SimTime, Sort};
 use crate::timeline::{Chronicle, MarkKind};
 
