@@ -9,6 +9,7 @@ use crate::broker::{BrokerProcess, ConfigLayers};
 use crate::client::{Consumer, Producer, ProducerState, TransactionManager};
 use crate::cluster::Controller;
 use crate::quorum::LogBatch;
+use crate::sim::monitoring::is_slow_link;
 use crate::sim::{Cluster, ControllerInfo, World, client_of, process_of};
 use crate::wire::{ErrorCode, MetadataRecord};
 use std::sync::Arc;
@@ -236,7 +237,7 @@ impl Observer {
             real.map(|(host, _)| *host).chain(Some(host.0).filter(|host| scene.hosts.contains_key(host)))
         };
         let mut now: SortedMap<(u32, u32), LinkView> = SortedMap::new();
-        for link in world.unusual_links() {
+        for link in world.unusual_links().filter(|link| link.cut || is_slow_link(world, link.from, link.to)) {
             let view = LinkView { cut: link.cut, latency: link.latency };
             now.extend(ends(link.from).flat_map(|from| ends(link.to).map(move |to| ((from, to), view))));
         }

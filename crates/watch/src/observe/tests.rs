@@ -200,6 +200,16 @@ kafka-topics.sh --create --topic orders --partitions 1 --replication-factor 3
 producer p1 --topic orders --rate 20/s --keys uniform:7 --producer-property acks=1
 ";
 
+#[test]
+fn a_link_that_is_set_back_to_a_normal_latency_is_no_longer_slow() {
+    let mut w = Watched::new("cluster --brokers 2 --network datacenter", 1);
+    for (seconds, latency, is_slow) in [(2, "20s", true), (3, "1ms", false)] {
+        w.command(&format!("slow link broker 1 broker 2 --latency {latency}"));
+        w.until(seconds);
+        assert_eq!(!w.scene.links.is_empty(), is_slow, "{latency}");
+    }
+}
+
 /// A leader that only its producer can reach keeps accepting writes. They're truncated when it rejoins, and they count
 /// as lost because they were acknowledged.
 #[test]

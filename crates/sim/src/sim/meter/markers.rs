@@ -1,14 +1,12 @@
 //! Marks faults on the charts, from the command that caused each one until the command that undid it.
 
+use super::monitoring::slows_down;
 use crate::base::reports::FaultMarker;
-use crate::base::{HostId, SimDuration, SimTime, Vector};
-use crate::sim::{Fault, World};
+use crate::base::{HostId, SimTime, Vector};
+use crate::sim::{Fault, LinkLimits, World};
 use crate::storage::DiskFault;
 
 const MAX_MARKERS: usize = 200;
-
-/// A link that adds no more than this to the network's latency isn't slow.
-const NEGLIGIBLE_LATENCY: SimDuration = SimDuration::from_millis(1);
 
 /// Something that stays wrong until a command undoes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,13 +102,12 @@ impl World {
             Fault::Cut { from, to, .. } => (Condition::Cut(pair(from, to)), true),
             Fault::LimitLink { from, to, limits } => {
                 let before = self.links.get(&(from, to)).map(|link| link.limits).unwrap_or_default();
-                let normal = &self.spec().network;
-                let latency = limits.latency.or(before.latency);
-                let bandwidth = limits.bandwidth_bytes_per_s.or(before.bandwidth_bytes_per_s);
-                let is_slow = latency.is_some_and(|it| it > normal.latency + normal.jitter + NEGLIGIBLE_LATENCY)
-                    || bandwidth.is_some_and(|it| it < normal.bandwidth_bytes_per_s.unwrap_or(u64::MAX))
-                    || limits.loss_per_million.or(before.loss_per_million).is_some_and(|loss| loss > 0);
-                (Condition::SlowLink(pair(from, to)), is_slow)
+                let after = LinkLimits {
+                    latency: limits.latency.or(before.latency),
+                    bandwidth_bytes_per_s: limits.bandwidth_bytes_per_s.or(before.bandwidth_bytes_per_s),
+                    loss_per_million: limits.loss_per_million.or(before.loss_per_million),
+                };
+                (Condition::SlowLink(pair(from, to)), slows_down(self, after))
             }
             Fault::SlowDisk(host, factor) => (Condition::SlowDisk(host), factor > 1),
             Fault::SlowCpu(host, factor) => (Condition::SlowCpu(host), factor > 1),

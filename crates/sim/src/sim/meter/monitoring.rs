@@ -3,7 +3,10 @@
 use super::STALL;
 use crate::base::{HostId, SimDuration, TopicPartition};
 use crate::client::WaitingWrites;
-use crate::sim::World;
+use crate::sim::{LinkLimits, World};
+
+/// A link that adds no more than this to the network's latency isn't slow.
+const NEGLIGIBLE_LATENCY: SimDuration = SimDuration::from_millis(1);
 
 /// What has become of a producer's records.
 #[derive(Clone, Copy, Debug, Default)]
@@ -56,4 +59,16 @@ pub fn missing(world: &World, group: &str) -> u64 {
 /// Returns how long a host's disk takes for one access.
 pub fn disk_latency(world: &World, host: HostId) -> SimDuration {
     crate::sim::slow_disk::ACCESS * u64::from(world.host_impairments(host).slow_disk)
+}
+
+/// Returns whether a link is noticeably worse than the rest of the network.
+pub fn is_slow_link(world: &World, from: HostId, to: HostId) -> bool {
+    world.links.get(&(from, to)).is_some_and(|link| slows_down(world, link.limits))
+}
+
+pub(super) fn slows_down(world: &World, limits: LinkLimits) -> bool {
+    let normal = &world.spec().network;
+    limits.latency.is_some_and(|latency| latency > normal.latency + normal.jitter + NEGLIGIBLE_LATENCY)
+        || limits.bandwidth_bytes_per_s.is_some_and(|rate| rate < normal.bandwidth_bytes_per_s.unwrap_or(u64::MAX))
+        || limits.loss_per_million.is_some_and(|loss| loss > 0)
 }
