@@ -50,6 +50,32 @@ fullTier("a pasted file opens, and a client's properties are checked against its
     { viewport },
   ));
 
+fullTier("edited text survives a reload, and Undo restores it after a dropped file replaces it", () =>
+  withPage(
+    async (page) => {
+      const text = page.getByRole("textbox", { name: "File contents" });
+      const edited = `# My notes\n${file("three-brokers.yml")}`;
+      const openDialog = async () => {
+        await opened(page);
+        await useTool(page, "Clusters");
+        await button(page, "Import a cluster").click();
+      };
+      await openDialog();
+      await text.fill(edited);
+      await button(page, "Open this cluster").waitFor();
+      await button(page, "Cancel").click();
+      await page.reload();
+      await openDialog();
+      await becomes(() => text.inputValue(), edited);
+      await drop(page, "docker-compose.yml", file("mistakes.yml"));
+      await page.getByRole("heading", { name: "6 warnings" }).waitFor();
+      await page.locator(".toast").getByRole("button", { name: "Undo" }).click();
+      await becomes(() => text.inputValue(), edited);
+      await button(page, "Open this cluster").waitFor();
+    },
+    { viewport },
+  ));
+
 fullTier("pasted output of kafka-topics.sh opens as a cluster", () =>
   withPage(
     async (page) => {

@@ -2,13 +2,13 @@
 //! lists what will go wrong with it.
 //!
 //! The text is stored outside the component, because the dialog unmounts while the cluster opens, and because the user
-//! may come back to fix a line.
+//! may come back to fix a line, even after a reload.
 
 use super::risk;
 use crate::base::SortedSet;
 use crate::base::reports::Outage;
 use crate::base::syntax::{FileKind, is_describe_output};
-use crate::browser::files;
+use crate::browser::{files, tab_storage};
 use crate::session::Session;
 use crate::session::use_parsed;
 use crate::widgets::cluster::{Action, Cluster, Opening};
@@ -26,6 +26,8 @@ use yew::prelude::*;
 /// The name for text that didn't come from a file.
 const PASTED: &str = "Your config";
 
+const KEY: &str = "terrarium-import";
+
 /// The config that the user provided.
 #[derive(Clone, Default)]
 struct ConfigInput {
@@ -38,16 +40,36 @@ struct ConfigInput {
     opens: bool,
     /// The script that was opened last.
     opened: Option<String>,
+    /// Whether the user has typed in the text or the rack map.
+    is_edited: bool,
     /// Counts the changes, so that the dialog re-renders.
     version: u32,
 }
 
+impl ConfigInput {
+    fn load() -> Self {
+        let (name, text, racks, opened, is_edited): (String, String, _, _, _) =
+            tab_storage::get(KEY).unwrap_or_default();
+        Self { name, is_description: is_describe_output(&text), text, racks, opened, is_edited, ..Self::default() }
+    }
+}
+
 thread_local! {
-    static BROUGHT: RefCell<ConfigInput> = RefCell::default();
+    static BROUGHT: RefCell<ConfigInput> = RefCell::new(ConfigInput::load());
+}
+
+/// Changes the input, and stores it in the browser tab.
+fn edit(change: impl FnOnce(&mut ConfigInput)) {
+    BROUGHT.with_borrow_mut(|input| {
+        change(input);
+        if !tab_storage::set(KEY, (&input.name, &input.text, &input.racks, &input.opened, input.is_edited)) {
+            tab_storage::remove(KEY);
+        }
+    });
 }
 
 fn bring(name: String, text: String, opens: bool) {
-    BROUGHT.with_borrow_mut(|it| {
+    edit(|it| {
         let racks = if opens { String::new() } else { std::mem::take(&mut it.racks) };
         *it = ConfigInput {
             name,
@@ -56,6 +78,7 @@ fn bring(name: String, text: String, opens: bool) {
             racks,
             opens,
             opened: it.opened.take(),
+            is_edited: !opens,
             version: it.version + 1,
         }
     });
@@ -68,8 +91,16 @@ pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
 
 /// Opens the cluster in a file that was already read.
 pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
+    let replaced = BROUGHT.with_borrow(ConfigInput::clone);
     bring(name, text, true);
     shell.open(Opening::Import);
+    if replaced.is_edited && !replaced.text.trim().is_empty() {
+        let restore = shell.callback(move |shell| {
+            edit(|input| *input = ConfigInput { opened: None, version: input.version + 1, ..replaced.clone() });
+            shell.open(Opening::Import);
+        });
+        shell.notify("This import replaced the text you edited.".into(), "Undo", restore);
+    }
 }
 
 /// Opens a pasted config.
@@ -106,7 +137,7 @@ impl PartialEq for Props {
 }
 
 fn open(session: &Session, script: &str) {
-    BROUGHT.with_borrow_mut(|it| it.opened = Some(script.to_owned()));
+    edit(|input| input.opened = Some(script.to_owned()));
     session.begin(Some(script.to_owned()), None);
 }
 
@@ -164,7 +195,10 @@ fn import(props: &Props) -> Html {
         Some(Parsed::Described { report, risk, rack_error }) => {
             let again = again.clone();
             let set_racks = Callback::from(move |racks| {
-                BROUGHT.with_borrow_mut(|it| it.racks = racks);
+                edit(|input| {
+                    input.racks = racks;
+                    input.is_edited = true;
+                });
                 again.force_update();
             });
             let problem = rack_error.or((*row_error).clone()).map(|text| capital(&text.replace('`', "\"")));
