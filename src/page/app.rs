@@ -32,6 +32,7 @@ use gloo::events::EventListener;
 use gloo::timers::callback::Timeout;
 use gloo::utils::window;
 use routing::{Router, Screen};
+use std::rc::Rc;
 use terrarium_model::route::{Dialog, Route, View};
 use topbar::TopBar;
 use yew::prelude::*;
@@ -84,7 +85,11 @@ impl Component for App {
         match msg {
             Msg::Shell(ShellAction::Visit(route)) => self.router.visit(route),
             Msg::Shell(ShellAction::Update(route)) => self.router.update(route),
-            Msg::Shell(ShellAction::Detour(detour)) => self.router.start_detour(detour),
+            Msg::Shell(ShellAction::Detour(detour)) => {
+                if let Some(replaced) = self.router.start_detour(detour) {
+                    replaced.offer_undo(&self.shell);
+                }
+            }
             Msg::Shell(ShellAction::Return) => self.router.leave_detour(),
             Msg::Shell(ShellAction::Preference(change)) => self.preferences.update(change),
             Msg::Shell(ShellAction::Notify(toast)) => {
@@ -182,9 +187,10 @@ impl App {
                 <Experiments ..experiments />
                 <PasteView ..kept(Screen::Explain, &View::Explain.into()) />
                 <>{ current }</>
-                if let Some(detour) = detour {
-                    <SandboxView page={self.props(self.router.route().clone(), true)} source={Source::Detour(detour)} />
-                }
+                <>{ for detour.map(|detour| html! {
+                    <SandboxView key={Rc::as_ptr(&detour) as usize} page={self.props(self.router.route().clone(), true)}
+                        source={Source::Detour(detour.clone())} />
+                }) }</>
             </>
         }
     }

@@ -262,7 +262,6 @@ impl Session {
             }
             ToPage::Sought { goal, sought } => self.sought(goal, sought.map(|sought| *sought)),
             ToPage::Forgot { events } => {
-                self.on_fork();
                 self.queries.renumber();
                 if let Some(player) = self.player.borrow_mut().as_mut() {
                     player.forget_after(events);

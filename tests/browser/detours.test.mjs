@@ -66,6 +66,44 @@ test("the button, Escape, and Back all return from a lesson's detour, which surv
     await until(page, (it) => it.scene.brokers.length === 4);
   }, { ...still, path: "?lesson=6.1&step=bet" }));
 
+fullTier("a detour that another one replaces can be brought back, even from a presented challenge", () =>
+  withPage(async (page) => {
+    const addConsumers = async (count) => {
+      for (let added = 1; added <= count; added += 1) {
+        await page.keyboard.press("c");
+        await page.waitForFunction((total) => window.terrarium.state().scene.consumers.length === total, consumers + added);
+      }
+      await page.evaluate(() => window.terrarium.save());
+    };
+    const tryItHere = async () => {
+      await button(page, "Try it here").click();
+      return inDetour(page);
+    };
+    await toExplanation(page);
+    await page.locator(".lesson-foot .primary").click();
+    await page.keyboard.press("f");
+    await page.locator("main.hall").waitFor();
+    const before = await place(page);
+    const consumers = (await tryItHere()).scene.consumers.length;
+    await page.keyboard.press("Escape");
+    await becomes(() => place(page), before);
+
+    await tryItHere();
+    assert.equal(await button(page, "Undo").count(), 0, "an unchanged detour isn't worth a notice");
+    await addConsumers(2);
+    await page.keyboard.press("Escape");
+    await becomes(() => place(page), before);
+
+    await tryItHere();
+    await addConsumers(1);
+    for (const added of [2, 1]) {
+      await page.locator(".toast", { hasText: "This detour replaced your previous one." }).getByRole("button", { name: "Undo" }).click();
+      await page.waitForFunction((total) => window.terrarium.state()?.scene.consumers.length === total, consumers + added);
+    }
+    await page.reload();
+    assert.equal((await inDetour(page)).scene.consumers.length, consumers + 1);
+  }, { ...still, path: "?lesson=1.1" }));
+
 fullTier("a question during a presented lesson keeps its step and its hand counts, and so does a reload", () =>
   withPage(async (page) => {
     await button(page, "Count hands").click();
@@ -96,11 +134,13 @@ fullTier("a question during a presented lesson keeps its step and its hand count
 fullTier("a what-if or a crash during a presented scenario leaves the rest of it intact", () =>
   withPage(async (page) => {
     const before = await turnTo(page, 3);
-    await button(page, "What if acks=1?").click();
-    await page.getByRole("heading", { name: /^In this run/ }).waitFor();
-    await page.keyboard.press("Escape");
-    await becomes(() => place(page), before);
-    assert.deepEqual(down(await state(page)), [1]);
+    for (const leave of [() => page.keyboard.press("Escape"), () => page.goBack()]) {
+      await button(page, "What if acks=1?").click();
+      await page.getByRole("heading", { name: /^In this run/ }).waitFor();
+      await leave();
+      await becomes(() => place(page), before);
+      assert.deepEqual(down(await state(page)), [1]);
+    }
 
     await button(page, "Crash a leader").click();
     await inDetour(page);
@@ -117,8 +157,13 @@ fullTier("a change to a playlist's scenario is announced, can stop the script, a
   withPage(async (page) => {
     await turnTo(page, 2);
     await page.keyboard.press("b");
-    await page.getByText("The scenario’s remaining faults and restarts will still happen.").waitFor();
+    const warning = page.getByText("The scenario’s remaining faults and restarts will still happen.");
+    await warning.waitFor();
+    await page.evaluate(() => window.terrarium.save());
+    await page.reload();
+    await warning.waitFor();
     await button(page, "Stop the scenario").click();
+    await warning.waitFor({ state: "detached" });
     await advance(page, 60);
     assert.equal(await page.evaluate(() => window.terrarium.save()), true);
     await page.reload();

@@ -66,6 +66,13 @@ test("an experiment gives the command line's numbers, and its runs open on the s
 
     await button(page, "Back to the results").click();
     await becomes(() => bullets(page).allInnerTexts(), native.bullets);
+    for (const leave of [() => page.keyboard.press("Escape"), () => page.goBack()]) {
+      await page.goForward();
+      await page.locator(".detour", { hasText: "Rolling deploy: Eager" }).waitFor();
+      await leave();
+      await page.locator(".detour").waitFor({ state: "detached" });
+      await becomes(() => bullets(page).allInnerTexts(), native.bullets);
+    }
 
     await button(page, "Questions").click();
     await choose(page, "Broker roll");

@@ -115,6 +115,7 @@ fullTier("a lesson that's opened from the app shows its picture and takes a pred
     await page.getByRole("button", { name: "Make a prediction" }).click();
     await page.getByRole("radio", { name: "About 9 seconds" }).click();
     assert.equal(await page.getByRole("button", { name: "Crash broker 1" }).isDisabled(), true);
+    assert.equal(await page.getByRole("button", { name: "Try it here" }).count(), 0, "there's no cluster to copy yet");
     release();
     await page.getByRole("button", { name: "Crash broker 1" }).click();
     await page.getByText("Your prediction: About 9 seconds").waitFor();

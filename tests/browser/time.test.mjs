@@ -38,6 +38,8 @@ test("going back to before a leader crash and acting differently starts a branch
     await page.locator("canvas[role=listbox]").focus();
     await page.keyboard.press("x");
     await until(page, (s) => s.branch === "what if");
+    const bar = page.locator(".branch-bar", { hasText: "You’re in the branch “what if”. It split from main" });
+    await bar.getByRole("button", { name: "Back to main" }).waitFor();
     await call(page, "undo");
     assert.equal((await state(page)).end, after.time, "nothing was replaced");
     const other = (leader % 3) + 1;

@@ -323,7 +323,8 @@ const placeOf = (page) => new URL(page.url()).search.replace(/&tab=\w+/, "");
 
 /** Goes to another view, and comes back with the browser's Back button. */
 async function leaveAndReturn(page) {
-  const [address, before] = [page.url(), await arrangement(page)];
+  const experiment = () => page.locator(".experiments:visible :is(h1, h2, .variants, [aria-pressed=true])").allTextContents();
+  const [address, before, question] = [page.url(), await arrangement(page), await experiment()];
   const [name, query, content] = address.includes("?oncall") ? ["Teach", "?teach", ".teach"] : ["On call", "?oncall", ".on-call"];
   // A presentation has no top bar, so the way out is another history entry.
   if (await view(name)(page).isVisible()) await view(name)(page).click();
@@ -335,6 +336,7 @@ async function leaveAndReturn(page) {
   await dismissMessages(page);
   await arrange(page, before);
   assert.equal(page.url(), address);
+  await becomes(experiment, question);
 }
 
 /** Fails if `work` hangs. Playwright's timeouts don't cover code that waits inside the page. */

@@ -41,6 +41,28 @@ fn questions(branches: &Branches) -> Vec<(String, WhatIf)> {
 }
 
 #[test]
+fn a_script_is_pending_until_it_makes_its_last_change_or_is_canceled() {
+    let rewound = |script: &str| {
+        let mut branches = start(&format!("cluster --brokers 2 --controllers 1\n{script}\nrun 10s"));
+        play(&mut branches, second(20));
+        go(&mut branches, Goal::Time(second(2)));
+        branches.command("crash broker 2", true).unwrap();
+        branches
+    };
+    for script in ["run 8s\ncrash broker 1", "at 8s crash broker 1\nrun 8s"] {
+        let (mut played, mut canceled) = (rewound(script), rewound(script));
+        assert!(report(&played).has_script_left, "{script}");
+        play(&mut played, second(12));
+        canceled.command("cancel script", false).unwrap();
+        assert!(!report(&played).has_script_left && !report(&canceled).has_script_left, "{script}");
+    }
+    assert!(!report(&rewound("at 6s show time()\nrun 8s\nkafka-topics.sh --list")).has_script_left);
+    let mut late = rewound("at 60s crash broker 1");
+    play(&mut late, second(30));
+    assert!(report(&late).has_script_left, "the script's lines have all run, but its crash is still scheduled");
+}
+
+#[test]
 fn a_crash_says_who_took_over_and_when() {
     let mut branches = shop("");
     run(&mut branches, "crash leader(orders-0)", 35);

@@ -30,6 +30,8 @@ pub struct Activity {
     pub joining: Option<String>,
     /// Whether `acks=1` was safe in the whole run.
     pub acks: Option<Answer>,
+    /// Whether the session's script is still going to change the cluster.
+    pub has_script_left: bool,
 }
 
 /// A command from the user that changed the cluster.

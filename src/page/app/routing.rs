@@ -178,14 +178,19 @@ impl Router {
         self.open(route);
     }
 
-    pub(super) fn start_detour(&mut self, detour: Detour) {
+    /// Opens a detour. Returns the one that it replaces, if the user had changed it.
+    pub(super) fn start_detour(&mut self, detour: Detour) -> Option<Detour> {
         let origin = detour.origin();
         // The user may have moved on while the cluster was being copied.
-        if origin.view == self.route.view && !self.route.detour {
-            detour.store();
-            self.detour = Some(Rc::new(detour));
-            self.open(Route { detour: true, tab: Tab::default(), ..origin });
+        if !detour.is_restored() && (origin.view != self.route.view || self.route.detour) {
+            return None;
         }
+        let replaced = detour.store();
+        if let Some(previous) = self.detour.replace(Rc::new(detour)) {
+            previous.is_replaced.set(true);
+        }
+        self.open(Route { detour: true, tab: Tab::default(), ..origin });
+        replaced
     }
 
     pub(super) fn leave_detour(&mut self) {

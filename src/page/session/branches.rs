@@ -15,8 +15,6 @@ pub(super) struct Branching {
     list: RefCell<BranchList>,
     /// The branch and the time that the user was at, while a what-if is being computed.
     origin: Cell<Option<(u32, SimTime)>>,
-    /// When the scenario's steps end, if the open branch interrupted them and their script is still running.
-    scripted_until: Cell<Option<SimTime>>,
     /// The comparison view's callback.
     comparer: RefCell<Callback<Option<PairResponse>>>,
 }
@@ -25,25 +23,16 @@ impl Branching {
     /// Resets the state for a new session or worker.
     pub(super) fn begin(&self) {
         self.origin.take();
-        self.scripted_until.take();
     }
 }
 
 impl Session {
-    /// Notes that a command in the past is starting a branch.
-    pub(super) fn on_fork(&self) {
-        if let Some(tour) = self.tour() {
-            self.branching.scripted_until.set(Some(tour.end()));
-        }
-    }
-
     /// Whether a scenario's script will keep running, even though this branch doesn't show its steps.
     pub(crate) fn has_hidden_script(&self) -> bool {
-        !self.has_tour() && self.branching.scripted_until.get().is_some_and(|end| self.playhead() < end.0 as f64)
+        !self.has_tour() && self.activity().has_script_left
     }
 
     pub(crate) fn cancel_script(&self) {
-        self.branching.scripted_until.take();
         self.command(CANCEL_SCRIPT);
     }
 

@@ -41,7 +41,24 @@ pub(super) struct TabSession {
     pub(super) status: Cell<Option<SaveStatus>>,
 }
 
+fn changed_key(key: &str) -> String {
+    format!("{key} changed")
+}
+
 impl Session {
+    /// Removes the session that's stored in the browser tab under `key`. Returns its link if the user had changed it.
+    pub(crate) fn take_from_tab(key: &str) -> Option<String> {
+        let link = tab_storage::get(key).filter(|_| tab_storage::get(&changed_key(key)) == Some(true));
+        tab_storage::remove(key);
+        link
+    }
+
+    /// Puts back a session that [`Self::take_from_tab`] returned.
+    pub(crate) fn return_to_tab(key: &str, link: &str) {
+        tab_storage::set(key, link);
+        tab_storage::set(&changed_key(key), true);
+    }
+
     /// Creates a paused session that's stored in the browser tab under `key`. If nothing is stored there, it continues
     /// `link`, or else runs `script`.
     pub(crate) fn in_tab(key: String, link: Option<String>, script: String, seed: Option<u64>) -> Rc<Self> {
@@ -62,6 +79,7 @@ impl Session {
         self.request_link(&Request::Session(Box::new(ToWorker::Share)), move |session, shared| {
             let Some(tab) = &session.tab else { return };
             let is_stored = tab_storage::set(&tab.key, &shared.link);
+            tab_storage::set(&changed_key(&tab.key), session.has_changes());
             tab.status.set(Some(if is_stored { SaveStatus::Saved } else { SaveStatus::MemoryOnly }));
             tab.link.replace(Some(shared.link));
             session.answer_save(request);

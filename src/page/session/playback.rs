@@ -280,6 +280,7 @@ impl Session {
         // A detour starts with this command, which isn't the user's.
         undoable.undo.take_if(|line| line == CANCEL_SCRIPT && self.is_fork());
         self.playback.undoable.replace(undoable);
+        self.expire_activity();
         self.emit(&Event::Changed);
     }
 

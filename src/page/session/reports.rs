@@ -100,6 +100,11 @@ impl Session {
         self.emit(&Event::Changed);
     }
 
+    /// Makes the next read ask again, because a command can change the report without moving the playhead.
+    pub(super) fn expire_activity(&self) {
+        self.reports.activity_version.take();
+    }
+
     pub(super) fn on_activity(&self, activity: Activity) {
         if **self.reports.activity.borrow() != activity {
             self.reports.activity.replace(Rc::new(activity));

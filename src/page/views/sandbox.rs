@@ -179,7 +179,7 @@ impl Component for SandboxView {
         let Cluster { session, shell, route, .. } = &self.cluster;
         api::unregister(session);
         // An audience doesn't need to see this. The browser's Forward button does the same.
-        if matches!(ctx.props().source, Source::Detour(_))
+        if matches!(&ctx.props().source, Source::Detour(detour) if !detour.is_replaced.get())
             && session.has_changes()
             && !route.present
             && !self.is_in_draft

@@ -4,7 +4,7 @@
 
 use super::cluster::{Action, Cluster};
 use super::rail::Tool;
-use super::shell::ShellAction;
+use super::shell::{Shell, ShellAction};
 use crate::base::SimTime;
 use crate::browser::icons::icon;
 use crate::browser::tab_storage;
@@ -46,6 +46,12 @@ pub(crate) struct Detour {
     /// What the user asked for, to be done once the cluster is open.
     #[serde(skip)]
     pub(crate) pending: Cell<Vec<Action>>,
+    /// The session as the user left it, if another detour has replaced this one.
+    #[serde(skip)]
+    link: Option<String>,
+    /// Whether another detour has taken this one's place on screen.
+    #[serde(skip)]
+    pub(crate) is_replaced: Cell<bool>,
 }
 
 /// Lets a detour be a component's property. Each detour is equal only to itself.
@@ -58,7 +64,8 @@ impl PartialEq for Detour {
 impl Detour {
     pub(crate) fn new(origin: &Route, title: String, description: String, back: String, start: Start) -> Self {
         let origin = Route { dialog: None, ..origin.clone() }.query();
-        Self { origin, title, description, back, start, cast: None, pending: Cell::default() }
+        let (pending, is_replaced) = Default::default();
+        Self { origin, title, description, back, start, cast: None, pending, link: None, is_replaced }
     }
 
     /// Returns this browser tab's latest detour.
@@ -66,12 +73,33 @@ impl Detour {
         tab_storage::get(DETOUR)
     }
 
-    /// Makes this the detour that a reload returns to.
-    pub(crate) fn store(&self) {
-        tab_storage::remove(SESSION);
+    /// Makes this the detour that a reload returns to. Returns the one that it replaces, if the user had changed it.
+    pub(crate) fn store(&self) -> Option<Self> {
+        let replaced =
+            Session::take_from_tab(SESSION).and_then(|link| Some(Self { link: Some(link), ..Self::load()? }));
         if !tab_storage::set(DETOUR, self) {
             tab_storage::remove(DETOUR);
         }
+        if let Some(link) = &self.link {
+            Session::return_to_tab(SESSION, link);
+        }
+        replaced
+    }
+
+    /// Whether the user is getting this detour back after another one replaced it.
+    pub(crate) fn is_restored(&self) -> bool {
+        self.link.is_some()
+    }
+
+    /// Says that this detour was replaced, with a button that brings it back.
+    pub(crate) fn offer_undo(self, shell: &Shell) {
+        let detour = Cell::new(Some(self));
+        let restore = shell.callback(move |shell| {
+            if let Some(detour) = detour.take() {
+                shell.send(ShellAction::Detour(detour));
+            }
+        });
+        shell.notify("This detour replaced your previous one.".into(), "Undo", restore);
     }
 
     pub(crate) fn origin(&self) -> Route {

@@ -40,14 +40,35 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
     if let Some((name, group, at)) = newcomer {
         (activity.rebalance, activity.joining) = answers::rebalance(track, &name, &group, at, now);
     }
-    Activity { acks: answers::acks(track), ..activity }
+    Activity { acks: answers::acks(track), has_script_left: has_script_left(session), ..activity }
+}
+
+fn has_script_left(session: &Session) -> bool {
+    let is_canceled = session.log().iter().any(|typed| typed.refused.is_none() && typed.line == CANCEL_SCRIPT);
+    let changes_later = |(index, line): (usize, &Line)| match &line.kind {
+        Statement::At { time, then } => *time > session.world().now() && changes_cluster(then),
+        _ => index >= session.next_line() && changes_cluster(line),
+    };
+    !is_canceled && !session.is_done() && session.script().lines.iter().enumerate().any(changes_later)
+}
+
+fn changes_cluster(line: &Line) -> bool {
+    match &line.kind {
+        Statement::Fault(_) | Statement::Change(_) | Statement::RestartGroup { .. } | Statement::Roll(_) => true,
+        Statement::Tool(_) | Statement::Shell(_) => !only_looks(&line.kind, &line.text),
+        Statement::Several(lines) => lines.iter().any(changes_cluster),
+        _ => false,
+    }
+}
+
+fn only_looks(statement: &Statement, text: &str) -> bool {
+    only_reads_text(statement) || text.split_whitespace().any(|word| matches!(word, "--describe" | "--list" | "--help"))
 }
 
 /// Describes the `nth` typed command, unless it only looked at the cluster.
 fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &Statement) -> Option<UserAction> {
     let name = |node: &LocatedNode| node_name(node, session, nth);
-    let only_looks = only_reads_text(statement)
-        || typed.line.split_whitespace().any(|word| matches!(word, "--describe" | "--list" | "--help"));
+    let only_looks = only_looks(statement, &typed.line);
     let words = match statement {
         Statement::Fault(fault) => Some(fault_words(fault, &name)),
         Statement::Change(Command::Connect(_)) => None,

@@ -98,7 +98,9 @@ impl Cluster {
                 self.choice.pointed = None;
                 action.pass(&self.session, self.preferences.still);
             }
-            Action::Add(_) | Action::Choose(SelectAction::Tool(_)) if self.session.phase() != Phase::Open => {
+            Action::Add(_) | Action::Detour | Action::Choose(SelectAction::Tool(_))
+                if self.session.phase() != Phase::Open =>
+            {
                 self.choice.hint = Some("The cluster is still starting. Try again when it’s running.".into());
             }
             Action::Play(on) => self.session.play(on),
