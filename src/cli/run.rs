@@ -327,7 +327,7 @@ pub(super) fn text_of(file: &Path, bytes: Vec<u8>) -> Result<String, String> {
 pub(super) fn read_setup(file: &Path, console: &mut Console<'_>) -> Result<String, String> {
     let text = read(file)?;
     if is_blank(&text) {
-        console.err(&format!("{} is empty: starting the default cluster\n", name_of(file)));
+        console.err(&format!("{} is empty: starting a cluster with no topics\n", name_of(file)));
     }
     Ok(text)
 }

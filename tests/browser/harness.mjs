@@ -79,8 +79,8 @@ function startAt(detail) {
 }
 
 /**
- * Runs in the page. Rests after each frame that draws on a canvas. Without a GPU, 60 of those per second take a whole
- * core, and every command from the test has to wait for one.
+ * Runs in the page. Waits after each frame that draws text on a canvas. Without a GPU, 60 such frames per second take a
+ * whole core, and every command from the test has to wait for one.
  */
 function limitFrameRate() {
   const [request, pending, canvas] = [requestAnimationFrame, new Set(), CanvasRenderingContext2D.prototype];

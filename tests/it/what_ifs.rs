@@ -433,7 +433,7 @@ fn a_setting_that_protects_ordering_is_not_called_a_tie() {
     assert_says(
         &start_with(scenario("retry-reorders", ""), producer("safe"), "enable.idempotence", "false"),
         "retries reordered 1 record with `enable.idempotence=true` and 2 with `enable.idempotence=false`.",
-        "Both counts include another producer’s records.",
+        "Both counts include another producer’s reordered records.",
     );
 }
 

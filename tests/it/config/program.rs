@@ -118,7 +118,7 @@ fn an_empty_file_is_an_error() {
     for command in ["sh prod.txt", "gateway prod.txt --listen 127.0.0.1:0 --until-eof --quiet"] {
         let output = terrarium(&folder, command, "");
         assert!(output.status.success(), "{output:?}");
-        assert!(output.stderr.starts_with(b"prod.txt is empty: starting the default cluster\n"), "{output:?}");
+        assert!(output.stderr.starts_with(b"prod.txt is empty: starting a cluster with no topics\n"), "{output:?}");
     }
 }
 

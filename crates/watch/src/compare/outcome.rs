@@ -283,7 +283,7 @@ impl<'a> Summary<'a> {
         } else if idempotence_differs && is_on_both_sides(Measure::WrittenTwice) {
             "Both counts include another producer’s duplicates."
         } else if idempotence_differs && is_on_both_sides(Measure::Reordered) {
-            "Both counts include another producer’s records."
+            "Both counts include another producer’s reordered records."
         } else if self.may_differ_in_ordering() {
             "Without idempotence, retries can duplicate records, and reorder them if several requests are in flight."
         } else {
