@@ -84,7 +84,7 @@ pub enum Blocker {
     /// An in-sync replica had a slow disk.
     SlowDisk,
     Unknown,
-    /// An in-sync follower was catching up on the same leader's other partitions.
+    /// The leader was waiting for a follower that was catching up and rejoining the ISR.
     BusyFollower,
 }
 

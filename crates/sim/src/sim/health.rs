@@ -8,7 +8,6 @@ use crate::base::{HostId, SimDuration, SortedMap, TopicPartition};
 use crate::broker::group::coordinator_partition;
 use crate::client::{Producer, WaitingWrites};
 use crate::machine::{qualified, qualified_partition};
-use crate::script::partitions;
 
 /// A record that has waited this long, on top of `linger.ms`, isn't just in transit.
 const STUCK: SimDuration = SimDuration::from_secs(1);
@@ -145,8 +144,9 @@ impl World {
     fn has_busy_follower(&self, tp: &TopicPartition) -> bool {
         let Some(stuck) = self.known_partition(tp) else { return false };
         let is_working = |id: &&i32| self.host_of_node(**id).is_some_and(|host| self.is_working(host));
-        let all = partitions(self);
-        let mut siblings = all.iter().filter_map(|tp| self.known_partition(tp)).filter(|it| it.leader == stuck.leader);
+        let topics = self.topics();
+        let all = topics.iter().flat_map(|it| (0..it.partitions).map(|n| TopicPartition::new(it.name.clone(), n)));
+        let mut siblings = all.filter_map(|tp| self.known_partition(&tp)).filter(|it| it.leader == stuck.leader);
         siblings.any(|sibling| {
             stuck
                 .replicas
