@@ -53,7 +53,7 @@ fn a_script_is_pending_until_it_makes_its_last_change_or_is_canceled() {
         let (mut played, mut canceled) = (rewound(script), rewound(script));
         assert!(report(&played).has_script_left, "{script}");
         play(&mut played, second(12));
-        canceled.command("cancel script", false).unwrap();
+        canceled.command("cancel  script", false).unwrap();
         assert!(!report(&played).has_script_left && !report(&canceled).has_script_left, "{script}");
     }
     assert!(!report(&rewound("at 6s show time()\nrun 8s\nkafka-topics.sh --list")).has_script_left);

@@ -8,6 +8,11 @@ use serde::{Deserialize, Serialize};
 /// The command that keeps a lesson's or a scenario's later lines from running in the copy.
 pub const CANCEL_SCRIPT: &str = "cancel script";
 
+/// Returns `true` if `line` is [`CANCEL_SCRIPT`], however it's spaced.
+pub fn cancels_script(line: &str) -> bool {
+    line.split_whitespace().eq(CANCEL_SCRIPT.split(' '))
+}
+
 /// Everything that the page sends to the worker. [`ToWorker`] is released, so new requests go here.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Request {

@@ -169,7 +169,7 @@ fn elect_where_nobody_may_lead(explorer: &mut Explorer<'_>) {
         let has_eligible = |info: &PartitionInfo| info.elr.iter().any(|id| info.replicas.contains(id));
         world.partition(tp).is_some_and(|info| info.leader.is_none() && info.isr.is_empty() && !has_eligible(&info))
     };
-    for tp in partitions(world).into_iter().filter(stranded).collect::<Vec<_>>() {
+    for tp in world.all_partitions().into_iter().filter(stranded).collect::<Vec<_>>() {
         let (topic, index) = (&tp.topic, tp.partition);
         let election = "kafka-leader-election.sh --election-type unclean";
         explorer.act(&format!("{election} --topic {topic} --partition {index}"));
@@ -189,7 +189,7 @@ fn abort_hanging_transactions(
         let log = leaders_log(world, &tp).filter(|log| log.open_transactions() > 0)?;
         Some((tp, log.last_stable_offset()))
     };
-    let now: SortedSet<(TopicPartition, i64)> = partitions(world).into_iter().filter_map(first).collect();
+    let now: SortedSet<(TopicPartition, i64)> = world.all_partitions().into_iter().filter_map(first).collect();
     open.retain(|transaction, _| now.contains(transaction));
     for transaction in &now {
         if look - *open.entry(transaction.clone()).or_insert(look) > LONGEST_TRANSACTION {
@@ -293,7 +293,7 @@ fn in_service(world: &World) -> Vec<String> {
     if world.active_controller().is_none() {
         problems.push("no controller is active".into());
     }
-    for tp in partitions(world) {
+    for tp in world.all_partitions() {
         let Some(info) = world.partition(&tp) else { continue };
         let mut isr = info.isr.clone();
         let mut replicas = info.replicas.clone();
@@ -310,12 +310,6 @@ fn in_service(world: &World) -> Vec<String> {
     problems
 }
 
-pub(super) fn partitions(world: &World) -> Vec<TopicPartition> {
-    let all =
-        |topic: crate::sim::TopicInfo| (0..topic.partitions).map(move |n| TopicPartition::new(topic.name.clone(), n));
-    world.topics().into_iter().flat_map(all).collect()
-}
-
 /// Reports producers with pending records and consumers that haven't caught up.
 fn clients(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
@@ -324,7 +318,7 @@ fn clients(world: &World) -> Vec<String> {
         problems.push(format!("producer {} still has {} pending records", producer.name(), producer.pending()));
     }
     for (host, consumer) in world.consumers() {
-        for tp in partitions(world).into_iter().filter(|tp| consumer.reads_alone(&tp.topic)) {
+        for tp in world.all_partitions().into_iter().filter(|tp| consumer.reads_alone(&tp.topic)) {
             problems.extend(behind(world, host, consumer, &tp));
         }
     }
@@ -376,7 +370,7 @@ fn groups(world: &World) -> Vec<String> {
         }
         let keeps_assignment = members.iter().any(|(_, consumer)| consumer.has_skipped_assignment());
         let topics: SortedSet<&str> = members.iter().flat_map(|(_, c)| c.topics().map(|topic| &**topic)).collect();
-        for tp in partitions(world).into_iter().filter(|tp| topics.contains(&*tp.topic)) {
+        for tp in world.all_partitions().into_iter().filter(|tp| topics.contains(&*tp.topic)) {
             let owners: Vec<_> = members.iter().filter(|(_, consumer)| consumer.assigned().contains(&tp)).collect();
             match owners[..] {
                 [(host, consumer)] => problems.extend(behind(world, *host, consumer, &tp)),
@@ -404,7 +398,7 @@ pub(super) fn leaders_log<'a>(world: &'a World, tp: &TopicPartition) -> Option<&
 /// Reports replicas that differ from their leader.
 fn replicas(world: &World) -> Vec<String> {
     let mut problems = Vec::new();
-    for tp in partitions(world) {
+    for tp in world.all_partitions() {
         let (Some(info), Some(leaders)) = (world.partition(&tp), leaders_log(world, &tp)) else { continue };
         if leaders.high_watermark() != leaders.log_end_offset() {
             let (hw, end) = (leaders.high_watermark(), leaders.log_end_offset());

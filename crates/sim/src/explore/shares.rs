@@ -1,6 +1,6 @@
 //! Adds share groups to a random cluster, and checks that they recover.
 
-use super::healing::{leaders_log, partitions};
+use super::healing::leaders_log;
 use super::{chance, one_of};
 use crate::base::{Rng, SimDuration};
 use crate::sim::World;
@@ -99,7 +99,7 @@ pub(super) fn behind(world: &World, script: &str) -> Vec<String> {
     }
     for (_, consumer) in world.consumers().filter(|(_, consumer)| consumer.is_share()) {
         let group = consumer.group().unwrap_or_default();
-        for tp in partitions(world).into_iter().filter(|tp| consumer.topics().any(|topic| *topic == tp.topic)) {
+        for tp in world.all_partitions().into_iter().filter(|tp| consumer.topics().any(|topic| *topic == tp.topic)) {
             let start = world.share_partition(group, &tp).map(|info| info.start_offset);
             let end = leaders_log(world, &tp).map(Log::high_watermark);
             let problem = format!("share group {group} is at {start:?} in {tp}, which ends at {end:?}");

@@ -4,7 +4,6 @@
 //! after every turn and stops on a hit.
 
 use super::error::Error;
-use super::evaluate::partitions;
 use super::expression::{Expression, Value};
 use crate::base::{EventId, OrdMap, TopicPartition};
 use crate::machine::Fact;
@@ -91,7 +90,7 @@ impl Breakpoint {
     fn warning(&self, world: &World) -> Option<String> {
         match &self.when {
             BreakTrigger::IsrShrinks(scope @ Some(name)) | BreakTrigger::LeaderChanges(scope @ Some(name)) => {
-                let exists = partitions(world).iter().any(|tp| covers(scope, tp));
+                let exists = world.all_partitions().iter().any(|tp| covers(scope, tp));
                 (!exists).then(|| format!("No topic or partition named {name} exists yet."))
             }
             BreakTrigger::GroupRebalances(Some(name)) => {
@@ -131,7 +130,7 @@ impl Breakpoints {
             *was_true = breakpoint.is_true(world);
         }
         let led = |tp: TopicPartition| world.partition(&tp).map(|info| (tp, (info.leader, info.isr)));
-        self.partitions = partitions(world).into_iter().filter_map(led).collect();
+        self.partitions = world.all_partitions().into_iter().filter_map(led).collect();
         self.broken_laws = world.laws().into_iter().filter(|law| law.breach.is_some()).map(|law| law.name).collect();
         self.next_event = world.event_count();
     }

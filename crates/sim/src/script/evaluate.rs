@@ -606,12 +606,6 @@ fn record(world: &World, log: &Log, offset: i64) -> Option<String> {
     )
 }
 
-/// Returns every partition of every topic.
-pub(crate) fn partitions(world: &World) -> Vec<TopicPartition> {
-    let topics = world.topics().into_iter();
-    topics.flat_map(|topic| (0..topic.partitions).map(move |n| TopicPartition::new(topic.name.clone(), n))).collect()
-}
-
 fn broker_ids(world: &World) -> Vec<String> {
     world.brokers().map(|(_, broker)| broker.id().to_string()).collect()
 }

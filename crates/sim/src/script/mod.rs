@@ -65,7 +65,6 @@ pub use coverage::{coverage_notes, loss_note};
 pub use date::format_utc;
 pub use error::{Error, Position};
 pub use evaluate::Evaluated;
-pub(crate) use evaluate::partitions;
 pub use expression::{Comparison, Expression, ExpressionKind, Kind, Operator, Query, Value};
 pub use functions::{FUNCTIONS, Function, all_functions};
 pub(crate) use grammar::ACCURATE_WORK;

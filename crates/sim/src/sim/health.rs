@@ -144,8 +144,7 @@ impl World {
     fn has_busy_follower(&self, tp: &TopicPartition) -> bool {
         let Some(stuck) = self.known_partition(tp) else { return false };
         let is_working = |id: &&i32| self.host_of_node(**id).is_some_and(|host| self.is_working(host));
-        let topics = self.topics();
-        let all = topics.iter().flat_map(|it| (0..it.partitions).map(|n| TopicPartition::new(it.name.clone(), n)));
+        let all = self.all_partitions().into_iter();
         let mut siblings = all.filter_map(|tp| self.known_partition(&tp)).filter(|it| it.leader == stuck.leader);
         siblings.any(|sibling| {
             stuck

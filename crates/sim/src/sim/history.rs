@@ -349,9 +349,7 @@ impl History {
 
     /// Excludes compacted partitions, where a lost record looks the same as a superseded one.
     fn leave_out_compacted(&mut self, world: &World) {
-        let topics = world.topics();
-        let all =
-            topics.iter().flat_map(|topic| (0..topic.partitions).map(|n| TopicPartition::new(topic.name.clone(), n)));
+        let all = world.all_partitions().into_iter();
         let compacted: SortedSet<String> = all.filter(|tp| is_compacted(world, tp)).map(|tp| self.key(&tp)).collect();
         for op in &mut self.ops {
             if let Kind::Work(actions) = &mut op.kind {

@@ -302,6 +302,13 @@ impl World {
         self.clusters().flat_map(|cluster| self.topics_of(cluster)).collect()
     }
 
+    /// Returns every partition of every topic.
+    pub(crate) fn all_partitions(&self) -> Vec<TopicPartition> {
+        let partitions =
+            |topic: TopicInfo| (0..topic.partitions).map(move |n| TopicPartition::new(topic.name.clone(), n));
+        self.topics().into_iter().flat_map(partitions).collect()
+    }
+
     fn topics_of(&self, cluster: Cluster) -> Vec<TopicInfo> {
         let Some(metadata) = self.metadata_of(cluster) else { return Vec::new() };
         let info = |topic: &crate::cluster::TopicInfo| TopicInfo {

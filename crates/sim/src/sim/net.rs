@@ -174,14 +174,16 @@ impl Connection {
 
     /// Returns `true` if the server's end is gone and the client hasn't been told, as after a power loss.
     pub(super) fn is_half_open(&self) -> bool {
-        let is_quiet = self.to_client.in_flight.is_empty() && self.to_server.in_flight.is_empty();
-        is_quiet && self.client_open && !self.server_open
+        self.is_quiet() && self.client_open && !self.server_open
     }
 
     /// Returns `true` if both ends are closed and nothing is in flight.
     pub(super) fn is_over(&self) -> bool {
-        let quiet = self.to_client.in_flight.is_empty() && self.to_server.in_flight.is_empty();
-        quiet && !self.client_open && !self.server_open
+        self.is_quiet() && !self.client_open && !self.server_open
+    }
+
+    fn is_quiet(&self) -> bool {
+        self.to_client.in_flight.is_empty() && self.to_server.in_flight.is_empty()
     }
 
     /// Returns the arrival time, with random jitter, for `size` bytes sent toward `side` now.

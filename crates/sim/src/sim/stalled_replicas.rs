@@ -92,11 +92,7 @@ impl World {
 
     /// Returns the partitions that have a stalled replica.
     pub(crate) fn stalled_partitions(&self) -> Vec<TopicPartition> {
-        let all = self
-            .topics()
-            .into_iter()
-            .flat_map(|topic| (0..topic.partitions).map(move |index| TopicPartition::new(topic.name.clone(), index)));
-        all.filter(|tp| !self.stalled_replicas(tp).is_empty()).collect()
+        self.all_partitions().into_iter().filter(|tp| !self.stalled_replicas(tp).is_empty()).collect()
     }
 
     /// Returns a partition's replicas that are waiting to be healed.

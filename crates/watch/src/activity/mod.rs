@@ -11,7 +11,7 @@ use crate::session::{Session, TypedCommand};
 use crate::sim::Command;
 use crate::why::{command_words, fault_words};
 use terrarium_model::activity::{Activity, UserAction};
-use terrarium_model::detour::CANCEL_SCRIPT;
+use terrarium_model::detour::cancels_script;
 use terrarium_model::timeline::MarkKind;
 use terrarium_sim::script::only_reads_text;
 
@@ -44,7 +44,7 @@ pub fn activity(track: &Track, now: SimTime) -> Activity {
 }
 
 fn has_script_left(session: &Session) -> bool {
-    let is_canceled = session.log().iter().any(|typed| typed.refused.is_none() && typed.line == CANCEL_SCRIPT);
+    let is_canceled = session.log().iter().any(|typed| typed.refused.is_none() && cancels_script(&typed.line));
     let changes_later = |(index, line): (usize, &Line)| match &line.kind {
         Statement::At { time, then } => *time > session.world().now() && changes_cluster(then),
         _ => index >= session.next_line() && changes_cluster(line),
@@ -73,7 +73,7 @@ fn action(session: &Session, nth: usize, typed: &TypedCommand, statement: &State
         Statement::Fault(fault) => Some(fault_words(fault, &name)),
         Statement::Change(Command::Connect(_)) => None,
         Statement::Change(command) => command_words(command),
-        Statement::Tool(_) | Statement::Shell(_) if !only_looks && typed.line != CANCEL_SCRIPT => None,
+        Statement::Tool(_) | Statement::Shell(_) if !only_looks && !cancels_script(&typed.line) => None,
         Statement::At { .. } | Statement::Several(_) | Statement::RestartGroup { .. } | Statement::Roll(_) => None,
         _ => return None,
     };

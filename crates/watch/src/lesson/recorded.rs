@@ -8,6 +8,7 @@ use crate::base::{SimDuration, SimTime};
 use crate::script::{Continuation, Fault, Line, Origin, Statement};
 use crate::session::Session;
 use crate::tools::ToolInput;
+use terrarium_model::detour::cancels_script;
 use terrarium_model::lesson::{Draft, Field, Phase};
 use terrarium_sim::script::only_reads_text;
 
@@ -146,7 +147,7 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
             open.take().into_iter().for_each(|n: usize| deeds[n].over = now);
         }
         // The lines that a cancellation skipped never ran.
-        let canceled = session.log().iter().skip(typed).find(|command| is_cancellation(&command.line));
+        let canceled = session.log().iter().skip(typed).find(|command| cancels_script(&command.line));
         while script < canceled.map_or(session.next_line(), |command| command.script as usize) {
             let line = &lines[script];
             // `consumer --count` expands to several lines with one position.
@@ -173,7 +174,7 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
             typed += 1;
             let kind = Line::parse(&line.line).ok().filter(|_| line.refused.is_none()).map(|line| line.kind);
             match kind {
-                _ if is_cancellation(&line.line) => {
+                _ if cancels_script(&line.line) => {
                     deeds.retain(|command| command.is_typed || !is_scheduled_after(&command.text, line.at));
                 }
                 Some(Statement::Input(input)) => write(&mut deeds, input),
@@ -193,10 +194,6 @@ fn deeds(whole: &Session, with_checks: bool) -> Vec<RecordedCommand> {
 
 fn is_scheduled_after(line: &str, now: SimTime) -> bool {
     Line::parse(line).is_ok_and(|line| matches!(line.kind, Statement::At { time, .. } if time > now))
-}
-
-fn is_cancellation(line: &str) -> bool {
-    line.split_whitespace().eq(terrarium_model::detour::CANCEL_SCRIPT.split(' '))
 }
 
 /// Returns a command as written, including its continuation lines.

@@ -3,7 +3,6 @@
 use crate::base::reports::{Blocker, Bottleneck, Diagnosis, Measure, NEVER, Overload, Problem};
 use crate::base::{SimDuration, SimTime, SortedMap, SortedSet, TopicPartition};
 use crate::client::Consumer;
-use crate::script::partitions;
 use crate::sim::World;
 
 const INTERVAL: SimDuration = SimDuration::from_secs(1);
@@ -99,7 +98,7 @@ impl Observer {
         if !world.producers().any(|(_, producer)| producer.workload().is_some()) {
             self.baseline = None;
         } else if self.baseline.is_none() {
-            let ends = partitions(world).into_iter().map(|tp| (tp.clone(), committed_end(world, &tp)));
+            let ends = world.all_partitions().into_iter().map(|tp| (tp.clone(), committed_end(world, &tp)));
             self.baseline = Some((world.now(), ends.collect()));
             let members = world.consumers().filter_map(|(_, consumer)| {
                 Some(Member {
@@ -146,7 +145,7 @@ impl Observer {
         };
         let consumers: Vec<&Consumer> = world.group_consumers(group).map(|(_, consumer)| consumer).collect();
         let is_share = consumers.first()?.is_share();
-        let mut subscribed = partitions(world);
+        let mut subscribed = world.all_partitions();
         subscribed.retain(|tp| consumers.iter().any(|consumer| consumer.topics().any(|topic| *topic == tp.topic)));
         let active = if is_share { consumers.len() } else { consumers.len().min(subscribed.len()) };
         let first: Vec<&Member> = self.first_members.iter().filter(|member| member.group == group).collect();

@@ -5,7 +5,7 @@ use super::plan::{SECOND, TimedCommand};
 pub use crate::base::reports::FaultKind;
 use crate::base::{Rng, SimDuration, SimTime, Sort};
 use crate::explore::{chance, client_hosts};
-use crate::script::{Expression, Query, partitions};
+use crate::script::{Expression, Query};
 use crate::sim::World;
 
 /// A fault, with the script lines that start and end it.
@@ -26,7 +26,7 @@ pub(super) const MAX_VICTIMS: usize = 6;
 /// expression `wanted` take priority.
 pub(super) fn possible(world: &World, kinds: &[FaultKind], wanted: &str) -> Vec<Fault> {
     let name = |host| world.host_name(host).to_owned();
-    let mut all_partitions = partitions(world);
+    let mut all_partitions = world.all_partitions();
     all_partitions.order_by_key(|tp| {
         (!wanted.contains(&tp.to_string()), !wanted.contains(&*tp.topic), tp.topic.starts_with("__"))
     });

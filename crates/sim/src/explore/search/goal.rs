@@ -5,7 +5,7 @@ use super::plan::breaks;
 pub use crate::base::reports::SearchGoal;
 use crate::base::{SimDuration, SimTime, SortedSet};
 use crate::check::LAWS;
-use crate::script::{Expression, ExpressionKind, Query, Runner, Value, partitions};
+use crate::script::{Expression, ExpressionKind, Query, Runner, Value};
 use crate::sim::World;
 
 /// How many seconds a run continues after its last command. A group takes 45 seconds to notice a dead member.
@@ -68,7 +68,7 @@ fn is_whole(world: &World) -> bool {
     world.is_up()
         && world.unusual_links().next().is_none()
         && world.servers().all(|(host, _)| world.host_state(host) == "running")
-        && partitions(world).iter().all(is_in_sync)
+        && world.all_partitions().iter().all(is_in_sync)
 }
 
 pub(super) fn is_loss(query: &Query) -> bool {
@@ -96,7 +96,7 @@ pub(super) fn check_names(never: &Expression, world: &World) -> Result<(), Strin
 /// Rejects a setup with no writes, which would also look unbreakable.
 pub(super) fn check_load(never: &Expression, world: &World) -> Result<(), String> {
     use Query::{Duplicates, Failed, Lag, Lost, LostIn, Skipped, SlowestAck, Unprocessed};
-    let mut own = partitions(world);
+    let mut own = world.all_partitions();
     own.retain(|tp| !tp.topic.starts_with("__"));
     let queries = never.queries();
     match queries[..] {

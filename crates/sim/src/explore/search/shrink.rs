@@ -10,7 +10,7 @@ use super::plan::{Plan, SECOND, skip_to};
 use super::tries::FailingRun;
 use super::{Counterexample, goal};
 use crate::base::{SimDuration, SimTime, Sort, SortedSet};
-use crate::script::{Expression, Line, Query, Runner, Statement, partitions};
+use crate::script::{Expression, Line, Query, Runner, Statement};
 use crate::sim::{Command, World};
 
 /// The number of candidates to try before settling for the best so far.
@@ -241,7 +241,7 @@ fn with_roles(plan: &Plan, about: &str) -> Option<Plan> {
 /// Returns nodes paired with the expressions that currently select them, most informative first.
 fn roles(world: &World, about: &str) -> Vec<(String, String)> {
     let is_named = |name: &str| words(about).any(|word| word == name);
-    let mut all = partitions(world);
+    let mut all = world.all_partitions();
     all.order_by_key(|tp| !is_named(&tp.topic));
     match all.iter().any(|tp| is_named(&tp.to_string())) {
         true => all.retain(|tp| is_named(&tp.to_string())),
