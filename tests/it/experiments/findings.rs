@@ -2,7 +2,7 @@
 
 use kafka_terrarium::base::reports::{Measure, NEVER, RunMetrics, RunResult};
 use kafka_terrarium::base::{Rng, SimDuration};
-use kafka_terrarium::explore::experiment::{plan, question};
+use kafka_terrarium::explore::experiment::{measure, plan, question};
 use terrarium_base::reports::{Blocker, Bottleneck, Diagnosis, Overload, Problem};
 use terrarium_model::experiment::Results;
 use terrarium_model::link::{Parse, Parsed};
@@ -293,6 +293,24 @@ fn the_exports_have_every_seed_the_finding_the_settings_and_the_assumptions() {
     for text in ["Eager has the lowest", "Peak lag (records)", "Size: 7", "These are simulated results."] {
         assert!(poster.contains(text), "{text}: {poster}");
     }
+    let deploy = Results::new(plan(question("rolling-deploy").unwrap()).unwrap()).poster(&[]).svg();
+    assert!(deploy.contains("Consumers: 6") && !deploy.contains("maxSurge"), "a restart in place has no surge");
+}
+
+#[test]
+fn an_experiment_without_traffic_has_no_result_for_metrics_about_records() {
+    let run = |report: &str| {
+        let script = format!("experiment --seeds 1 --report {report}\ncluster --brokers 1 --controllers 1\nrun 2s");
+        let mut results = Results::new(plan(&script).unwrap());
+        results.runs[0] = Some((measure(&script, 1).unwrap(), Diagnosis::default()));
+        results
+    };
+    let about_records = run("produce-max,rebalances");
+    assert!(about_records.plain_finding()[0].starts_with("There’s no result for"), "{:?}", about_records.finding());
+    assert_eq!(about_records.column_heading(Measure::ProduceMax), "Slowest write (no traffic)");
+    assert_eq!(about_records.column_heading(Measure::Rebalances), "Rebalances");
+    let finding = run("rebalances,produce-max").plain_finding();
+    assert!(finding[0].starts_with("Rebalances: 0") && !finding[1].contains("Slowest write"), "{finding:?}");
 }
 
 #[test]

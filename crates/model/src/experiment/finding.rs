@@ -130,6 +130,11 @@ impl Results {
             let advice = "Run the experiment to the end to compare them.";
             return vec!["There’s *no winner yet*, because some variants haven’t run.".into(), advice.into()];
         }
+        if self.is_unmeasured(self.experiment.report[0]) {
+            let what = noun(self.experiment.report[0]);
+            let verdict = format!("There’s *no result* for {what}, because no records were written or read.");
+            return vec![verdict, "Add a producer to the script, and let it run.".into()];
+        }
         if self.is_distorted(self.experiment.report[0]) {
             let verdict =
                 format!("There’s *no winner*, because scaled traffic distorts {}.", noun(self.experiment.report[0]));
@@ -525,12 +530,13 @@ impl Results {
 
     /// Says what else was checked, when there's nothing else to report.
     fn closing_bullet(&self, all: &[usize], cases: &[Case]) -> String {
-        let others = &self.experiment.report[1..];
+        let others: Vec<Measure> =
+            self.experiment.report[1..].iter().copied().filter(|measure| !self.is_unmeasured(*measure)).collect();
         let is_zero = |measure: &&Measure| {
             wording::is_count(**measure) && all.iter().all(|variant| self.range(*variant, **measure).max == 0)
         };
         let zeros: Vec<String> = others.iter().filter(is_zero).map(|measure| noun(*measure)).collect();
-        match (cases, others) {
+        match (cases, &others[..]) {
             ([], [next, ..]) => self.value_bullet(all[0], *next),
             ([case], [_, ..]) if !case.verdict.winners().is_empty() => {
                 let nouns: Vec<String> = others.iter().map(|measure| noun(*measure)).collect();

@@ -56,6 +56,8 @@ impl Results {
     pub fn column_heading(&self, measure: Measure) -> String {
         let note = if self.is_distorted(measure) {
             " (distorted by scaling)"
+        } else if self.is_unmeasured(measure) {
+            " (no traffic)"
         } else if wording::is_lag(measure) {
             " (records)"
         } else {
@@ -104,6 +106,17 @@ impl Results {
             upper => lower + (upper - lower).div_ceil(2),
         };
         Some(Spread { min, median, max, seed, seeds: all.len() })
+    }
+
+    /// Returns whether a metric is about records, and no run had any. Its zeros then mean nothing.
+    fn is_unmeasured(&self, measure: Measure) -> bool {
+        use Measure::{Evictions, OfflineTime, Rebalances, UnderReplicatedTime, UnownedMax, UnownedTotal};
+        const TRAFFIC: [Series; 5] =
+            [Series::Lag, Series::Produce, Series::Acknowledged, Series::Processed, Series::Errors];
+        let mut samples = self.runs.iter().flatten().flat_map(|(run, _)| &run.metrics.samples).peekable();
+        !matches!(measure, Rebalances | Evictions | UnownedMax | UnownedTotal | UnderReplicatedTime | OfflineTime)
+            && samples.peek().is_some()
+            && samples.all(|sample| TRAFFIC.iter().all(|series| sample[*series as usize] == 0))
     }
 
     /// Returns the run with the median value of a metric, and its seed.

@@ -1,6 +1,7 @@
 //! Lays out an experiment's results as one image: the finding, the table, the charts, the settings, and the assumptions.
 
 use super::{Results, assumptions};
+use crate::base::reports::required_choice;
 use crate::metrics::{Chart, text};
 use crate::picture::{Align, Color, Picture};
 use crate::stage::Rect;
@@ -60,7 +61,8 @@ impl Results {
                 page.height += CHART_HEIGHT + 26.0;
             }
         }
-        let fixed = experiment.parameters.iter().filter_map(|parameter| {
+        let used = experiment.parameters.iter().filter(|it| required_choice(experiment, &it.name).is_none());
+        let fixed = used.filter_map(|parameter| {
             let value = match experiment.vary.iter().find(|(name, _)| *name == parameter.name) {
                 Some((_, values)) if values.len() > 1 => return None,
                 Some((_, values)) => values.first()?,

@@ -113,7 +113,8 @@ impl Chart<'_> {
         }
         let markers: Vec<_> = faults.iter().map(|fault| (x(fault.at.0), &*fault.command)).collect();
         for (label, left, width) in marker_labels(&markers, area) {
-            ops.push(text(&label, Rect::new(left, top - 15.0, width, 14.0), 11.0, Align::Left, "bad"));
+            // A label can extend over the vertical axis, so keep it above the top value.
+            ops.push(text(&label, Rect::new(left, top - 18.0, width, 14.0), 11.0, Align::Left, "bad"));
         }
         let values: Vec<u64> = match axes.is_logarithmic {
             true => (0..6).map(|n| FLOOR * 10u64.pow(n)).take_while(|value| *value <= axes.top).collect(),
