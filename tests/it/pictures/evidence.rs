@@ -1,7 +1,7 @@
 //! The rules about evidence, on scenarios and random clusters, and what particular lessons have to show.
 
 use super::runs::{Run, seek, watch};
-use super::{picture, says};
+use super::{DETAILS, RUNS, picture, says};
 use kafka_terrarium::base::Rng;
 use kafka_terrarium::session::Session;
 use terrarium_model::caption::latest_event;
@@ -44,6 +44,20 @@ fn every_scenario_step_proves_its_caption() {
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
+#[test]
+fn every_step_is_readable_with_more_detail_too() {
+    let mut found = Vec::new();
+    for (run, player) in RUNS.iter().flat_map(|run| run.frames.iter().map(move |player| (run, player))) {
+        for (screen, detail) in Screen::ALL.into_iter().flat_map(|it| [(it, Detail::Standard), (it, Detail::Expert)]) {
+            let (width, height) = screen.stage(StopKind::Step(0));
+            let setup = Setup { width, height, detail, cast: run.tour.cast.clone(), ..Setup::default() };
+            let problems = flaws(&draw(Moment::of(player), &setup), Moment::of(player), &setup);
+            found.extend(problems.iter().map(|problem| format!("{} on {screen:?}, {detail:?}: {problem}", run.name)));
+        }
+    }
+    assert!(found.is_empty(), "{}", found.join("\n"));
+}
+
 fn random_script(rng: &mut Rng) -> String {
     let brokers = [1, 3, 3, 4, 6, 14][rng.below(6) as usize];
     let mut script = format!(
@@ -77,11 +91,11 @@ fn random_sandboxes_have_readable_labels_and_right_counts() {
     let mut found = Vec::new();
     for seed in 1..=60 {
         let (player, watch) = end_of(&random_script(&mut Rng::stream(seed, "pictures")), seed);
-        for (width, height) in SANDBOXES {
-            let setup = Setup { width, height, cast: Cast::everyone(), ..Setup::default() };
+        for ((width, height), detail) in SANDBOXES.into_iter().flat_map(|size| DETAILS.map(|detail| (size, detail))) {
+            let setup = Setup { width, height, detail, cast: Cast::everyone(), ..Setup::default() };
             let picture = draw(Moment::of(&player), &setup);
             let all = [flaws(&picture, Moment::of(&player), &setup), wrong_values(&picture, watch.session().world())];
-            found.extend(all.concat().iter().map(|problem| format!("seed {seed} at {width}: {problem}")));
+            found.extend(all.concat().iter().map(|problem| format!("seed {seed} at {width}, {detail:?}: {problem}")));
         }
     }
     assert!(found.is_empty(), "{}", found.join("\n"));

@@ -224,9 +224,13 @@ fn numbers(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, leads: 
     let leo = Text::new(format!("LEO {}", replica.leo), Rank::Minor).color("ink-3").over("tube").term("log end offset");
     let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(" ");
     let Some(partition) = partition.filter(|_| leads) else {
-        return if body.h >= 13.0 {
-            s.label(leo, (body.right() - 10.0, body.middle()), Align::Right)
-        };
+        let right = body.right() - 10.0;
+        if body.h >= 13.0 && right - leo.width() >= tube.edge(replica.leo as f64) {
+            s.label(leo, (right, body.middle()), Align::Right);
+        } else if v.single {
+            s.label(leo.on("shelf"), (body.right() - 4.0, body.y - 9.0), Align::Right);
+        }
+        return;
     };
     let mut words = format!("ISR {}", ids(&partition.isr));
     if !partition.elr.is_empty() {

@@ -298,7 +298,11 @@ fn header(s: &mut Sketch, v: &View, id: i32, row: Rect) {
         }
     }
     let room = if state(v, id).is_some() || v.scene.is_controller(id) { row.w - 110.0 } else { row.w };
-    s.label(Text::new(words.join(" · "), Rank::Status).within(room), (row.x + 2.0, row.middle()), Align::Left);
+    while words.len() > 1 && Text::new(words.join(" · "), Rank::Status).width() > room {
+        words.pop();
+    }
+    let rank = if v.scene.listeners.contains_key(&id) { Rank::Status } else { Rank::Extra };
+    s.label(Text::new(words.join(" · "), rank).within(room), (row.x + 2.0, row.middle()), Align::Left);
 }
 
 /// Each listener is a door in the glass.

@@ -89,23 +89,23 @@ pub(super) fn initial(name: &str) -> String {
     digits.map_or_else(|| crate::text::capital(word).chars().take(1).collect(), str::to_owned)
 }
 
-fn panel(s: &mut Sketch, row: Rect, title: Text, status: String, is_busy: bool, end: f64) {
+fn panel(s: &mut Sketch, row: Rect, title: Text, status: Text, is_busy: bool, end: f64) {
     let area = Rect::new(row.x, row.y + 1.0, row.w, row.h - 2.0);
     s.fill(rounded(area, 10.0), if is_busy { "warn-soft" } else { "accent-soft" });
     let (x, half) = (area.x + (area.h * 0.22).min(16.0), (area.h * 0.2).clamp(7.5, 11.0));
     let title = title.bold("ink").size(if area.h > 60.0 { 16.0 } else { 14.0 });
     s.label(title.within(end - x), (x, area.middle() - half), Align::Left);
-    let status = Text::new(status, Rank::Status);
     s.label(if is_busy { status.bold("warn") } else { status }.within(end - x), (x, area.middle() + half), Align::Left);
 }
 
 pub(super) fn group_panel(s: &mut Sketch, v: &View, id: &Arc<str>, row: Rect) {
     let group = &v.scene.groups[id];
     let seats = seats(v, id, row);
-    let (mut status, is_busy) = status(v, id, group, &seats);
-    if v.has_numbers() && !v.phone && group.generation >= 0 {
-        status += &format!(" · {}", group.generation_text());
-    }
+    let (state, is_busy) = status(v, id, group, &seats);
+    let status = match v.has_numbers() && !v.phone && group.generation >= 0 {
+        true => Text::new(format!("{state} · {}", group.generation_text()), Rank::Status).or(state),
+        false => Text::new(state, Rank::Status),
+    };
     let is_only = v.teams.iter().filter(|team| team.id.is_some()).count() == 1;
     let title = if is_only { "Group coordinator".to_owned() } else { format!("Coordinator: {}", v.scene.own_name(id)) };
     let mut end = seats.first().map_or(row.right(), |seat| seat.at.0 - seat.radius) - 6.0;
@@ -185,7 +185,7 @@ pub(super) fn transaction_panel(s: &mut Sketch, v: &View, id: &Arc<str>, row: Re
     let status = format!("ID {id}: {state}{}", left.unwrap_or_default());
     let (at, radius) = transaction_ring(row);
     let title = Text::new("Transaction coordinator", Rank::Status).term("transaction");
-    panel(s, row, title, status, is_busy, at.0 - radius - 6.0);
+    panel(s, row, title, Text::new(status, Rank::Status), is_busy, at.0 - radius - 6.0);
     marks::ring(s, transaction.timeout.map_or(Ring::Empty, |it| timer(v, it, f64::MAX)), at, radius, "T");
     s.name("coordinator");
 }

@@ -108,9 +108,10 @@ impl Dome {
             Some(voter) => format!("Controller {} · epoch {}", voter.id, scene.quorum_of(voter.id).epoch),
             None => name.to_owned(),
         };
-        let title = Text::new(title, Rank::Essential).bold("ink").size(if card.h > 50.0 { 16.0 } else { 14.0 });
+        let title =
+            Text::new(title, Rank::Essential).or(name).bold("ink").size(if card.h > 50.0 { 16.0 } else { 14.0 });
         s.label(title.term(term).within(room), (x, card.middle() - card.h * 0.19), Align::Left);
-        let (status, color) = self.status(v, leader.is_some());
+        let (status, color) = self.status(v, leader.is_some(), room);
         let status = Text::new(status, Rank::Status);
         let status = if color == "ink-2" { status } else { status.bold(color) };
         s.label(status.within(room), (x, card.middle() + card.h * 0.2), Align::Left);
@@ -127,7 +128,7 @@ impl Dome {
         views.filter_map(|it| Some((it.election.filter(|e| e.from != it.leader)?.at, it.leader?))).max()
     }
 
-    fn status(&self, v: &View, has_leader: bool) -> (String, Color) {
+    fn status(&self, v: &View, has_leader: bool, room: f64) -> (String, Color) {
         let scene = v.scene;
         let (all, majority) = (self.voters.len(), self.voters.len() / 2 + 1);
         let up = self.voters.iter().filter(|voter| v.process(voter.host) == Process::Running).count();
@@ -166,7 +167,11 @@ impl Dome {
             (None, [_, _]) if !v.phone => (format!("Brokers {} are fenced", list(&fenced)), "bad"),
             (None, [_, ..]) => (format!("{} brokers are fenced", fenced.len()), "bad"),
             (None, []) => match scene.quorum.record.as_ref().filter(|_| v.is_expert() && self.side == 0) {
-                Some(record) => (format!("Offset {}: {}", record.offset, record.words), "ink-2"),
+                Some(record) => {
+                    let full = format!("Offset {}: {}", record.offset, record.words);
+                    let fits = Text::new(&full, Rank::Status).width() <= room;
+                    (if fits { full } else { format!("Metadata offset {}", record.offset) }, "ink-2")
+                }
                 // The controller has ended the session, but the quorum hasn't committed that yet.
                 None if let Some((id, _)) = own().find(|(id, it)| !v.is_broker_up(**id) && it.session.is_none()) => {
                     (format!("Fencing broker {id}"), "warn")

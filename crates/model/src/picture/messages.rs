@@ -221,6 +221,13 @@ impl Trip<'_> {
         }
     }
 
+    /// Returns the count that replaces the last of this many pieces, if they can't show its whole load.
+    fn remainder(&self, pieces: usize) -> Option<Text> {
+        let keys = self.keys().len();
+        let is_counted = self.load() > pieces || pieces > keys && keys > 0;
+        is_counted.then(|| Text::new(format!("+{}", self.load() + 1 - pieces), Rank::Extra).bold("shelf").on("ink"))
+    }
+
     /// Finds its place, and adds that to `taken`. When time is paused, that's the nearest free place on its wire, or
     /// else next to the wire.
     fn spot(&self, v: &View, taken: &mut Vec<Rect>, bounds: Rect) -> Spot {
@@ -234,12 +241,17 @@ impl Trip<'_> {
             };
             Spot { along, pieces: (0..count).map(piece).collect() }
         };
+        // A large count is wider than its piece.
+        let count_area = |spot: &Spot| {
+            let last = spot.pieces.last()?;
+            Some(self.remainder(spot.pieces.len())?.area((last.center(), last.middle()), Align::Center))
+        };
         let is_free = |spot: &Spot| {
             spot.pieces.iter().enumerate().all(|(n, piece)| {
                 (0.0..bounds.h - size).contains(&piece.y)
                     && !taken.iter().any(|it| it.overlaps(piece))
                     && !spot.pieces[..n].iter().any(|it| it.grown(-size * 0.25).overlaps(piece))
-            })
+            }) && count_area(spot).is_none_or(|area| !taken.iter().any(|it| it.overlaps(&area)))
         };
         let whole = self.load().min(if is_wide { TRAIN } else { self.keys().len() } + 1);
         // A message never slides past a cut.
@@ -256,7 +268,7 @@ impl Trip<'_> {
             .filter(|_| !v.setup.moving)
             .flat_map(|(count, shift)| slides().map(move |it| at(it, count, shift)));
         let spot = free.find(is_free).unwrap_or_else(|| at(along, whole, (0.0, 0.0)));
-        taken.extend(spot.pieces.iter().map(|piece| piece.grown(1.0)));
+        taken.extend(spot.pieces.iter().map(|piece| piece.grown(1.0)).chain(count_area(&spot)));
         spot
     }
 
@@ -314,13 +326,13 @@ fn trail(s: &mut Sketch, v: &View, trip: &Trip, along: f64) {
 fn message(s: &mut Sketch, v: &View, trip: &Trip, spot: &Spot) {
     let (packet, keys) = (trip.packet, trip.keys());
     let is_committed = packet.channel == Channel::Data && packet.response;
-    let is_counted = trip.load() > spot.pieces.len() || spot.pieces.len() > keys.len() && !keys.is_empty();
-    let shown = spot.pieces.len() - usize::from(is_counted);
+    let mut remainder = trip.remainder(spot.pieces.len());
+    let shown = spot.pieces.len() - usize::from(remainder.is_some());
     for (n, piece) in spot.pieces.iter().enumerate().rev() {
         let (at, size) = ((piece.center(), piece.middle()), piece.w);
         s.actor(Selection::Packet(packet.id), *piece);
-        if n == shown {
-            s.write(Text::new(format!("+{}", trip.load() - shown), Rank::Extra).bold("shelf").on("ink"), at);
+        if let Some(count) = remainder.take() {
+            s.write(count, at);
             s.picture.tiles += trip.load() - shown;
         } else if let Some(part) = packet.parts.get(n).filter(|_| packet.signal == Signal::Assignment) {
             marks::chip(s, part.partition.partition, at);
@@ -453,8 +465,11 @@ fn tag(s: &mut Sketch, w: &Wires, trip: &Trip, token: Rect, taken: &[Rect]) {
             && area.bottom() <= s.picture.height
             && !of.iter().any(|it| it.overlaps(&area))
     };
-    let distances: &[f64] =
-        if rank == Rank::Status { &[0.0, 11.0, 22.0, 35.0, 48.0, 62.0, 76.0, 90.0, 110.0] } else { &[0.0, 22.0, 48.0] };
+    let distances: &[f64] = if rank == Rank::Status {
+        &[0.0, 11.0, 22.0, 35.0, 48.0, 62.0, 76.0, 90.0, 110.0, 135.0]
+    } else {
+        &[0.0, 22.0, 48.0]
+    };
     let mut places: Vec<(Point, Align)> =
         distances.iter().copied().flat_map(around).filter(|it| is_clear(it, taken)).collect();
     // An error is worth covering an empty part of something else.

@@ -60,6 +60,8 @@ pub(super) enum Rank {
 #[derive(Clone, Debug)]
 pub(super) struct Text {
     text: String,
+    /// What it says instead if it doesn't fit.
+    fallback: Option<String>,
     font: Font,
     color: Color,
     back: Option<Color>,
@@ -77,6 +79,7 @@ impl Text {
         let font = Font { family: "font-ui", size: TEXT, bold: false };
         Self {
             text: text.to_string(),
+            fallback: None,
             font,
             color: "ink-2",
             back: None,
@@ -133,6 +136,11 @@ impl Text {
         self
     }
 
+    /// Gives it a version with fewer details, for when there's no room.
+    pub(super) fn or(self, fallback: impl ToString) -> Self {
+        Self { fallback: Some(fallback.to_string()), ..self }
+    }
+
     /// Exempts a record's name or an offset from the limit on words.
     pub(super) fn of_record(self) -> Self {
         Self { is_of_record: true, ..self }
@@ -163,9 +171,13 @@ impl Text {
         self
     }
 
-    /// Makes the text fit: first by going down to the smallest size, then with shorter words, and then by cutting out its middle.
+    /// Makes the text fit: first by going down to the smallest size, then with its fallback or shorter words, and then by
+    /// cutting out its middle.
     pub(super) fn within(mut self, width: f64) -> Self {
         self.font.size = (self.font.size * width / self.width()).floor().clamp(TEXT, self.font.size);
+        if let Some(fallback) = self.fallback.take().filter(|_| self.width() > width) {
+            self.text = fallback;
+        }
         let mut shorter = SHORTER.iter();
         while self.width() > width
             && let Some((long, short)) = shorter.next()

@@ -29,7 +29,11 @@ pub(super) fn subtitle(v: &View, client: &Client) -> Text {
     };
     // `acks` explains what a producer's check marks mean, so it outlasts the other subtitles.
     let rank = if text.starts_with("acks=") { Rank::Status } else { Rank::Extra };
-    Text::new(text, rank).color("ink-3")
+    let subtitle = Text::new(text, rank).color("ink-3");
+    match v.producer(client).filter(|_| rank == Rank::Status) {
+        Some(producer) => subtitle.or(format!("acks={}", producer.acks_label())),
+        None => subtitle,
+    }
 }
 
 pub(super) fn status(v: &View, client: &Client) -> (String, Color) {
