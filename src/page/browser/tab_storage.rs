@@ -19,6 +19,13 @@ pub(crate) fn set(name: &str, value: impl Serialize) -> bool {
     is_allowed() && SessionStorage::set(keep::own(name), value).is_ok()
 }
 
+/// Stores a value. If it doesn't fit, this removes the old one, so that a reload can't bring that back.
+pub(crate) fn replace(name: &str, value: impl Serialize) {
+    if !set(name, value) {
+        remove(name);
+    }
+}
+
 pub(crate) fn remove(name: &str) {
     if is_allowed() {
         SessionStorage::delete(keep::own(name));

@@ -77,9 +77,7 @@ impl Detour {
     pub(crate) fn store(&self) -> Option<Self> {
         let replaced =
             Session::take_from_tab(SESSION).and_then(|link| Some(Self { link: Some(link), ..Self::load()? }));
-        if !tab_storage::set(DETOUR, self) {
-            tab_storage::remove(DETOUR);
-        }
+        tab_storage::replace(DETOUR, self);
         if let Some(link) = &self.link {
             Session::return_to_tab(SESSION, link);
         }

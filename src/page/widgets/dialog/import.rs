@@ -28,6 +28,9 @@ const PASTED: &str = "Your config";
 
 const KEY: &str = "terrarium-import";
 
+/// The longest text that survives a reload. A tab can store only about 5 MB, and detours need room too.
+const MAX_STORED_BYTES: usize = 1_000_000;
+
 /// The config that the user provided.
 #[derive(Clone, Default)]
 struct ConfigInput {
@@ -62,9 +65,10 @@ thread_local! {
 fn edit(change: impl FnOnce(&mut ConfigInput)) {
     BROUGHT.with_borrow_mut(|input| {
         change(input);
-        if !tab_storage::set(KEY, (&input.name, &input.text, &input.racks, &input.opened, input.is_edited)) {
-            tab_storage::remove(KEY);
+        if input.text.len() > MAX_STORED_BYTES {
+            return tab_storage::remove(KEY);
         }
+        tab_storage::replace(KEY, (&input.name, &input.text, &input.racks, &input.opened, input.is_edited));
     });
 }
 
@@ -91,10 +95,10 @@ pub(crate) fn read(file: gloo::file::File, shell: &Shell) {
 
 /// Opens the cluster in a file that was already read.
 pub(crate) fn open_text(name: String, text: String, shell: &Shell) {
-    let replaced = BROUGHT.with_borrow(ConfigInput::clone);
+    let replaced = BROUGHT.with_borrow(|it| (it.is_edited && !it.text.trim().is_empty()).then(|| it.clone()));
     bring(name, text, true);
     shell.open(Opening::Import);
-    if replaced.is_edited && !replaced.text.trim().is_empty() {
+    if let Some(replaced) = replaced {
         let restore = shell.callback(move |shell| {
             edit(|input| *input = ConfigInput { opened: None, version: input.version + 1, ..replaced.clone() });
             shell.open(Opening::Import);
