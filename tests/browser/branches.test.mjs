@@ -67,6 +67,13 @@ fullTier("a wrong prediction leads to the cluster where it would be right", () =
     await press(page, "See when you’d be right");
     await page.getByRole("heading", { name: "In this cluster, your prediction would be right." }).waitFor();
     await page.getByRole("region", { name: "your prediction" }).getByText("stop broker 1").waitFor();
+    const label = page.locator(".one-lane > b", { hasText: "your prediction" });
+    for (const viewport of [{ width: 390, height: 664 }, wide.viewport]) {
+      await page.setViewportSize(viewport);
+      await label.waitFor();
+      const isWhole = await label.evaluate((it) => it.scrollWidth <= it.clientWidth && it.scrollHeight <= it.clientHeight + 1);
+      assert.ok(isWhole, `the timeline's label is cut off at ${viewport.width} px`);
+    }
     await page.keyboard.press("Escape");
     await page.getByRole("heading", { name: "Why it happened" }).waitFor();
   }, { ...wide, path: "?lesson=6.1&step=bet" }));

@@ -227,6 +227,16 @@ fullTier("a learner sends a record and adds a consumer on the stage", () =>
     await page.locator("canvas [role=option]", { hasText: "shipping3" }).first().waitFor({ state: "attached" });
   }, { path: "?lesson=1.2&step=task", detail: null, reducedMotion: "reduce" }));
 
+fullTier("a prepared move with a long JSON config leaves the terminal folded, and a typed question opens it", () =>
+  withPage(async (page) => {
+    await makeMoves(page, "Start a connector for the outbox");
+    const output = page.getByRole("region", { name: "Terminal" }).locator("[role=log]");
+    await output.getByText(/^\$ curl/).waitFor({ state: "attached" });
+    assert.equal(await output.isVisible(), false);
+    await button(page, "kafka-topics.sh --describe").click();
+    await output.getByText(/PartitionCount/).waitFor();
+  }, { path: "?lesson=10.5&step=task", detail: null, reducedMotion: "reduce" }));
+
 fullTier("one switch gives the samples the flags of an older Kafka, and is remembered", () =>
   withPage(async (page) => {
     const hasNewFlags = async () => (await page.locator(".sample pre").textContent()).includes("--reader-property");

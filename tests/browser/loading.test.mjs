@@ -121,6 +121,33 @@ fullTier("a lesson that's opened from the app shows its picture and takes a pred
     await page.getByText("Your prediction: About 9 seconds").waitFor();
   }));
 
+fullTier("a lesson's shortcuts work before any wasm has arrived", () =>
+  firstVisit(async (page, visit) => {
+    await holdBack(page, /page_bg/);
+    await visit("?lesson=6.1");
+    await page.getByRole("button", { name: "Make a prediction", disabled: false }).waitFor();
+    await page.keyboard.press("b");
+    assert.equal(await page.evaluate(() => window.earlyPrediction), undefined, "the options aren't showing yet");
+    await page.keyboard.press("Space");
+    const options = await page.getByRole("radio").allInnerTexts();
+    for (const [key, position] of [["b", 1], ["3", 2], ["Control+a", 2], ["d", 2], ["A", 0]]) {
+      await page.keyboard.press(key);
+      assert.equal(await page.getByRole("radio", { checked: true }).innerText(), options[position], key);
+    }
+  }));
+
+fullTier("a shortcut that needs the engine says what it's waiting for", () =>
+  firstVisit(async (page, visit) => {
+    await holdBack(page, /engine_bg/);
+    for (const [path, key] of [["?sandbox", "c"], ["?lesson=6.1&present", "t"]]) {
+      await visit(path);
+      await page.locator(".shell:not(.arriving)").waitFor();
+      await page.locator("main").waitFor();
+      await page.keyboard.press(key);
+      await page.getByRole("status").getByText("The cluster is still starting.").waitFor();
+    }
+  }));
+
 test("every form of a lesson's link shows its text and its picture without any wasm", () =>
   firstVisit(async (page, visit) => {
     await holdBack(page, /page_bg/);

@@ -48,6 +48,13 @@ fullTier("a three-lesson module prints on one page", () =>
       for (const format of ["A4", "Letter"]) {
         assert.equal(sheets(await page.pdf({ format, preferCSSPageSize: true })), 2, `${format}: front and back`);
       }
+      // Older Safari ignores @page, and uses its own margins.
+      await page.addStyleTag({ content: "@page { margin: 0.25in }" });
+      assert.equal(sheets(await page.pdf({ format: "Letter" })), 2, "with other margins");
+      await page.emulateMedia({ media: "print" });
+      const { width } = await page.locator(".side").first().boundingBox();
+      assert.equal(Math.round((width * 25.4) / 96), 192, "a side keeps its width in millimeters");
+      await page.emulateMedia({ media: null });
       await goTo(page, "Learn");
       await page.getByRole("heading", { name: "The full course" }).waitFor();
     },

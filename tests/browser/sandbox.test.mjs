@@ -53,6 +53,18 @@ fullTier("the answers about a new consumer and acks=1 stay in the sandbox", () =
     await answer(page, /bill-1 and bill-2 stopped reading for up to .* bill-3 got orders-2\./);
   }, beginner));
 
+fullTier("an answer stays next to an open panel, and the suggestions come back when it closes", () =>
+  withPage(async (page) => {
+    await opened(page);
+    await button(page, /^Crash a leader/).click();
+    await useTool(page, "Add");
+    await page.getByRole("region", { name: "Try this" }).waitFor({ state: "detached" });
+    await advance(page, 14);
+    await answer(page, "took over orders-0");
+    await useTool(page, "Add");
+    await button(page, /^Crash a leader/).waitFor();
+  }, beginner));
+
 test("tables and messages have filters, and their links open the inspector", () =>
   withPage(async (page) => {
     await opened(page);
@@ -71,7 +83,14 @@ test("tables and messages have filters, and their links open the inspector", () 
     await becomes(async () => (await rows())[0], "orders-0");
 
     await tab(page, "Messages");
+    const topics = page.getByLabel("Filter by topic");
+    await becomes(() => topics.getByRole("option").allTextContents(), ["All topics", "orders", "__consumer_offsets"]);
+    await topics.selectOption("orders");
+    await becomes(() => page.getByLabel("Filter messages").inputValue(), "orders");
+    await page.getByRole("row", { name: "MEMBER_ID_REQUIRED" }).waitFor({ state: "detached" });
+    await page.getByRole("row", { name: "Produce" }).first().waitFor();
     await page.getByLabel("Filter messages").fill("member_id");
+    await becomes(() => topics.inputValue(), "");
     await page.getByRole("row", { name: "MEMBER_ID_REQUIRED" }).getByRole("button").click();
     await page.getByRole("heading", { name: "JoinGroup response" }).waitFor();
     assert.equal(await page.locator(".panel tbody tr").count(), 1);

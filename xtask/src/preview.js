@@ -65,6 +65,23 @@ function enableChoices(lesson) {
   }
 }
 
+/** @param {Element} lesson Gets the app's shortcuts: the space bar for the main button, and a letter or a number for an answer. */
+function enableKeys(lesson) {
+  addEventListener("keydown", (event) => {
+    if (!lesson.isConnected || event.ctrlKey || event.metaKey || event.altKey) return;
+    const buttons = [...lesson.querySelectorAll("button")].filter((button) => !button.closest("[hidden]"));
+    const isOnControl = document.activeElement?.matches("button, a");
+    const position = ["a", "b", "c", "d", "1", "2", "3", "4"].indexOf(event.key.toLowerCase()) % 4;
+    const button =
+      event.key === " " && !isOnControl
+        ? buttons.find((it) => it.matches(".primary"))
+        : buttons.filter((it) => it.matches(".choice"))[position];
+    if (!button) return;
+    event.preventDefault();
+    button.click();
+  });
+}
+
 /**
  * Shows the built-in lesson that the URL names, if any.
  *
@@ -85,5 +102,6 @@ export async function showPreview() {
   if (["bet", "run", "look", "why"].includes(step)) showStep(lesson, "bet");
   enableSteps(lesson);
   enableChoices(lesson);
+  enableKeys(lesson);
   return true;
 }

@@ -140,12 +140,16 @@ fn click(sender: &Sender, suggestion: Suggestion) -> Callback<MouseEvent> {
     sender.callback(move |_| Action::Suggest(suggestion.clone()))
 }
 
+/// Whether a panel takes the room that the suggestions need.
+fn has_open_panel(cluster: &Cluster) -> bool {
+    cluster.has_drawer() || cluster.panels.toolbox || cluster.panels.inspector
+}
+
 fn has_suggestions(cluster: &Cluster) -> bool {
     let has_topic =
         cluster.session.with(|player| player.tour().is_none() && !player.scene().topics.is_empty()) == Some(true);
-    let is_busy = cluster.has_drawer() || cluster.panels.toolbox || cluster.panels.inspector;
     let is_beginner = cluster.preferences.suggestions && cluster.preferences.detail != Detail::Expert;
-    is_beginner && has_topic && !is_busy && !cluster.route.embed
+    is_beginner && has_topic && !cluster.route.embed
 }
 
 /// The answers to the suggestions' questions, newest first.
@@ -167,6 +171,9 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
         answers.push((ACKS, answer));
     }
     answers.order_by_key(|(_, answer)| Reverse(answer.since));
+    if has_open_panel(cluster) && !cluster.route.detour {
+        answers.truncate(1);
+    }
     if let Some((_, newest)) = answers.first_mut().filter(|(question, _)| *question != ACKS)
         && !cluster.session.playing()
         && cluster.session.playhead() <= newest.since.0 as f64
@@ -188,7 +195,7 @@ pub(crate) fn answers(cluster: &Cluster) -> Html {
 
 /// The suggestions that greet a first visit.
 pub(crate) fn greeting(cluster: &Cluster) -> Html {
-    if !has_suggestions(cluster) {
+    if !has_suggestions(cluster) || has_open_panel(cluster) {
         return Html::default();
     }
     let one = |suggestion, name, label: &'static str, question: &'static str| {
