@@ -45,6 +45,28 @@ for (const [n, width, height] of [[0, 1440, 900], [1, 1280, 720], [3, 390, 664]]
     }, { ...laptop, viewport: { width, height }, path: "?lesson=1.1" }));
 }
 
+fullTier("a presented challenge leaves the stage the room that lesson check assumes, even next to a long verdict", () =>
+  withPage(async (page) => {
+    const check = (kind) => becomes(async () => {
+      const room = (await page.locator(".glass").evaluate((it) => it.querySelector("canvas").parentElement.clientHeight) * TEXT) / 22;
+      return room > assumedSize(kind, 2)[1] - 1 || `${kind}: ${room}`;
+    }, true);
+    const moves = page.getByRole("group", { name: "Moves" });
+    await moves.waitFor();
+    await check("Solved");
+    await page.getByRole("button", { name: "Hide moves" }).click();
+    await moves.waitFor({ state: "hidden" });
+    await page.locator(".legend").getByText("Record").first().click();
+    await page.getByRole("button", { name: "Show moves" }).click();
+    await moves.getByRole("button", { name: "Create __consumer_offsets by hand" }).click();
+    await page.getByRole("heading", { name: "Solved!" }).waitFor();
+    // A lesson's paragraph can have up to 260 characters.
+    await page.locator(".caption.long p").evaluate((it) => it.append(it.textContent.slice(0, 260 - it.textContent.length)));
+    assert.equal(await moves.isVisible(), false);
+    await check("Solved");
+    assert.deepEqual(await hardToRead(page), []);
+  }, { ...laptop, path: "?lesson=11.1&present&step=task" }));
+
 fullTier("no slide of any lesson has text under 22 pixels", () =>
   withPage(async (page) => {
     const files = readdirSync(new URL("../../www/lessons", import.meta.url));
@@ -52,14 +74,19 @@ fullTier("no slide of any lesson has text under 22 pixels", () =>
     for (const id of files.flatMap((file) => file.match(/^\d+\.\d+(?=\.lesson)/) ?? [])) {
       await page.evaluate((to) => history.pushState(0, "", to) ?? dispatchEvent(new PopStateEvent("popstate")), `?lesson=${id}&present`);
       await page.locator(".slide.set-up").waitFor();
-      for (let slides = 0; (await page.locator(".slide.why .reason").count()) === 0; slides += 1) {
-        assert.ok(slides < 30, `${id} never reaches its explanation`);
+      const check = async (slide) => {
         await shown(page);
         const size = await textSize(page.locator(".glass canvas"));
-        if (size < 21.99) found.add(`${id}, slide ${slides + 1}: the stage has ${size} px`);
+        if (size < 21.99) found.add(`${id}, slide ${slide}: the stage has ${size} px`);
         for (const text of await hardToRead(page)) found.add(`${id}: ${text}`);
+      };
+      for (let slide = 1; (await page.locator(".slide.why .reason").count()) === 0; slide += 1) {
+        assert.ok(slide < 30, `${id} never reaches its explanation`);
+        await check(slide);
         await page.keyboard.press("PageDown");
       }
+      while ((await page.locator(".slide.task").count()) === 0) await page.keyboard.press("PageDown");
+      await check("Your turn");
     }
     assert.deepEqual([...found], []);
   }, { ...laptop, path: "?course" }));

@@ -89,8 +89,10 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
 pub(crate) fn headline(cluster: &Cluster) -> Html {
     let caption = caption::current(cluster);
     let letters = caption.headline.chars().filter(|c| !matches!(c, '*' | '`')).count().max(1);
+    // Two lines fit about this many characters. A verdict can be longer.
+    let is_long = caption.detail.chars().count() > 190;
     html! {
-        <header class={classes!("caption", caption.class)}>
+        <header class={classes!("caption", caption.class, is_long.then_some("long"))}>
             <h1 style={format!("--letters: {letters}")}>{ sentence(&caption.headline) }</h1>
             <p>{ sentence(&caption.detail) }</p>
         </header>

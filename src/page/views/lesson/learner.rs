@@ -57,6 +57,8 @@ pub(crate) enum LearnerAction {
     Hint,
     /// Show the challenge's solution.
     Show,
+    /// Hide or show the goals and the moves on a presented challenge.
+    ToggleMoves,
     /// Run a script command.
     Do(String),
 }
@@ -104,6 +106,8 @@ pub(crate) struct Learner {
     pub(crate) furthest: Option<usize>,
     /// The state in which the learner switched between text and stage. The next state starts with its own default.
     flipped: Option<Step>,
+    /// Whether the presenter has put the goals and the moves away, to see the whole picture.
+    pub(crate) hides_moves: bool,
     /// The step whose heading has had the focus, and whether the stage was showing.
     focused: Option<(Step, bool)>,
     /// Whether the page has just loaded, so that the focus stays at its top.
@@ -340,6 +344,7 @@ impl Learner {
                 PlaybackAction::Toggle.pass(session, false)
             }
             LearnerAction::Space(otherwise) => self.update(*otherwise, session),
+            LearnerAction::ToggleMoves => self.hides_moves = !self.hides_moves,
             LearnerAction::Flip => self.show_stage(!self.shows_stage()),
             LearnerAction::Hands(vote) if self.reading.text(self.step) == Step::Bet => self.hands.toggle(vote),
             LearnerAction::Hands(_) => {}
@@ -422,6 +427,7 @@ impl Learner {
             };
         }
         (self.flipped, self.reached) = (None, self.reached.max(step));
+        self.hides_moves = false;
         if self.reached >= Step::Run {
             session.place_bet();
         }

@@ -25,7 +25,7 @@ pub(crate) fn slide(view: &LessonView, ctx: &Context<LessonView>) -> Html {
             html! { <>{ heading(&lesson.look) }{ options(ctx, lesson, step, learner.seen, learner.shows_answer) }</> }
         }
         Step::Why => why(ctx, lesson, learner),
-        Step::Task => return html! { <div class="slide task">{ your_turn(view, ctx, lesson) }</div> },
+        Step::Task => return your_turn(view, ctx, lesson),
     };
     html! { <header class={classes!("slide", step.word())} aria-live={(!view.cluster.preferences.muted).then_some("polite")}>{ text }</header> }
 }
@@ -83,6 +83,9 @@ pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
     html! {
         <>
             if slide.step == Step::Task {
+                if !view.learner.moves.is_solved() && !view.learner.moves.is_broken() {
+                    { button(if view.learner.hides_moves { "Show moves" } else { "Hide moves" }, "The goals and the moves", LearnerAction::ToggleMoves) }
+                }
                 { button("Wait 10 s", "Let the cluster run", LearnerAction::Do("run 10s".into())) }
                 { button("Start over", "Restart the challenge", LearnerAction::Try) }
             }
@@ -105,20 +108,26 @@ pub(crate) fn buttons(view: &LessonView, ctx: &Context<LessonView>) -> Html {
 }
 
 /// Renders a challenge for the class to solve together. After the first move, its caption replaces the instruction.
+///
+/// The picture needs the rest of the screen, so the goals and the moves go on top of it, and only between moves.
 fn your_turn(view: &LessonView, ctx: &Context<LessonView>, lesson: &ResolvedLesson) -> Html {
     let (Some(task), moves) = (lesson.tasks.first(), &view.learner.moves) else { return Html::default() };
     let attempt = moves.attempts.first().cloned().unwrap_or_default();
     let offer = |n: usize| {
         let (label, commands) = &task.offers[n];
         let onclick = act(ctx, LearnerAction::Do(commands.clone()));
-        html! { <button class="btn line" {onclick} disabled={moves.is_busy()} onmousedown={keep_focus()}>{ plain_prose(label) }</button> }
+        html! { <button class="btn line" {onclick} onmousedown={keep_focus()}>{ plain_prose(label) }</button> }
     };
-    let is_over = (attempt.solved || attempt.broken.is_some()) && !moves.is_busy();
+    let is_hidden = view.learner.hides_moves || moves.is_solved() || moves.is_broken() || moves.is_busy();
     html! {
         <>
-            { if moves.has_started() { headline(&view.cluster) } else { heading(&format!("Your turn: {}", task.goal)) } }
-            { challenge::goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, challenge::state(&attempt, n, goal)))) }
-            if !is_over { <div class="moves" role="group" aria-label="Moves">{ for lesson.order(Step::Task).into_iter().map(offer) }</div> }
+            <div class="slide task">
+                { if moves.has_started() { headline(&view.cluster) } else { heading(&format!("Your turn: {}", task.goal)) } }
+            </div>
+            <div class="your-turn" hidden={is_hidden}><div>
+                { challenge::goals(task.goals.iter().enumerate().map(|(n, goal)| (goal, challenge::state(&attempt, n, goal)))) }
+                <div class="moves" role="group" aria-label="Moves">{ for lesson.order(Step::Task).into_iter().map(offer) }</div>
+            </div></div>
         </>
     }
 }
