@@ -78,10 +78,11 @@ fullTier("the final assessment holds its feedback until the end, survives a relo
       await link(page, "Start the assessment").click();
       await button(page, "See the question").waitFor();
       const firstSetup = await page.locator(".lesson-body").innerText();
-      for (let n = 1; n <= 10; n += 1) {
+      for (const [index, id] of [21, 11, 13, 14, 16, 17, 7, 8, 15, 10].entries()) {
+        const n = index + 1;
         await question(n);
         if (n === 5) await page.reload();
-        await answer(page, `final-${n}`, 0);
+        await answer(page, `final-${id}`, 0);
         if (n < 9) continue;
         await makeMoves(page, await page.locator(".offer").first().innerText());
         assert.equal(await page.locator(".verdict, .goals, .helps").count(), 0);
@@ -125,12 +126,13 @@ test("the home page and the sandbox link to the manual", () =>
 fullTier("a fix that isn't a prepared move gets time to work before it's graded", () =>
   withPage(
     async (page) => {
-      await link(page, "Take the final assessment").click();
-      await link(page, "Start the assessment").click();
-      for (let n = 1; n <= 9; n += 1) {
-        await page.getByText(`Question ${n} of 11`).waitFor();
-        await answer(page, `final-${n}`, 0);
-      }
+      // An attempt that an older version stored continues with that version's questions.
+      const answers = [1, 2, 3, 4, 5, 6, 7, 8].map((n) => ({ id: `final-${n}`, picks: [0], points: 0 }));
+      await page.evaluate((exam) => localStorage.setItem("terrarium-exams /", JSON.stringify([exam])), { kind: "Final", attempt: 0, answers });
+      await page.goto(new URL("?exam=final", page.url()).href);
+      await link(page, "Continue with question 9").click();
+      await page.getByText("Question 9 of 11").waitFor();
+      await answer(page, "final-9", 0);
       // Together, these fix every variant of the incident.
       const fixes = ["start all", "restart consumer analytics --group other", "restart consumer fares1 --work 10ms"];
       await button(page, "Submit my fix").waitFor();

@@ -7,6 +7,13 @@ use terrarium_base::Rng;
 /// Seeds go from 1 to this. It's a multiple of 2 and 3, so consecutive attempts always get different `vary` columns.
 const VARIANTS: u64 = 18;
 
+/// The full course's questions in attempts that older versions stored. They add up to the same points.
+const EARLIER_FINAL: &str = "1 2 3 4 5 6 7 8 9 10 design";
+
+fn item_ids(names: &str) -> Vec<String> {
+    names.split(' ').map(|name| format!("final-{name}")).collect()
+}
+
 /// Which assessment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ExamKind {
@@ -73,9 +80,8 @@ impl ExamKind {
 
     /// The IDs of its questions.
     pub fn items(self) -> Vec<String> {
-        let names = ["1 2 3 4 5 6 7 8 9 10 design", "1 2 3 4 5 9", "4 11 12 13 6 14 8 15", "5 18 19 16 7 17 20 design"]
-            [self as usize];
-        names.split(' ').map(|name| format!("final-{name}")).collect()
+        let final_items = "21 11 13 14 16 17 7 8 15 10 design";
+        item_ids([final_items, "1 2 3 4 5 9", "4 11 12 13 6 14 8 15", "5 18 19 16 7 17 20 design"][self as usize])
     }
 
     /// The passing score and the maximum score.
@@ -122,14 +128,23 @@ impl Exam {
         self.answers.iter().find(|answer| answer.id == id)
     }
 
+    /// The IDs of this attempt's questions.
+    pub fn items(&self) -> Vec<String> {
+        let is_earlier = |answer: &Answered| !self.kind.items().contains(&answer.id);
+        match self.kind == ExamKind::Final && self.answers.iter().any(is_earlier) {
+            true => item_ids(EARLIER_FINAL),
+            false => self.kind.items(),
+        }
+    }
+
     /// The first question that has no answer.
     pub fn next(&self) -> Option<String> {
-        self.kind.items().into_iter().find(|id| self.answer(id).is_none())
+        self.items().into_iter().find(|id| self.answer(id).is_none())
     }
 
     /// Records an answer. The first one counts.
     pub fn record(&mut self, answer: Answered) {
-        if self.answer(&answer.id).is_none() && self.kind.items().contains(&answer.id) {
+        if self.answer(&answer.id).is_none() && self.items().contains(&answer.id) {
             self.answers.push(answer);
         }
     }
@@ -167,6 +182,18 @@ mod tests {
         assert!((1..30).all(|salt| columns(salt) != columns(salt - 1)));
         let stored: Exam = serde_json::from_str(r#"{"kind":"Core","attempt":0,"answers":[]}"#).unwrap();
         assert_eq!(stored.seed("final-1"), 1 + Rng::stream(0, "final-1").below(VARIANTS));
+    }
+
+    #[test]
+    fn the_final_repeats_nothing_from_the_core_assessment_except_in_a_stored_attempt() {
+        assert!(ExamKind::Final.items().iter().all(|id| !ExamKind::Core.items().contains(id)));
+        let stored = r#"{"kind":"Final","attempt":0,"answers":[{"id":"final-1","picks":[0],"points":1}]}"#;
+        let mut exam: Exam = serde_json::from_str(stored).unwrap();
+        assert_eq!(exam.next(), Some("final-2".into()));
+        while let Some(id) = exam.next() {
+            exam.record(Answered { points: ItemKind::of(&id).unwrap().points(), id, picks: vec![0] });
+        }
+        assert_eq!((exam.answers.len(), exam.points()), (11, ExamKind::Final.points().1));
     }
 
     #[test]

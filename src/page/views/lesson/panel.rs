@@ -97,7 +97,7 @@ fn to_text(view: &LessonView, ctx: &Context<LessonView>) -> Html {
 /// Says where the lesson is in its playlist, module, or assessment.
 fn place_name(view: &LessonView) -> Html {
     let (Cluster { shell, route, .. }, id) = (&view.cluster, &view.id);
-    let items = exam_kind(view).items();
+    let items = view.learner.exams.get(exam_kind(view)).items();
     let name = match () {
         () if route.embed => return Html::default(),
         () if let Some(crumb) = links::playlist_crumb(shell, route) => crumb,
