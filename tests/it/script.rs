@@ -419,3 +419,18 @@ mod full_tier {
         read_damaged_scripts(300, &mut Rng::stream(2, "texts"));
     }
 }
+
+#[test]
+fn partition_of_finds_a_record_by_its_value() {
+    crate::experiments::ran(
+        "cluster --brokers 1 --controllers 1
+kafka-topics.sh --create --topic orders --partitions 4
+producer p --topic orders
+expect partition-of(orders, tea) = none
+send p key=hotel value=tea
+send p key=bob value=jam
+run 2s
+expect partition-of(orders, tea) = 3 and record(orders-3, 0) = tea and partition-of(orders, jam) = 2
+expect partition-of(orders, te) = none",
+    );
+}

@@ -108,6 +108,9 @@ fn each_rule_about_text_catches_a_broken_lesson() {
         ("5.4", "cast checkout orders sent sequences", "cast checkout", "the picture is the same as in"),
         ("4.2", "**receives offset 2**", "**receives offset 9**", "the caption mentions offset 9"),
         ("4.2", "**packs a parcel**", "**packs 40 orders**", "the caption mentions 40 orders"),
+        ("4.2", "**packs a parcel**", "**has 40 duplicates**", "the caption mentions 40 duplicates"),
+        ("4.2", "**packs a parcel**", "**has a lag of 77**", "the caption mentions a lag of 77"),
+        ("4.2", "**packs a parcel**", "**waits for broker 9**", "the caption mentions broker 9"),
         ("2.1", "cast checkout orders billing", "cast checkout orders", "the caption mentions `billing`"),
         ("2.2", "app", "the-mobile-application", "is cut off"),
         ("11.6", "--if leo(tally-counts-changelog-0) = 3", "--request Produce --from tally-1", "after the last step"),
@@ -116,6 +119,11 @@ fn each_rule_about_text_catches_a_broken_lesson() {
         assert!(text.contains(old), "{lesson}: {old}");
         let found = check_stops(&stops_of(&text.replace(old, new)));
         assert!(found.iter().any(|error| error.message.contains(expected)), "{expected}: {found:?}");
+    }
+    for name in ["the solution", "slip 1"] {
+        let mut verdict = stop("4.2", name);
+        verdict.text[0] += " Look at offset 99.";
+        assert!(check_stops(&[verdict]).iter().any(|error| error.message.contains("mentions offset 99")), "{name}");
     }
     // Without readouts, a picture may fold its partitions, and a phone is the first to need that.
     let mut folded = stop("3.4", "the setup");
@@ -305,8 +313,14 @@ fn a_large_cluster_names_its_topics_and_follows_the_traffic() {
         |name: String| format!("kafka-topics.sh --create --topic {name} --partitions 3 --replication-factor 2\n");
     let topics: String = (10..40).map(|n| format!("app-{n}")).chain(["orders".into()]).map(topic).collect();
     let script = format!(
-        "cluster --brokers 9 --controllers 1\n{topics}producer shop --topic orders --rate 9/s --keys uniform:9\nrun 3s\n"
+        "cluster --brokers 9 --controllers 1\n{topics}producer idle --topic app-10\n\
+         producer shop --topic orders --rate 9/s --keys uniform:9\nrun 3s\n"
     );
+    // With this many brokers, each partition is only a dot.
+    let (dots, _) = end_of(&script.replace("--brokers 9", "--brokers 30").replace(" --keys uniform:9", ""), 1);
+    let dots = picture(&dots, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
+    assert!(says(&dots, "93 partitions: all healthy") && (10..40).all(|n| says(&dots, &format!("app-{n}"))));
+    assert!(!dots.records.is_empty(), "the unfolded partition is the one that gets the records");
     let picture = picture(&end_of(&script, 1).0, &Cast::everyone(), SANDBOXES[0], Detail::Simple);
     assert!(!picture.records.is_empty() && picture.records.iter().all(|((tp, ..), _)| &*tp.topic == "orders"));
     for (tp, area) in picture.actors.iter().filter_map(|(actor, area)| Some((actor.partition()?, area))) {

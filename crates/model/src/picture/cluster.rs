@@ -2,7 +2,7 @@
 
 use super::layout::{Glass, Layout, Shelf};
 use super::marks::{self, broker_color, partition_color};
-use super::shapes::{Align, Color, Fill, Shape, Stroke};
+use super::shapes::{Align, Color, Fill, Point, Shape, Stroke};
 use super::shelving::Item;
 use super::sketch::{Rank, Sketch, Text, glyph, rounded};
 use super::view::{Shown, View};
@@ -125,14 +125,20 @@ fn field(s: &mut Sketch, v: &View, glass: &Glass, area: Rect) {
     let (summary, color) = trouble(all.iter().copied()).unwrap_or(("all healthy".into(), "ink-2"));
     let text = Text::new(format!("{}: {summary}", count(all.len() as i64, "partition")), Rank::Status).bold(color);
     let dots = Rect::new(area.x, area.y + 20.0, area.w, area.h - 20.0);
-    let pitch = ((dots.w * dots.h / all.len().max(1) as f64).sqrt() * 0.9).clamp(4.0, 20.0);
-    let (columns, rows) = (((dots.w / pitch) as usize).max(1), (dots.h / pitch) as usize);
-    let hidden = all.iter().skip(columns * rows).filter(|it| !it.is_internal && Some(it.tp) != v.focus).count();
+    let cells = match named_cells(v, &all, dots) {
+        Some((cells, names)) => {
+            for (name, at) in names {
+                s.label(name, at, Align::Left);
+            }
+            cells
+        }
+        None => grid_cells(all.len(), dots),
+    };
+    let hidden = all.iter().skip(cells.len()).filter(|it| !it.is_internal && Some(it.tp) != v.focus).count();
     s.label(text.within(area.w).omits("partitions", hidden), (area.x, area.y + 8.0), Align::Left);
+    let pitch = cells.first().map_or(0.0, |cell| cell.w);
     let mut by_health = [const { Vec::new() }; 4];
-    for (n, shown) in all.iter().enumerate().take(columns * rows) {
-        let cell =
-            Rect::new(dots.x + (n % columns) as f64 * pitch, dots.y + (n / columns) as f64 * pitch, pitch, pitch);
+    for (shown, cell) in all.iter().zip(cells) {
         // An unhealthy partition is a slash, so that it stands out without color.
         let lean = if shown.health == Health::Whole { 0.01 } else { pitch * 0.25 };
         let (x, y) = (cell.center(), cell.middle());
@@ -142,6 +148,43 @@ fn field(s: &mut Sketch, v: &View, glass: &Glass, area: Rect) {
     for (dots, color) in by_health.into_iter().zip(["line-3", "amber", "warn", "bad"]) {
         s.stroke(Shape::Segments(dots), color, pitch * 0.45);
     }
+}
+
+/// Returns square cells for as many of `count` dots as fit.
+fn grid_cells(count: usize, area: Rect) -> Vec<Rect> {
+    let pitch = ((area.w * area.h / count.max(1) as f64).sqrt() * 0.9).clamp(4.0, 20.0);
+    let (columns, rows) = (((area.w / pitch) as usize).max(1), (area.h / pitch) as usize);
+    let cell = |n: usize| {
+        Rect::new(area.x + (n % columns) as f64 * pitch, area.y + (n / columns) as f64 * pitch, pitch, pitch)
+    };
+    (0..count.min(columns * rows)).map(cell).collect()
+}
+
+/// Sets the dots in lines like text, each topic's after its name. Returns their cells and the names, or `None` if they
+/// don't all fit or the title already names the only topic.
+fn named_cells(v: &View, all: &[&Shown], area: Rect) -> Option<(Vec<Rect>, Vec<(Text, Point)>)> {
+    const LINE: f64 = 17.0;
+    if all.first()?.tp.topic == all.last()?.tp.topic {
+        return None;
+    }
+    [12.0, 8.0, 5.0].into_iter().find_map(|pitch| {
+        let (mut cells, mut names, mut x, mut y) = (Vec::new(), Vec::new(), area.x, area.y);
+        for (n, shown) in all.iter().enumerate() {
+            let is_first = n == 0 || all[n - 1].tp.topic != shown.tp.topic;
+            let name = is_first.then(|| Text::new(v.scene.own_name(&shown.tp.topic), Rank::Status).of_record());
+            let indent = name.as_ref().map_or(0.0, |name| name.width() + 14.0);
+            if x + indent + pitch > area.right() {
+                (x, y) = (area.x, y + LINE);
+            }
+            if y + LINE > area.bottom() || indent + pitch > area.w {
+                return None;
+            }
+            names.extend(name.map(|name| (name, (x + 10.0, y + LINE / 2.0))));
+            cells.push(Rect::new(x + indent, y, pitch, LINE));
+            x += indent + pitch;
+        }
+        Some((cells, names))
+    })
 }
 
 /// The worst thing that is wrong with some partitions, in words.

@@ -201,6 +201,9 @@ fn records(s: &mut Sketch, v: &View, tube: &Tube, replica: &ReplicaView, knowled
                 }
                 record(s, v, cell, at, size, water > offset as f64 + 0.5);
                 s.shows(&["record"], &format_args!("{tp}, {offset}"));
+                if let Some(value) = &cell.text {
+                    s.shows(&["partition-of"], &format_args!("{}, {value}", tp.topic));
+                }
                 s.picture.records.push(((tp.clone(), tube.broker, offset), square(at, size)));
                 if replica.diverges.is_some_and(|from| offset >= from)
                     && !v.cast.from_outside

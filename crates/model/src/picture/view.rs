@@ -11,6 +11,9 @@ use crate::stage::Selection;
 use crate::tour::Cast;
 use std::sync::Arc;
 
+/// Above this many partitions, the picture prefers to unfold one that has records.
+const MANY_PARTITIONS: usize = 12;
+
 /// Pictures narrower than this get the phone arrangement. So do slightly wider ones, if they are tall enough for it.
 const NARROW: f64 = 620.0;
 
@@ -79,7 +82,11 @@ impl<'a> View<'a> {
         let partitions = partitions(scene, &cast, setup);
         let own = || partitions.iter().filter(|it| !it.is_internal);
         let selected = setup.selected.as_ref().and_then(Selection::partition);
-        let written = || own().find(|it| is_written(scene, &it.tp.topic));
+        // Records without keys go to one partition at a time, so the first of many may be empty.
+        let is_large = own().count() > MANY_PARTITIONS;
+        let has_records = |it: &&Shown| is_large && scene.foremost_replica(it.tp).is_some_and(|log| log.leo > 0);
+        let busy = || own().filter(|it| is_busy(scene, &it.tp.topic));
+        let written = || busy().find(has_records).or_else(|| busy().next());
         let troubled = || own().find(|it| matches!(it.health, Health::Offline | Health::BelowMinIsr));
         let focus = own().find(|it| Some(it.tp) == selected).or_else(written).or_else(troubled);
         let focus = focus.or_else(|| own().next()).map(|it| it.tp);
@@ -282,6 +289,13 @@ impl<'a> View<'a> {
 
 pub(super) fn is_written(scene: &Scene, topic: &str) -> bool {
     scene.producers.values().any(|producer| *producer.topic == *topic)
+}
+
+/// Whether a topic gets a fair share of the traffic. Picking the busiest one would flip between similar topics.
+fn is_busy(scene: &Scene, topic: &str) -> bool {
+    let sent = |producer: &ProducerView| producer.acked + producer.pending + producer.failed;
+    let most = scene.producers.values().map(sent).max().unwrap_or(0);
+    scene.producers.values().any(|producer| *producer.topic == *topic && sent(producer) >= most / 10)
 }
 
 /// Whether a `client.id` belongs to a process. Streams and Connect add suffixes to the process's name.

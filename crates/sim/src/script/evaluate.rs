@@ -258,6 +258,15 @@ impl<'a> Evaluator<'a> {
                 .map_or_else(|reason| self.unknown(at, &format!("refetched({group})"), reason), count),
             ExtendedQuery::PendingFaults => count(world.pending_faults().map(|fault| u64::from(fault.times)).sum()),
             ExtendedQuery::Brokers(metric) => count(metric.of_cluster(world)),
+            ExtendedQuery::PartitionOf(topic, value) => {
+                let mut partitions = world.all_partitions();
+                partitions.retain(|tp| *tp.topic == **topic);
+                if partitions.is_empty() {
+                    return self.miss(at, no_topic(world, topic));
+                }
+                let found = partitions.iter().find(|tp| has_value(world, tp, value));
+                found.map_or(Value::None, |tp| number(tp.partition))
+            }
             ExtendedQuery::DuplicateWrites(name) => {
                 let topic = world.trace_name(name);
                 let found = match world.law_state().topic_id(&topic) {
@@ -604,6 +613,14 @@ fn record(world: &World, log: &Log, offset: i64) -> Option<String> {
             .decoded(&value)
             .map_or_else(|| String::from_utf8_lossy(&value).into_owned(), |(_, json)| json.to_string()),
     )
+}
+
+/// Returns whether a partition's leader has a record with this value.
+fn has_value(world: &World, tp: &TopicPartition, value: &str) -> bool {
+    let log = world.partition(tp).and_then(|info| world.replica(info.leader?, tp));
+    let batches = log.into_iter().flat_map(|log| log.batches_from(log.log_start_offset()));
+    let mut all = batches.filter_map(|batch| records::decode(&batch.bytes).ok()).flatten();
+    all.any(|(_, record)| record.value.as_deref() == Some(value.as_bytes()))
 }
 
 fn broker_ids(world: &World) -> Vec<String> {

@@ -15,6 +15,8 @@ pub enum ExtendedQuery {
     PendingFaults,
     /// `duplicate-writes(topic)`.
     DuplicateWrites(String),
+    /// `partition-of(topic, value)`.
+    PartitionOf(String, String),
     /// `under-min-isr()`, `isr-shrinks()`, `isr-expansions()`, or `follower-lag()`.
     Brokers(crate::sim::BrokerMetric),
 }
@@ -23,7 +25,11 @@ impl ExtendedQuery {
     pub(super) fn kind(&self) -> Kind {
         match self {
             Self::Streams(query) => query.kind(),
-            Self::Refetched(_) | Self::DuplicateWrites(_) | Self::Brokers(_) | Self::PendingFaults => Kind::Number,
+            Self::Refetched(_)
+            | Self::DuplicateWrites(_)
+            | Self::PartitionOf(..)
+            | Self::Brokers(_)
+            | Self::PendingFaults => Kind::Number,
         }
     }
 }

@@ -115,6 +115,10 @@ const EXTENDED: &[(&str, Function)] = &[
             "the largest lag of any running follower at its last fetch, in records behind the high watermark",
         ),
     ),
+    (
+        "record",
+        function("partition-of", "topic, value", "the first partition that has a record with this value, or none"),
+    ),
     ("lost", function("duplicate-writes", "topic", "the number of extra records that retries have left in the topic")),
     (
         "duplicates",

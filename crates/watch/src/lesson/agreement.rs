@@ -82,7 +82,7 @@ impl Lesson {
 
 /// The actors that a caption names, spelled as in [`Picture::names`]. `known` has the run's clients, topics, partitions, and
 /// groups, which count only between backticks.
-fn actors_in(caption: &str, known: &[String]) -> Vec<String> {
+pub(super) fn actors_in(caption: &str, known: &[String]) -> Vec<String> {
     let mut actors = Vec::new();
     for (index, part) in caption.split('`').enumerate() {
         if index % 2 == 1 {

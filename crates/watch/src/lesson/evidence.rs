@@ -1,5 +1,6 @@
 //! Checks that every frame that a learner stops on can be read, and proves what its text says.
 
+use super::agreement::actors_in;
 use super::stops::{Screen, Stop, StopKind};
 use super::text::Text;
 use crate::script::{Error, Position};
@@ -82,7 +83,7 @@ fn missing_evidence(stop: &Stop, all: &[Stop], screen: Screen, picture: &Picture
         // Nothing is drawn for something that doesn't exist.
         let decides = !BOOKKEEPING.contains(&&*function) && own.is_some() && own != value(call, &other.world);
         let is_drawn = match &*function {
-            "record" => picture.readable.iter().any(|it| it == call),
+            "record" | "partition-of" => picture.readable.iter().any(|it| it == call),
             _ => picture.readable.iter().any(|it| it == call || *it == format!("{function}({argument})")),
         };
         if decides && !is_drawn {
@@ -105,11 +106,8 @@ fn essence(stop: &Stop, setup: &Setup) -> Vec<Op> {
     ops
 }
 
-/// Finds the names, offsets, and counts in a step's caption that its picture doesn't have.
+/// Finds the names, offsets, and counts in a caption or a verdict that its picture doesn't have.
 fn missing_from_caption(stop: &Stop, picture: &Picture) -> Vec<String> {
-    if !matches!(stop.kind, StopKind::Step(_)) {
-        return Vec::new();
-    }
     let scene = stop.player.scene();
     let is_separator = |c: char| !c.is_alphanumeric() && !"-_.".contains(c);
     let is_written = |word: &str| picture.texts().any(|(text, _)| text.split(is_separator).any(|it| it == word));
@@ -123,11 +121,20 @@ fn missing_from_caption(stop: &Stop, picture: &Picture) -> Vec<String> {
             missing.push(format!("`{name}`"));
         }
     }
+    let brokers = actors_in(&caption, &[]).into_iter().filter(|actor| actor.starts_with("broker "));
+    missing.extend(brokers.filter(|broker| !picture.names.contains(broker)));
     let caption = caption.to_lowercase();
     let words: Vec<&str> = caption.split(is_separator).filter(|word| !word.is_empty()).collect();
     let partitions = picture.actors.iter().filter(|(actor, _)| actor.partition().is_some()).count();
     let clients = picture.actors.iter().filter(|(actor, _)| matches!(actor, Selection::Client(_))).count();
+    let brokers = picture.actors.iter().filter(|(actor, _)| matches!(actor, Selection::Broker(_))).count();
     for (n, word) in words.iter().enumerate() {
+        if *word == "lag" {
+            let next = words[n + 1..].iter().find(|word| !["is", "of", "now", "still"].contains(word));
+            let lag =
+                next.map(|word| word.trim_end_matches('.')).filter(|word| word.parse::<u64>().is_ok_and(|lag| lag > 0));
+            missing.extend(lag.filter(|lag| !is_written(lag)).map(|lag| format!("a lag of {lag}")));
+        }
         if matches!(*word, "offset" | "offsets") {
             let following = words[n + 1..].iter().filter(|word| !["and", "to", "is", "are", "still"].contains(word));
             let offsets = following.map_while(|word| word.trim_end_matches('.').parse::<i64>().ok());
@@ -141,8 +148,12 @@ fn missing_from_caption(stop: &Stop, picture: &Picture) -> Vec<String> {
         let drawn = match noun {
             // A rate isn't a count.
             _ if words.get(n + 2).is_some_and(|next| ["a", "per"].contains(next)) => continue,
+            // Neither is a version.
+            _ if n > 0 && words[n - 1] == "kafka" => continue,
             "orders" | "records" => picture.tiles,
-            "partitions" => partitions,
+            "partitions" | "replicas" => partitions,
+            "brokers" => brokers,
+            "duplicates" => 0,
             "consumers" | "members" | "instances" => clients,
             _ => continue,
         };

@@ -63,6 +63,24 @@ fn problems(id: &str, seeds: u64) -> Vec<String> {
 }
 
 #[test]
+fn the_hot_key_challenge_accepts_any_keys_that_keep_each_department_together() {
+    let verdict = |keys: [&str; 8]| {
+        let (lesson, _) = text_of("2.5").unwrap().split_once("solution <<END").unwrap();
+        let values = ["bar1", "cafe1", "lobby1", "kitchen1", "bar2", "cafe2", "lobby2", "kitchen2"];
+        let sends = keys.iter().zip(values).map(|(key, value)| format!("send checkout key={key} value={value}\n"));
+        let mut checking =
+            LessonCheck::new(&format!("{lesson}solution <<END\n{}run 2s\nEND\n", String::from_iter(sends)), 1);
+        while checking.go_on() {}
+        checking.found.iter().map(|found| found.error.to_string()).collect::<String>()
+    };
+    assert_eq!(verdict(["bar", "bar", "lobby", "kitchen", "bar", "bar", "lobby", "kitchen"]), "");
+    assert!(
+        verdict(["bar", "cafe", "lobby", "kitchen", "cafe", "lobby", "kitchen", "bar"]).contains("orders together")
+    );
+    assert!(verdict(["bar", "bar", "bar", "kitchen", "bar", "bar", "bar", "kitchen"]).contains("at most four"));
+}
+
+#[test]
 fn incident_lessons_ask_why() {
     let sick = |lesson: &&Lesson| {
         // The lesson about alerts predicts an incident instead of diagnosing one.

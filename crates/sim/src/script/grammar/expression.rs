@@ -382,6 +382,11 @@ fn query(cursor: &mut Cursor<'_>, name: &str, at: Position) -> Result<Query, Err
         "pending-faults" => Query::Streams(ExtendedQuery::PendingFaults),
         "refetched" => Query::Streams(ExtendedQuery::Refetched(group(cursor)?)),
         "duplicate-writes" => Query::Streams(ExtendedQuery::DuplicateWrites(argument(cursor, "a topic name")?.0)),
+        "partition-of" => {
+            let topic = argument(cursor, "a topic name")?.0;
+            cursor.expect_sign(",", "and a value after the topic")?;
+            Query::Streams(ExtendedQuery::PartitionOf(topic, argument(cursor, "a record's value")?.0))
+        }
         other => Query::Streams(ExtendedQuery::Streams(streams_query(cursor, other, at)?)),
     })
 }
