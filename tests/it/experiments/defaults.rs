@@ -5,7 +5,7 @@ use kafka_terrarium::base::Rng;
 use kafka_terrarium::base::reports::QUESTIONS;
 use kafka_terrarium::explore::experiment::{plan, question};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use terrarium_model::experiment::{QUESTION_TEXTS, Results, default_results_path};
 use terrarium_sim::explore::experiment::run;
 
@@ -18,22 +18,39 @@ fn compute(script: &str) -> Results {
     results
 }
 
+fn file_of(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("www").join(default_results_path(name))
+}
+
+/// Repeats every variant's runs, up to this seed.
+fn check_stored_results(last_seed: u64) {
+    for (name, _) in QUESTIONS {
+        let advice = format!("the results of {name} changed: run this test with UPDATE_GOLDEN=1");
+        let stored = fs::read_to_string(file_of(name)).ok().and_then(|text| Results::unpack(&text)).expect(&advice);
+        assert!(stored.experiment == plan(question(name).unwrap()).unwrap(), "{advice}");
+        assert_eq!(stored.failures(), [""; 0]);
+        for (nth, result) in stored.runs.iter().enumerate() {
+            let (variant, seed) = stored.experiment.run(nth);
+            let recompute = || run(&stored.experiment.variant_script(variant), seed).unwrap();
+            assert!(result.as_ref().is_some_and(|result| seed > last_seed || *result == recompute()), "{advice}");
+        }
+    }
+}
+
 #[test]
 fn the_stored_results_are_current() {
-    for (name, _) in QUESTIONS {
-        let results = compute(question(name).unwrap());
-        assert_eq!(results.failures(), [""; 0]);
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("www").join(default_results_path(name));
-        if std::env::var_os("UPDATE_GOLDEN").is_some() {
-            fs::write(&file, results.pack() + "\n").unwrap();
+    if std::env::var_os("UPDATE_GOLDEN").is_some() {
+        for (name, _) in QUESTIONS {
+            fs::write(file_of(name), compute(question(name).unwrap()).pack() + "\n").unwrap();
         }
-        let stored = fs::read_to_string(&file).ok().and_then(|text| Results::unpack(&text));
-        assert!(
-            stored.as_ref() == Some(&results),
-            "the results of {name} changed: run this test with UPDATE_GOLDEN=1\nstored: {:#?}\nnow: {:#?}",
-            stored.as_ref().map(Results::plain_finding),
-            results.plain_finding()
-        );
+    }
+    check_stored_results(1);
+}
+
+mod full_tier {
+    #[test]
+    fn every_stored_seed_is_current() {
+        super::check_stored_results(u64::MAX);
     }
 }
 
@@ -63,8 +80,7 @@ fn the_notes_cover_what_stands_out_in_the_default_tables() {
         ("rolling-deploy", "Killed: Cooperative has the most duplicates"),
         ("producer-durability", "acks=all with min.insync.replicas=1 also has"),
     ] {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("www").join(default_results_path(name));
-        let notes = Results::unpack(&fs::read_to_string(file).unwrap()).unwrap().notes();
+        let notes = Results::unpack(&fs::read_to_string(file_of(name)).unwrap()).unwrap().notes();
         assert!(notes.len() == 1 && notes[0].starts_with(start), "{notes:?}");
     }
 }
