@@ -42,10 +42,8 @@ fn check_tasks(seeds: usize) {
         let named = |start: &'static str| {
             solutions.iter().filter(move |it| it.file_name().to_string_lossy().starts_with(start))
         };
-        assert!(
-            named("right").count() >= 2 && named("wrong").count() >= 3 && task.requirements().count() >= 2,
-            "{module}"
-        );
+        let attempts = named("wrong").count() - named("wrong-unchanged").count();
+        assert!(named("right").count() >= 2 && attempts >= 3 && task.requirements().count() >= 2, "{module}");
         if task.program().is_some() {
             continue;
         }

@@ -17,7 +17,7 @@ pub const NAME: &str = "kafka-terrarium-scorm.zip";
 /// Returns the package's files. `page` is the single-file page.
 pub fn files(project: &Project, page: &[u8]) -> Result<Site> {
     let lessons = prerender::lessons(project)?;
-    let lessons: Vec<_> = lessons.iter().map(|it| (it.id.clone(), format!("{} {}", it.id, it.title))).collect();
+    let lessons: Vec<_> = lessons.iter().map(|it| (it.id.clone(), it.title.replace('`', ""))).collect();
     let manifest =
         package::manifest("kafka-terrarium", "Learn Apache Kafka by breaking it", &lessons, Some(one_file::NAME));
     Ok(Site::from([
