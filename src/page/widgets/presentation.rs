@@ -89,7 +89,7 @@ pub(crate) fn slide(cluster: &Cluster, heading: impl FnOnce() -> Html, buttons: 
 pub(crate) fn headline(cluster: &Cluster) -> Html {
     let caption = caption::current(cluster);
     let letters = caption.headline.chars().filter(|c| !matches!(c, '*' | '`')).count().max(1);
-    // Two lines fit about this many characters. A verdict can be longer.
+    // About this many characters fit on two lines. A verdict can be longer.
     let is_long = caption.detail.chars().count() > 190;
     html! {
         <header class={classes!("caption", caption.class, is_long.then_some("long"))}>

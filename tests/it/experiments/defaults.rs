@@ -22,7 +22,7 @@ fn file_of(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("www").join(default_results_path(name))
 }
 
-/// Repeats every variant's runs, up to this seed.
+/// Reruns every variant up to `last_seed`, and compares the runs with the stored results.
 fn check_stored_results(last_seed: u64) {
     for (name, _) in QUESTIONS {
         let advice = format!("the results of {name} changed: run this test with UPDATE_GOLDEN=1");

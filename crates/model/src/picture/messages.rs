@@ -221,7 +221,7 @@ impl Trip<'_> {
         }
     }
 
-    /// Returns the count that replaces the last of this many pieces, if they can't show its whole load.
+    /// Returns the `+N` label that replaces the last piece when this many pieces can't show the whole load.
     fn remainder(&self, pieces: usize) -> Option<Text> {
         let keys = self.keys().len();
         let is_counted = self.load() > pieces || pieces > keys && keys > 0;

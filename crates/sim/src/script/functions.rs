@@ -117,7 +117,11 @@ const EXTENDED: &[(&str, Function)] = &[
     ),
     (
         "record",
-        function("partition-of", "topic, value", "the first partition that has a record with this value, or none"),
+        function(
+            "partition-of",
+            "topic, value",
+            "the number of the first partition that has a record with this value, or none",
+        ),
     ),
     ("lost", function("duplicate-writes", "topic", "the number of extra records that retries have left in the topic")),
     (
