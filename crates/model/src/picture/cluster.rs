@@ -160,9 +160,12 @@ fn grid_cells(count: usize, area: Rect) -> Vec<Rect> {
     (0..count.min(columns * rows)).map(cell).collect()
 }
 
+/// Each name, and where it starts.
+type TopicNames = Vec<(Text, Point)>;
+
 /// Lays out the dots in rows, with each topic's name before its dots. Returns their cells and the names, or `None` if
 /// they don't all fit or the title already names the only topic.
-fn named_cells(v: &View, all: &[&Shown], area: Rect) -> Option<(Vec<Rect>, Vec<(Text, Point)>)> {
+fn named_cells(v: &View, all: &[&Shown], area: Rect) -> Option<(Vec<Rect>, TopicNames)> {
     const LINE: f64 = 17.0;
     if all.first()?.tp.topic == all.last()?.tp.topic {
         return None;
