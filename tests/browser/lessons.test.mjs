@@ -216,6 +216,15 @@ test("a challenge is solved on the stage, with a value that no prepared move has
     await page.locator(".verdict.right").waitFor();
   }, { path: "?lesson=1.0&step=task", detail: null, reducedMotion: "reduce" }));
 
+test("a verdict waits until a consumer has committed the backlog that it read", () =>
+  withPage(async (page) => {
+    const restart = "Restart billing with auto.offset.reset=earliest";
+    // The last move ends after `billing` has read the orders, but before its next commit.
+    await makeMoves(page, restart, "Deploy shipping in a new group", "Stop billing", "Reset the offset of bills to 0", restart);
+    await page.locator(".verdict.right", { hasText: "Solved!" }).waitFor();
+    assert.match(await page.locator("canvas [role=option]", { hasText: /^group bills\b/i }).textContent(), /\blag 0\b/);
+  }, { path: "?lesson=1.5&step=task", detail: null, reducedMotion: "reduce" }));
+
 fullTier("a learner sends a record and adds a consumer on the stage", () =>
   withPage(async (page) => {
     await actOn(page, "checkout", "Send a record…");

@@ -450,3 +450,15 @@ fn connect_and_mirror_maker_are_wired_to_their_topics() {
         assert!(used.any(|(tp, own)| (&*tp.topic, *own) == (topic, writes)), "{lesson}: {topic}");
     }
 }
+
+#[test]
+fn a_consumers_name_stays_under_its_position() {
+    let script = "cluster --brokers 1\nkafka-topics.sh --create --topic t\nproducer p --topic t\n".to_owned()
+        + &"send p key=alice value=tea\n".repeat(5)
+        + "run 1s\nconsumer billing --topic t --group a\nconsumer shipping --topic t --group b\nrun 10s\n";
+    let (player, _) = end_of(&script, 1);
+    for size in SANDBOXES {
+        let picture = picture(&player, &Cast { commits: true, ..Cast::default() }, size, Detail::Simple);
+        assert!(says(&picture, "billing, shipping"), "{size:?}: {:?}", picture.labels);
+    }
+}

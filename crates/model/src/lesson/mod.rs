@@ -19,7 +19,7 @@ pub use draft::{Draft, Field, Phase, letter};
 pub use findings::{DraftProblem, DraftReport, DraftSuggestions, Fact, LEFT_OUT, LessonFinding, OptionVariant, SEEDS};
 pub use learner::{Confidence, Reading, Step};
 pub use link::{file_name, lesson_in, lesson_of_link, link_of_lesson};
-pub use moves::{always_offered, changes_setting, stage_move};
+pub use moves::{always_offered, changes_setting, stage_move, verdict_time};
 pub use names::{PROGRAMS, SETS, TOPICS_AND_GROUPS, named};
 pub use notes::Slide;
 pub use resolved::{

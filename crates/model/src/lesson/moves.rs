@@ -1,9 +1,14 @@
 //! How a challenge's prepared moves relate to what a learner does on the stage.
 
 use super::ResolvedTask;
+use crate::base::{SimDuration, SimTime, TopicPartition};
+use crate::scene::{ConsumerView, Process, Scene};
 
 /// The time that passes after an action on the stage, so that it has an effect.
 const AFTER_ACTION: &str = "run 5s";
+
+/// A little more than the default `auto.commit.interval.ms`.
+const NEXT_COMMIT: SimDuration = SimDuration::from_secs(6);
 
 /// Returns whether each `offer` line of a lesson file has `--always`. The others are hints.
 pub fn always_offered(file: &str) -> Vec<bool> {
@@ -18,6 +23,26 @@ pub fn stage_move(task: &ResolvedTask, line: &str) -> String {
         (is_same && rest.lines().all(|it| it.starts_with("run "))).then(|| rest.to_owned())
     };
     format!("{line}\n{}", task.offers.iter().find_map(waits).as_deref().unwrap_or(AFTER_ACTION))
+}
+
+/// Returns when a solved challenge can show its verdict, if that's later than `now`.
+///
+/// A consumer that has just read a backlog still shows all of it as lag, until its next commit. With steady traffic,
+/// there's always some lag, so waiting wouldn't help.
+pub fn verdict_time(scene: &Scene, now: SimTime) -> Option<SimTime> {
+    let is_quiet = |tp: &TopicPartition| {
+        let leader = scene.leader_replica(tp).and_then(|(leader, _)| scene.beliefs.get(&(tp.clone(), leader)));
+        leader.is_some_and(|leader| leader.appended.is_none_or(|append| now.since(append.at) > NEXT_COMMIT))
+    };
+    let has_uncommitted = |consumer: &ConsumerView| {
+        let Some(group) = consumer.group.as_ref().and_then(|id| scene.groups.get(id)) else { return false };
+        let is_ahead = |(tp, position): &(TopicPartition, i64)| {
+            group.committed(tp).is_some_and(|committed| committed < *position) && is_quiet(tp)
+        };
+        scene.hosts.get(&consumer.host).is_some_and(|host| host.process == Process::Running)
+            && consumer.positions.iter().any(is_ahead)
+    };
+    scene.consumers.values().any(has_uncommitted).then(|| now + NEXT_COMMIT)
 }
 
 /// Returns whether any prepared move changes a setting, whether or not that helps.

@@ -183,10 +183,16 @@ fn pointers(s: &mut Sketch, v: &View, tube: &Tube) {
         let (at, scale) = ((x, body.bottom() - 1.0), if v.single { 7.5 } else { 6.0 });
         s.paint(Shape::Glyph { path: POINTER, at, scale, turn }, "ink", "shelf", 1.0);
         s.mark(Mark::Position);
-        if has_line {
-            let (name, y) = (Text::new(&client.name, Rank::Extra), body.bottom() + 12.0);
-            let second = if tube.row.bottom() > y + 18.0 { (x, y + 14.0) } else { (x - name.width() - 14.0, y) };
-            s.label_among(name, &[((x, y), Align::Center), (second, Align::Center)]);
+        let sharing = || positions(v, tp).filter(|(_, other)| *other == offset).map(|(client, _)| client);
+        // Consumers at the same offset share one label, so that it stays under their marker.
+        if has_line && sharing().next().is_some_and(|first| first.host == client.host) {
+            let names = Vec::from_iter(sharing().map(|client| &*client.name)).join(", ");
+            let (label, y) = (Text::new(names, Rank::Extra), body.bottom() + 12.0);
+            let mut places = vec![((x, y), Align::Center), ((x + 6.0, y), Align::Right), ((x - 6.0, y), Align::Left)];
+            if tube.row.bottom() > y + 18.0 {
+                places.insert(1, ((x, y + 14.0), Align::Center));
+            }
+            s.label_among(label, &places);
         }
         s.shows(&["position"], &client.name);
     }

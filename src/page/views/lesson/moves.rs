@@ -8,7 +8,7 @@ use crate::base::SimTime;
 use crate::session::Session;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
-use terrarium_model::lesson::{Attempt, ResolvedLesson, sample_times};
+use terrarium_model::lesson::{Attempt, ResolvedLesson, sample_times, verdict_time};
 use terrarium_model::terminal::Pacing;
 
 /// For this many milliseconds, a wait slows down to show what happens in it. Then it rushes to its end.
@@ -59,6 +59,8 @@ pub(super) struct Moves {
     pub(super) latest_at: Option<crate::base::SimTime>,
     /// Whether an assessment's fix has been submitted, and is getting time to work.
     pub(super) is_submitted: bool,
+    /// Whether the picture has had time to catch up with a solution.
+    has_settled: bool,
     /// When the current wait starts to rush, by the wall clock.
     rush_at: Option<f64>,
 }
@@ -139,6 +141,12 @@ impl Moves {
             if self.is_done(session) && (is_judged || session.playing()) {
                 self.run_next(lesson, session);
                 self.record(session);
+            }
+            if self.is_solved() && !std::mem::replace(&mut self.has_settled, true) {
+                let now = SimTime(session.playhead() as u64);
+                if let Some(until) = session.with(|player| verdict_time(player.scene(), now)).flatten() {
+                    self.wait(until, PATIENCE_MS, session);
+                }
             }
         }
     }
