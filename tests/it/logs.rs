@@ -231,3 +231,27 @@ fn a_filter_without_a_log_changes_nothing() {
     let changes = |line| terrarium_watch::queries::check_line(line).changes;
     assert_eq!(["grep WARN server.log", "ls", "echo a > b"].map(changes), [false, false, true]);
 }
+
+#[test]
+fn a_followers_fetch_fails_after_the_request_timeout_and_lists_what_it_removed() {
+    let mut session = run("cluster --brokers 2 --controllers 1 --network datacenter \\
+            --set request.timeout.ms=3000 --set replica.socket.timeout.ms=60000
+        kafka-topics.sh --create --topic kept --replica-assignment 1:2
+        kafka-topics.sh --create --topic gone --replica-assignment 1:2
+        run 2s
+        slow link broker 1 broker 2 --latency 500ms
+        run 5s
+        kafka-topics.sh --delete --topic gone");
+    let removal = Regex::new(r"removed=[\w-]{22}:gone-0, replaced=,").unwrap();
+    // The request that removes the partition is in flight during one of these moments.
+    let lists_removal = (0..8).any(|_| {
+        session.command("run 400ms").unwrap();
+        let mut cut_off = session.clone();
+        cut_off.command("cut broker 1 broker 2").unwrap();
+        cut_off.command("run 4s").unwrap();
+        let (log, _) = typed(&mut cut_off, "logs broker 2 | grep FetchRequest");
+        assert_eq!(log.matches("Error in response for fetch request").count(), 1, "{log}");
+        removal.is_match(&log)
+    });
+    assert!(lists_removal);
+}

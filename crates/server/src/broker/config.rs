@@ -44,7 +44,7 @@ pub struct BrokerConfig {
     pub replica_fetch_response_max_bytes: i32,
     /// `replica.fetch.backoff.ms`.
     pub replica_fetch_backoff: SimDuration,
-    /// `replica.socket.timeout.ms`.
+    /// `replica.socket.timeout.ms`, which has no effect. A follower's fetch times out after `request.timeout.ms`.
     pub replica_socket_timeout: SimDuration,
     /// `replica.high.watermark.checkpoint.interval.ms`.
     pub high_watermark_checkpoint_interval: SimDuration,

@@ -71,6 +71,8 @@ pub(super) struct ReplicaFetcher {
     net: NetworkClient<FetcherRequest>,
     session: FetchSession<Key, FetchFrom>,
     partitions: OrdMap<Key, Fetched>,
+    /// The name of every topic that it has fetched, because a failed request can list a partition that's gone.
+    topic_names: OrdMap<Uuid, Arc<str>>,
     in_flight: bool,
     not_before: SimTime,
     /// The end of the backoff that starts when every fetchable partition is throttled.
@@ -101,6 +103,7 @@ impl ReplicaFetcher {
             net: NetworkClient::new(config).with_logger(FETCHER_NETWORK),
             session: FetchSession::default(),
             partitions: OrdMap::new(),
+            topic_names: OrdMap::new(),
             in_flight: false,
             not_before: SimTime::ZERO,
             throttled_until: SimTime::ZERO,
@@ -165,7 +168,7 @@ impl Broker {
     /// Starts fetching a partition from its leader.
     pub(super) fn start_fetching(&mut self, tp: &TopicPartition, topic_id: Uuid, leader: i32, leader_epoch: i32) {
         let Some(endpoint) = self.metadata.brokers().endpoint(leader) else { return };
-        let (id, timeout) = (self.id, self.config.replica_socket_timeout);
+        let (id, timeout) = (self.id, self.config.request_timeout);
         let log = self.partitions[tp].log;
         let fetcher =
             self.fetchers.get_or_insert_with(leader, || ReplicaFetcher::new(id, leader, endpoint.clone(), timeout));
@@ -181,6 +184,7 @@ impl Broker {
         };
         fetcher.throttled_until = SimTime::ZERO;
         fetcher.partitions.insert((topic_id, tp.partition), fetched);
+        fetcher.topic_names.insert(topic_id, tp.topic.clone());
         fetcher.can_repeat = false;
     }
 
@@ -352,30 +356,35 @@ impl Broker {
         }
     }
 
-    /// Formats a fetch as `FetchRequest.Builder` does. It leaves out partitions that the fetcher no longer has.
+    /// Formats a fetch as `FetchRequest.Builder` does.
     fn describe_fetch(&self, source: i32, request: &NextFetch<Key, FetchFrom>) -> Value {
+        let names = &self.fetchers.get(source).expect("the fetcher sent the request").topic_names;
+        let name =
+            |(topic_id, partition): &Key| TopicPartition { topic: names[topic_id].clone(), partition: *partition };
+        let removed = |key: &Key| Value::of("{}:{}", &[&key.0, &name(key)]);
         let partition = |(key, from): &(Key, FetchFrom)| {
-            let tp = &self.fetchers.get(source)?.partitions.get(key)?.tp;
+            let tp = &name(key);
             let last_epoch = match from.last_fetched_epoch {
                 ..0 => Value::of("Optional.empty", &[]),
                 epoch => Value::of("Optional[{}]", &[&epoch]),
             };
-            Some(Value::of(
+            Value::of(
                 "{}=PartitionData(topicId={}, fetchOffset={}, logStartOffset={}, maxBytes={}, \
                  currentLeaderEpoch=Optional[{}], lastFetchedEpoch={})",
                 &[tp, &key.0, &from.offset, &from.log_start_offset, &from.max_bytes, &from.leader_epoch, &last_epoch],
-            ))
+            )
         };
         let or_name = |number: i32, name| if number == 0 { Value::of(name, &[]) } else { Value::Number(number.into()) };
         Value::of(
             "(type=FetchRequest, replicaId={}, maxWait={}, minBytes={}, maxBytes={}, fetchData={{}}, \
-             isolationLevel=read_uncommitted, removed=, replaced=, metadata=(sessionId={}, epoch={}), rackId=)",
+             isolationLevel=read_uncommitted, removed={}, replaced=, metadata=(sessionId={}, epoch={}), rackId=)",
             &[
                 &self.id,
                 &(self.config.replica_fetch_wait_max.as_millis() as i64),
                 &self.config.replica_fetch_min_bytes,
                 &self.config.replica_fetch_response_max_bytes,
-                &Value::list(", ", request.named.iter().filter_map(partition)),
+                &Value::list(", ", request.named.iter().map(partition)),
+                &Value::list(", ", request.forgotten.iter().map(removed)),
                 &or_name(request.id, "INVALID"),
                 &or_name(request.epoch, "INITIAL"),
             ],

@@ -175,10 +175,9 @@ const BUILT_BROKER_CONFIGS: &[(&str, &str)] = &[
     ("replica.high.watermark.checkpoint.interval.ms", "How often a broker checkpoints its high watermarks to disk."),
     ("replica.lag.time.max.ms", "A follower that hasn't caught up for this long is removed from the ISR."),
     ("replica.selector.class", "Which replica consumers read from: the leader, or one in their own rack."),
-    ("replica.socket.timeout.ms", "How long a follower waits for its leader to respond."),
     ("replication.quota.window.num", "How many windows replication throttles average over."),
     ("replication.quota.window.size.seconds", "The length of each replication throttle window."),
-    ("request.timeout.ms", "How long a broker waits for a response to its own requests."),
+    ("request.timeout.ms", "How long a broker waits for a response, such as to a follower's fetch."),
     ("sasl.enabled.mechanisms", "How clients log in: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512."),
     (
         "share.coordinator.snapshot.update.records.per.snapshot",
