@@ -508,6 +508,22 @@ fullTier("a corrected link replaces the student's copy, and a long playlist is o
     { ...laptop, path: "?teach" },
   ));
 
+test("a handout's QR code has the teacher's short link", () =>
+  withPage(
+    async (page) => {
+      const codeIn = (parent) => page.locator(parent).getByRole("img", { name: /^QR code/ }).first().locator("path").last().getAttribute("d");
+      await page.locator("[value='1.1']").check();
+      await page.getByLabel("Short link").fill("go.example/Kafka");
+      await button(page, "Present").click();
+      assert.equal(await page.locator(".join code").innerText(), "go.example/Kafka");
+      const presented = await codeIn(".join");
+      await page.goBack();
+      await button(page, "Preview and print").click();
+      assert.equal(await codeIn(".handout"), presented);
+    },
+    { ...laptop, path: "?teach" },
+  ));
+
 fullTier("a playlist's handout can leave out the answers, and one question doesn't answer another", () =>
   withPage(
     async (page) => {

@@ -118,9 +118,19 @@ pub(crate) fn shared_link(route: &Route) -> String {
     format!("{}{}{fragment}", url::public_page(), query.replacen("?course&", "?", 1))
 }
 
+/// Returns the short link of a route's class, if it has one.
+pub(crate) fn class_link(route: &Route) -> Option<String> {
+    short_link(&classes::of(route)?.short_link)
+}
+
+/// Returns whether a link is short enough to type. One with a fragment contains the text of a custom lesson.
+pub(crate) fn can_be_typed(link: &str) -> bool {
+    !link.contains('#')
+}
+
 /// Returns the link that a room scans or types: the class's short link, or else one without the text of custom lessons.
 pub(crate) fn join_link(route: &Route) -> String {
-    classes::of(route).and_then(|class| short_link(&class.short_link)).unwrap_or_else(|| {
+    class_link(route).unwrap_or_else(|| {
         let link = shared_link(&Route { present: false, embed: false, ..route_of(route, None) });
         // Students need at least one item that they can open.
         let items = of(route).unwrap_or_default().items;

@@ -45,8 +45,12 @@ pub(super) fn of_exit(host: HostId, roster: &Roster) -> Option<Highlight> {
 pub(super) fn of_fact(fact: &Fact, host: HostId, roster: &Roster, world: &World) -> Option<Highlight> {
     let who = || capital(&name_of(host, roster));
     match roster.client(host) {
+        // The partition that moved matters more, and only one of them becomes a step.
+        Some(_) if matches!(fact, Fact::OffsetReset { partition, .. } if roster.kept_while_gaining(host, partition)) => {
+            None
+        }
         Some(client) => {
-            let highlight = of_client(fact, &who).or_else(|| of_application(fact, &who))?;
+            let highlight = of_client(fact, &who, roster.assignment(host)).or_else(|| of_application(fact, &who))?;
             Some(Highlight { client: Some(client.into()), ..highlight })
         }
         None => of_partition(fact, &who, roster).or_else(|| of_cluster(fact, &who, world)),
@@ -72,7 +76,8 @@ fn some(partitions: &[TopicPartition]) -> String {
     }
 }
 
-fn of_client(fact: &Fact, who: &dyn Fn() -> String) -> Option<Highlight> {
+/// The highlight for a client's fact. `assigned` is its assignment before the fact.
+fn of_client(fact: &Fact, who: &dyn Fn() -> String, assigned: &[TopicPartition]) -> Option<Highlight> {
     let new = |kind: Kind, title: &str, does: &str| Highlight::new(kind, title, format!("{} {does}.", who()));
     Some(match fact {
         Fact::SendFailed { records, error, .. } => {
@@ -105,7 +110,15 @@ fn of_client(fact: &Fact, who: &dyn Fn() -> String) -> Option<Highlight> {
         }
         Fact::PartitionsAssigned { owned, .. } | Fact::ShareAssigned { owned, .. } => match owned.as_slice() {
             [] => new(Kind::Assignment, "An empty assignment", "is assigned *no partitions*"),
-            owned => new(Kind::Assignment, "A new assignment", &format!("*is assigned* {}", some(owned))),
+            owned => {
+                let highlight = new(Kind::Assignment, "A new assignment", &format!("*is assigned* {}", some(owned)));
+                let gained = Vec::from_iter(owned.iter().filter(|partition| !assigned.contains(partition)).cloned());
+                if gained.is_empty() || gained.len() == owned.len() {
+                    highlight
+                } else {
+                    highlight.detail(format!("It takes over {}.", some(&gained)))
+                }
+            }
         },
         Fact::LeftGroup { reason, .. } => new(Kind::Eviction, "A member leaves", "*leaves its group*")
             .detail(capital(&quote(reason)))

@@ -254,7 +254,7 @@ impl Highlights {
     }
 
     /// Whether a highlight is just steady traffic: nothing before it in the tour sent a record, moved a leader, or affected
-    /// its client.
+    /// its client. Without a fault, a steady commit may be all there is to show.
     fn is_background(&self, index: usize) -> bool {
         let it = &self.all[index];
         let is_traffic = |kind| matches!(kind, Kind::Produce | Kind::Ack | Kind::Delivery | Kind::Processing);
@@ -262,7 +262,8 @@ impl Highlights {
             matches!(earlier.kind, Kind::Send | Kind::Election)
                 || (earlier.client == it.client && !is_traffic(earlier.kind) && earlier.kind != Kind::Commit)
         };
-        is_traffic(it.kind) && !self.all[..index].iter().any(explains)
+        let is_routine = is_traffic(it.kind) || (it.kind == Kind::Commit && self.has(Kind::Fault));
+        is_routine && !self.all[..index].iter().any(explains)
     }
 
     /// The highlights that the cast can show. Commands that run at the same instant become one.

@@ -71,6 +71,8 @@ pub(super) struct Roster {
     /// The topics that a client has written to or read from.
     pub(super) used: SortedSet<Arc<str>>,
     pub(super) groups: SortedSet<Arc<str>>,
+    /// Each running consumer's previous assignment and its latest one.
+    assignments: SortedMap<HostId, (Vec<TopicPartition>, Vec<TopicPartition>)>,
 }
 
 impl Roster {
@@ -99,6 +101,10 @@ impl Roster {
             ) => {
                 self.used.insert(partition.topic.clone());
             }
+            (TraceKind::Fact(Fact::PartitionsAssigned { owned, .. }), Some(host)) => {
+                let (previous, latest) = self.assignments.entry(host).or_default();
+                *previous = std::mem::replace(latest, owned.clone());
+            }
             (TraceKind::Fact(Fact::MemberJoined { group, .. } | Fact::GroupTargeted { group, .. }), _) => {
                 self.groups.insert(group.clone());
             }
@@ -108,6 +114,7 @@ impl Roster {
 
     fn started(&mut self, name: &str, host: HostId, world: &World) {
         self.hosts.insert(host, name.to_owned());
+        self.assignments.remove(&host);
         self.processes.extend(process_of(name).map(|(_, name)| name.into()));
         let Some((kind, name)) = client_of(name) else { return };
         let group = world.consumer_on(host).and_then(|consumer| consumer.group());
@@ -116,6 +123,18 @@ impl Roster {
         if !self.clients.iter().any(|client| &*client.name == name) {
             self.clients.push(Actor { name: name.into(), reads: matches!(kind, "consumer" | "copier"), group });
         }
+    }
+
+    /// A consumer's latest assignment.
+    pub(super) fn assignment(&self, host: HostId) -> &[TopicPartition] {
+        self.assignments.get(&host).map_or(&[], |(_, latest)| latest)
+    }
+
+    /// Whether a consumer only got a partition back, in a rebalance that also gave it a new one.
+    pub(super) fn kept_while_gaining(&self, host: HostId, partition: &TopicPartition) -> bool {
+        self.assignments.get(&host).is_some_and(|(previous, latest)| {
+            previous.contains(partition) && latest.iter().any(|other| !previous.contains(other))
+        })
     }
 
     /// A host's name in the trace.

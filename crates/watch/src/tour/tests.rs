@@ -92,6 +92,28 @@ fn a_script_without_steps_gets_derived_ones_if_anything_happens() {
 }
 
 #[test]
+fn derived_steps_follow_the_partition_that_moved() {
+    for (crashed, survivor, moved) in [("a", "b", "orders-0"), ("b", "a", "orders-1")] {
+        let watch = watch(&format!(
+            "cluster --brokers 1 --controllers 1 --network teaching --set offsets.topic.num.partitions=1
+             kafka-topics.sh --create --topic orders --partitions 2
+             producer checkout --topic orders --rate 1/s --keys uniform:6
+             consumer a --topic orders --group g
+             consumer b --topic orders --group g
+             run 12s
+             crash consumer {crashed}
+             run 60s"
+        ));
+        let steps = &watch.tour().expect("a consumer crashes").steps;
+        let step = |title: &str| steps.iter().find(|step| step.title == title);
+        assert_eq!(step("A new assignment").unwrap().detail, format!("It takes over `{moved}`."));
+        let resume = &step("Reading resumes").unwrap().caption;
+        assert!(resume.starts_with(&format!("`{survivor}`")) && resume.contains(moved), "{resume}");
+        assert_eq!(step("A commit"), None, "the survivor's commits have nothing to do with the crash");
+    }
+}
+
+#[test]
 fn a_bad_line_is_reported_and_the_script_still_runs() {
     let caption = "\n#: > A caption.";
     for (lines, problem) in [

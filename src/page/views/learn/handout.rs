@@ -7,7 +7,7 @@ use crate::browser::icons::icon;
 use crate::browser::qr;
 use crate::browser::url;
 use crate::session::{Event, Phase, Session};
-use crate::store::{classes, own, playlist};
+use crate::store::{own, playlist};
 use crate::widgets::dialog::scenarios::thumbnail;
 use crate::widgets::presentation::local_warning;
 use crate::widgets::stage::screen::{Casting, Look};
@@ -135,8 +135,7 @@ impl Component for Handout {
         let is_playlist = ctx.props().number == 0;
         let mut route = playlist::route_of(&ctx.props().route, None);
         route.rest.retain(|part| !part.starts_with("omit"));
-        let short = classes::of(&ctx.props().route).and_then(|class| terrarium_course::short_link(&class.short_link));
-        let link = short.unwrap_or_else(|| playlist::shared_link(&route));
+        let link = playlist::class_link(&ctx.props().route).unwrap_or_else(|| playlist::shared_link(&route));
         let code = (has_codes && is_playlist).then(|| qr::code(&link, "QR code for the playlist"));
         let says = match () {
             () if has_name => "Name: ______________________________",

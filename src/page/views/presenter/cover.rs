@@ -29,7 +29,9 @@ fn cover_text(route: &Route) -> (String, String, bool) {
     let (heading, instruction) = match route.other("end") {
         None if let Some((title, _)) = own::heading(&item) => (title, "Scan this code to follow along on your phone."),
         None if terrarium_course::is_local(&playlist::join_link(route)) => (title, ""),
-        None if playlist::join_link(route).contains('#') => (title, "Scan the code, or open your teacher’s link."),
+        None if !playlist::can_be_typed(&playlist::join_link(route)) => {
+            (title, "Scan the code, or open your teacher’s link.")
+        }
         None => (title, "Scan the code, or type the address."),
         Some(_) if playlist::skips(route, "codes") => (title, "That’s all. Scan the code to take the lessons again."),
         Some(_) => ("Hand in your results".into(), "Finish the playlist, and send your result code to your teacher."),

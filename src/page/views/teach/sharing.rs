@@ -40,10 +40,10 @@ impl Teach {
         let link = self.link(&self.class.route(false));
         let advice = match (short_link(&self.class.short_link), self.class.short_link.trim()) {
             (Some(_), _) => "The first slide shows your short link. Update its target whenever you change this class.",
-            (None, "") if playlist::join_link(&presented).contains('#') => {
+            (None, "") if !playlist::can_be_typed(&playlist::join_link(&presented)) => {
                 "The link contains your lessons, so it’s too long to type. Add a short link for the first slide."
             }
-            (None, "") if link.contains('#') => {
+            (None, "") if !playlist::can_be_typed(&link) => {
                 "Students scan an extra QR code for each lesson that you wrote. With a short link, they scan only one."
             }
             (None, "") => "For an address that’s easier to type, shorten the link above with any link shortener.",
