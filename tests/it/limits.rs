@@ -164,6 +164,7 @@ fn the_default_limit_follows_the_host() {
     for (setup, message) in [
         ("ulimit -v 500000", "needs more than 128 MB of memory"),
         ("export TERRARIUM_MEMORY_MB=20", FULL),
+        ("export TERRARIUM_MEMORY_MB=20", "or give the process more memory"),
         ("export TERRARIUM_MEMORY_MB=2GB", "invalid TERRARIUM_MEMORY_MB `2GB`"),
     ] {
         let (status, error) = run(setup);

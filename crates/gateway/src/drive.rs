@@ -42,6 +42,9 @@ const LOOKS: usize = 64;
 /// The size of the read buffer.
 const SCRATCH: usize = 256 << 10;
 
+/// The estimated bytes that a recording needs for each request, besides the request itself.
+const RECORDING_OVERHEAD: u64 = 200;
+
 /// The delay before rechecking idle connections that stayed open because their broker is paused.
 const IDLE_AGAIN: SimDuration = SimDuration::from_secs(1);
 
@@ -101,6 +104,8 @@ pub struct Driver<S: System> {
     skip: Option<Skip>,
     deferred: VecDeque<Deferred<S::Stream>>,
     waits: Vec<Wait>,
+    /// The recording's estimated size in bytes. Unlike the brokers' logs, it never shrinks.
+    recorded: u64,
     /// The number of session outputs already handled.
     heard: usize,
     watcher: Option<Box<dyn Watcher>>,
@@ -144,6 +149,7 @@ impl<S: System> Driver<S> {
             skip: None,
             deferred: VecDeque::new(),
             waits: Vec::new(),
+            recorded: 0,
             heard: 0,
             watcher: options.watcher,
             live: options.live.then(Live::default),
@@ -445,6 +451,7 @@ impl<S: System> Driver<S> {
                     bytes += frame.len();
                     peer.is_waiting = true;
                     let conn = peer.conn;
+                    self.count_recorded(frame.len());
                     self.session.external_send(conn, frame);
                     self.settle();
                 }
@@ -462,6 +469,16 @@ impl<S: System> Driver<S> {
             }
         }
         self.enqueue(token);
+    }
+
+    /// Adds a request to the recording's size, and ends the run if the recording no longer fits in memory.
+    fn count_recorded(&mut self, bytes: usize) {
+        if self.session.outside_is_kept() {
+            self.recorded += bytes as u64 + RECORDING_OVERHEAD;
+            if let Err(message) = limits::check_recording(&self.session, self.recorded) {
+                self.failed.get_or_insert(GatewayError::Failed(message));
+            }
+        }
     }
 
     /// Returns a broker's connection limits. They are read at startup and never change.

@@ -6,6 +6,7 @@
 use crate::wire::http::{HttpRequest, HttpResponse, Url};
 use bytes::{Buf, Bytes, BytesMut};
 use httparse::{EMPTY_HEADER, Status};
+use std::net::Ipv4Addr;
 
 const MAX_HEAD_BYTES: usize = 64 << 10;
 const MAX_HEADERS: usize = 100;
@@ -64,6 +65,9 @@ impl Exchange {
         if request.header("Origin").is_some() || request.header("Sec-Fetch-Site").is_some_and(|site| site != "none") {
             return Err((403, "cannot accept requests from web pages".into()));
         }
+        if may_be_rebound(&request) {
+            return Err((403, "cannot accept a browser's request for this host name: use an IP address".into()));
+        }
         if !is_1_0 && values(&request, "Host").count() != 1 {
             return Err((400, "expected exactly one Host header".into()));
         }
@@ -87,6 +91,17 @@ impl Exchange {
         request.headers.retain(|(name, _)| !HOP_HEADERS.iter().any(|hop| hop.eq_ignore_ascii_case(name)));
         Ok(Progress::Request(request.with_body(body)))
     }
+}
+
+/// Returns whether a request could be from a page whose DNS name now points to this machine.
+///
+/// Such a page sends a `GET` without `Origin` or `Sec-Fetch-*`, but it can't leave out `Accept-Language`. Other clients
+/// can use any host name.
+fn may_be_rebound(request: &HttpRequest) -> bool {
+    let host = request.header("Host").unwrap_or("");
+    let name = host.split_once(':').map_or(host, |(name, _)| name);
+    let is_dns_name = name.contains('.') && name.parse::<Ipv4Addr>().is_err();
+    is_dns_name && request.header("Accept-Language").is_some() && request.header("Sec-Fetch-Mode").is_none()
 }
 
 /// Parses a request's head. Also returns whether it's HTTP/1.0, and its size.
@@ -208,6 +223,22 @@ mod tests {
             let response = String::from_utf8_lossy(&response);
             assert!(response.starts_with(&format!("HTTP/1.1 {status} ")) && response.contains(reason), "{response}");
             assert!(exchange.is_over, "{text}");
+        }
+    }
+
+    #[test]
+    fn only_a_browser_is_rejected_for_its_host_name() {
+        for (headers, is_accepted) in [
+            ("Host: page.example:8081\r\nAccept-Language: en", false),
+            ("Host: page.example\r\nAccept-Language: *", false),
+            ("Host: registry.example:8081", true),
+            ("Host: registry.example:8081\r\nAccept-Language: *\r\nSec-Fetch-Mode: cors", true),
+            ("Host: 192.0.2.1:8081\r\nAccept-Language: en", true),
+            ("Host: [::1]:8081\r\nAccept-Language: en", true),
+        ] {
+            let text = format!("GET /subjects HTTP/1.1\r\n{headers}\r\n\r\n");
+            let progress = Exchange::default().take(&mut text.as_str().into(), 100);
+            assert_eq!(matches!(progress, Progress::Request(_)), is_accepted, "{headers}");
         }
     }
 

@@ -165,13 +165,15 @@ fn requests_get_kafkas_status_or_501() {
     let script = cases.map(|(line, body, _)| request(line, body)).concat();
     let said = run(&format!(
         "{script}curl -si -X PUT --json '{config}' localhost:8083/connectors/a%20b/config
-         curl -s 'localhost:8083/connector-plugins?connectorsOnly=false'"
+         curl -s 'localhost:8083/connector-plugins?connectorsOnly=false'
+         curl -si -X PATCH localhost:8083/connectors/in"
     ));
     for ((line, body, status), said) in cases.iter().zip(&said) {
         assert!(said.ends_with(&format!(" {status}")), "{line} {body}: {said}");
     }
     assert!(said[cases.len()].contains("Location: http://localhost:8083/connectors/a%20b\n"), "{said:?}");
     assert!(said[cases.len() + 1].contains("aren't simulated for this request: connectorsOnly."), "{said:?}");
+    assert!(said[cases.len() + 2].contains("Allow: GET, DELETE\n"), "{said:?}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Tests the gateway binary as a child process: its ready line, control commands, and exit status.
 
-use super::client::Client;
+use super::client::{Client, produce};
+use kafka_terrarium::wire::ApiKey;
 use serde_json::Value;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -287,4 +288,26 @@ fn tools_run_from_a_shell_without_java() {
     assert_eq!(run("bin/kafka-streams-groups.sh --list").2, Some(2));
     assert!(program.ask("show leo(orders-0)")["ok"]["value"] == 2);
     assert_eq!(program.end().1, Some(0));
+}
+
+#[test]
+fn a_recording_counts_toward_the_memory_limit() {
+    let folder = folder("recording-limit");
+    let [script, save] = ["script.terra", "run.save"].map(|name| folder.join(name).to_str().unwrap().to_owned());
+    // The topic rejects every write, so only the recording grows.
+    fs::write(&script, "cluster --brokers 1\nkafka-topics.sh --create --topic orders --config max.message.bytes=100\n")
+        .unwrap();
+    for (recording, status) in [(&[][..], 0), (&["--record", &save], 2)] {
+        let arguments = [&[&script, "--listen", "127.0.0.1:0", "--until-eof", "--quiet"], recording].concat();
+        let mut program = Program::with_environment(&arguments, &[("TERRARIUM_MEMORY_MB", "20")]);
+        let mut client = Client::connect(program.line()["ready"]["bootstrap"].as_str().unwrap());
+        let responses = (0..30).take_while(|_| {
+            let frame = client.frame(ApiKey::Produce, 9, produce(&"x".repeat(1_000_000), 1));
+            client.stream.write_all(&frame).is_ok() && client.receive().is_some()
+        });
+        let responses = responses.count();
+        let (_, found, error) = program.end();
+        assert_eq!((found, responses == 30), (Some(status), status == 0), "{error}");
+        assert_eq!(error.contains("its recording need more than 20 MB"), status == 2, "{error}");
+    }
 }

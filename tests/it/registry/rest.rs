@@ -326,3 +326,12 @@ fn the_registry_exits_if_its_topic_is_unsuitable() {
         assert!(response == expected || status.contains(expected) && !response.ends_with("200"), "{status}{response}");
     }
 }
+
+#[test]
+fn a_rejected_method_gets_the_allowed_ones() {
+    let mut registry = Shell::new(1);
+    for (path, allowed) in [("subjects", "GET"), ("subjects/a", "POST, DELETE"), ("config", "GET, PUT, DELETE")] {
+        let response = registry.typed(&format!("curl -si -X PATCH localhost:8081/{path}"));
+        assert!(response.contains(" 405 ") && response.contains(&format!("Allow: {allowed}\n")), "{response}");
+    }
+}

@@ -45,6 +45,7 @@ pub(super) fn check(request: &HttpRequest) -> Result<Option<String>, HttpRespons
     } else if is_in(others) || is_in("HEAD OPTIONS") {
         Err(error(NOT_SIMULATED, &format!("{} isn't simulated.", request.summary())))
     } else {
-        Err(error(405, "HTTP 405 Method Not Allowed"))
+        let allowed = Vec::from_iter(simulated.split_whitespace().chain(others.split_whitespace()));
+        Err(error(405, "HTTP 405 Method Not Allowed").with_header("Allow", &allowed.join(", ")))
     }
 }

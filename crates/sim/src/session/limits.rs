@@ -9,7 +9,7 @@ use crate::base::SimTime;
 use crate::base::reports::Unit;
 use crate::script::{Error, Expression, Reply, Turn};
 use crate::sim::World;
-use crate::sim::usage::EVENT;
+use crate::sim::usage::{EVENT, MEGABYTE, default_memory_limit};
 
 /// The most work, in events, for a script that has to finish before anything is shown.
 pub const MAX_OPENING_EVENTS: u64 = 50_000_000;
@@ -23,6 +23,23 @@ const LONG_REPLAY: u64 = 10_000_000;
 /// Returns the error that ended the simulation, if it reached its memory limit.
 pub fn exhausted(session: &Session) -> Option<&Error> {
     session.runner.exhausted()
+}
+
+/// Checks that the world and a recording of `recorded` bytes fit in the host's memory together.
+///
+/// # Errors
+/// Fails if they don't.
+pub fn check_recording(session: &Session, recorded: u64) -> Result<(), String> {
+    let limit = default_memory_limit();
+    if session.world().usage.memory.saturating_add(recorded) <= limit {
+        return Ok(());
+    }
+    Err(format!(
+        "cannot record past {}: the cluster and its recording need more than {} MB of memory. Write less, or turn off \
+         recording",
+        session.world().now(),
+        Unit::Count.format(limit / MEGABYTE),
+    ))
 }
 
 /// Checks how much work a session has done. A kilobyte of records or output counts as one event.

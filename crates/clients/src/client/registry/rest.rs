@@ -78,11 +78,22 @@ pub(super) fn answer(store: &Store, request: &HttpRequest) -> RestOutcome {
         outcome.response.headers.extend(note.map(|note| (NOTE_HEADER.into(), note)));
         outcome
     });
-    answered.unwrap_or_else(|RestError(code, text)| RestOutcome {
-        changes: Vec::new(),
-        response: error(code, &text),
-        fact: None,
+    answered.unwrap_or_else(|RestError(code, text)| {
+        let mut response = error(code, &text);
+        if code == 405 {
+            response = response.with_header("Allow", &allowed_methods(store, request).join(", "));
+        }
+        RestOutcome { changes: Vec::new(), response, fact: None }
     })
+}
+
+/// Returns the methods that a request's path supports. Routing a request changes nothing.
+fn allowed_methods(store: &Store, request: &HttpRequest) -> Vec<&'static str> {
+    let is_allowed = |method: &&str| {
+        let request = HttpRequest::new(method, &request.target);
+        !matches!(Api { store, request: &request, read: RefCell::default() }.route(), Err(RestError(405, _)))
+    };
+    ["GET", "POST", "PUT", "DELETE"].into_iter().filter(is_allowed).collect()
 }
 
 struct Api<'a> {

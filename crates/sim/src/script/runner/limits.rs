@@ -24,7 +24,8 @@ impl Runner {
         let limit = self.world.usage.memory_limit / MEGABYTE;
         let remedy = match self.world.usage.has_own_limit {
             true => format!("run it again with `limit memory {}MB`", 2 * limit),
-            false => "run it with the native `terrarium` command and more memory".into(),
+            false if cfg!(target_arch = "wasm32") => "run it with the native `terrarium` command".into(),
+            false => "give the process more memory".into(),
         };
         let message = format!(
             "cannot simulate past {}: the run needs more than {} MB of memory, mostly for {cause}, or {remedy}",
